@@ -63,7 +63,8 @@ final class WatchCommand implements Runnable {
     @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys with this prefix.")
     private String prefix;
 
-    @Option(names = "--limit", paramLabel = "N", description = "Stop after this many changes (default: never).")
+    @Option(names = "--limit", paramLabel = "N",
+        description = "Stop after this many changes, at the end of a log entry: a batch is printed in full (default: never).")
     private long limit = Long.MAX_VALUE;
 
     @Option(names = "--all-events", description = "Also print keys that expire, and the time to live of a put.")
@@ -103,7 +104,7 @@ final class WatchCommand implements Runnable {
 
     private void watch(final CairnClient client, final KeyValueStore store, final Interruption interruption) {
         final int tableId = table == null ? KeyValueChanges.ALL_TABLES : store.table(table).id();
-        final byte[] keyPrefix = prefix == null ? new byte[0] : prefix.getBytes(StandardCharsets.UTF_8);
+        final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.bytes(prefix);
         final KeyValueChanges changes = new KeyValueChanges(tableId, keyPrefix, change -> print(change, store));
         final long from = fromIndex == null ? committedIndex(client) + 1 : fromIndex;
         final ChangeStream.Handler handler = new Printer(changes);
@@ -111,7 +112,7 @@ final class WatchCommand implements Runnable {
             historyId = stream::historyId;
             int passed = 0;
             while (!interruption.isRequested() && !root.console().isGone() && printed < limit) {
-                // With --limit, poll one entry at a time so that the command stops when the limit is reached.
+                // With --limit, poll one entry at a time and never stop inside one: resuming at the next index would skip its other changes.
                 passed = stream.poll(handler, limit == Long.MAX_VALUE ? LIMIT : 1, passed == 0 ? WAIT : Duration.ZERO);
                 if (passed == ChangeStream.COMPACTED) {
                     throw new CliFailure("entry " + stream.nextIndex() +

@@ -3,6 +3,7 @@ package io.cairn.engine.cli;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.Members;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.WriteBatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +73,17 @@ final class WatchCommandTest {
         assertEquals(
             "create-table\tusers\nput\tdefault\tlease\tx\t5\nexpire\tdefault\tlease\n", watch("--from=1", "--limit=3", "--prefix=l", "--all-events"));
         assertEquals("create-table\tusers\nput\tdefault\tlease\tx\n", watch("--from=1", "--limit=2", "--prefix=l"));
+    }
+
+    @Test
+    void shouldMatchABinaryPrefixAndFinishTheEntryThatReachesTheLimit() {
+        try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+            store.put("?".getBytes(UTF_8), "x".getBytes(UTF_8));
+            store.write(new WriteBatch().put(new byte[] {-1, 'a'}, "x".getBytes(UTF_8)).put(new byte[] {-1, 'b'}, "x".getBytes(UTF_8)));
+            store.put(new byte[] {-1, 'c'}, "x".getBytes(UTF_8));
+        }
+        assertEquals("create-table\tusers\nput\tdefault\t\\xffa\tx\nput\tdefault\t\\xffb\tx\n",
+            watch("--from=1", "--limit=2", "--prefix=" + Arguments.text(new byte[] {-1})));
     }
 
     @Test
