@@ -21,6 +21,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** The target of {@code cairn kv} commands that connect to a cluster as a remote client. Not thread-safe. */
 final class KvCluster implements KvTarget {
@@ -141,13 +142,19 @@ final class KvCluster implements KvTarget {
 
     @Override
     public StorageEngine.Digest digest(final boolean all) {
-        final long index = readIndex();
-        // A deposed leader may return a stale digest, so retry until the digest covers the read index.
-        StorageEngine.Digest digest = client.digest(all);
-        while (digest.index() < index) {
-            digest = client.digest(all);
-        }
-        return digest;
+        final long deadlineNs = System.nanoTime() + timeoutNs;
+        return awaitDigest(() -> client.digest(all), readIndex(), deadlineNs);
+    }
+
+    /** Retries until a digest covers {@code index}, because a deposed leader may return a stale one. No retry starts after the deadline. */
+    static StorageEngine.Digest awaitDigest(final Supplier<StorageEngine.Digest> source, final long index, final long deadlineNs) {
+        do {
+            final StorageEngine.Digest digest = source.get();
+            if (digest.index() >= index) {
+                return digest;
+            }
+        } while (System.nanoTime() - deadlineNs < 0);
+        throw new CliFailure("no digest of index " + index + " or later in time; try again, or raise --timeout");
     }
 
     /** Returns the largest size that any cluster can accept. The members enforce their own configured limit. */

@@ -216,27 +216,21 @@ final class KvCommands implements ReplyHandler {
 
     private void call(final AsyncKeyValue client, final ToLongFunction<AsyncKeyValue> request) {
         final long deadlineNs = System.nanoTime() + node.timeoutNs();
-        answered = false;
-        long correlationId = request.applyAsLong(client);
-        while (correlationId == ReplyStatus.BACK_PRESSURED || correlationId == ReplyStatus.NOT_LEADER) {
+        while (true) {
+            answered = false;
+            final long correlationId = request.applyAsLong(client);
+            while (correlationId >= 0 && !answered) {
+                await(client, deadlineNs, "no answer in time, the outcome is unknown; check before retrying, or raise --timeout");
+            }
+            status = correlationId < 0 ? (int)correlationId : status;
+            if (status != ReplyStatus.NOT_LEADER && status != ReplyStatus.BACK_PRESSURED) {
+                break;
+            }
             await(client, deadlineNs, "the engine is busy, nothing was done; try again, or raise --timeout");
-            correlationId = request.applyAsLong(client);
         }
-        if (correlationId < 0) {
-            refuse(client, (int)correlationId);
+        if (status < 0) {
+            throw status == ReplyStatus.CLOSED ? new CliFailure(node.reasonOfEnd()) : new KeyValueException(status, client.explain(status));
         }
-        while (!answered) {
-            await(client, deadlineNs, "no answer in time, the outcome is unknown; check before retrying, or raise --timeout");
-        }
-        if (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.BACK_PRESSURED) {
-            call(client, request);
-        } else if (status < 0) {
-            refuse(client, status);
-        }
-    }
-
-    private void refuse(final AsyncKeyValue client, final int problem) {
-        throw problem == ReplyStatus.CLOSED ? new CliFailure(node.reasonOfEnd()) : new KeyValueException(problem, client.explain(problem));
     }
 
     private void await(final AsyncKeyValue client, final long deadlineNs, final String late) {
