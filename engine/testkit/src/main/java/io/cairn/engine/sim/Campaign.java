@@ -1,7 +1,10 @@
 package io.cairn.engine.sim;
 
+import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -22,6 +25,7 @@ final class Campaign {
     private final Coverage coverage = new Coverage();
     private final TreeMap<Long, AssertionError> failures = new TreeMap<>();
     private final TreeMap<Long, Long> traces = new TreeMap<>();
+    private final Set<AssertionError> printed = new HashSet<>();
     private final long startNs = System.nanoTime();
     private Reduction reduction = Reduction.NONE;
     private boolean isTracing;
@@ -31,6 +35,7 @@ final class Campaign {
     private long operations;
     private long steps;
     private long simulatedNs;
+    private long undecided;
     private long endNs;
 
     /**
@@ -122,12 +127,37 @@ final class Campaign {
         operations += simulation.operationCount();
         steps += simulation.stepCount();
         simulatedNs += simulation.simulatedNs();
+        undecided += simulation.undecidedCount();
         coverage.addAll(simulation.coverage());
         if (failure != null) {
             failures.put(seed, failure);
         } else if (isTracing) {
             traces.put(seed, simulation.trace());
         }
+    }
+
+    /** Prints the failures that earlier calls have not printed. Only the thread that calls {@link #run} may call it. */
+    void printNewFailures(final PrintWriter err) {
+        failures().values().stream().filter(printed::add).forEach(failure -> print(failure, err));
+    }
+
+    static void print(final AssertionError failure, final PrintWriter err) {
+        err.println(failure.getMessage());
+        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+            err.println(cause.getClass().getName());
+            for (final StackTraceElement element : cause.getStackTrace()) {
+                err.println("    at " + element);
+            }
+        }
+        err.flush();
+    }
+
+    /** Prints the recorded trace hashes, the totals and the coverage. */
+    synchronized void printResult(final PrintWriter out) {
+        traces.forEach((seed, hash) -> out.println("seed " + seed + " trace " + Long.toHexString(hash)));
+        out.println(this + (undecided == 0 ? "" : "; histories of " + undecided + " keys were too long to be judged"));
+        out.println(coverage);
+        out.flush();
     }
 
     /** Returns the faults and code paths that no run reached. The list is empty if there were too few runs to expect full coverage. */

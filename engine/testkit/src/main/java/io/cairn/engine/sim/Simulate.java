@@ -1,13 +1,15 @@
 package io.cairn.engine.sim;
 
+import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
 /**
- * A command-line runner for the simulator. It accepts {@code --seed N}, {@code --seeds A..B}, {@code --minutes M} (a time limit) and {@code --trace}
- * (prints each run's trace hash). The exit code is 0 if every invariant held in every run.
+ * A command-line runner for the simulator. It accepts {@code --seed N}, {@code --seeds A..B}, {@code --minutes M} and {@code --trace} (prints each
+ * run's trace hash). With {@code --minutes} it runs seeds until the time is up, or until the end of {@code --seeds}. The exit code is 0 if every
+ * invariant held in every run. Unlike {@link SimulateCommand}, it does not need the optional CLI module.
  *
  * <p>With {@code --defects} it injects each {@link Defect} into the product in turn, and {@code --defect PATTERN} selects defects by name. The exit
  * code is then 0 if every defect was caught. {@code --within N} limits the number of seeds tried for each defect.
@@ -15,33 +17,32 @@ import java.util.Set;
  * @hidden
  */
 public final class Simulate {
-    private static final long NS_PER_MINUTE = 60_000_000_000L;
+    private static final long DEFAULT_LAST_SEED = 100;
 
-    private final Coverage coverage = new Coverage();
     private long first = 1;
-    private long last = 100;
-    private long untilNs = System.nanoTime() + Long.MAX_VALUE / 2;
+    /** The last seed of {@code --seeds}, or null if no range was given. */
+    private Long rangeEnd;
+    private boolean isOneSeed;
+    private double minutes;
     private boolean isTracing;
     private boolean isHunting;
     private String defectName;
     private int seedsMax = Integer.MAX_VALUE;
-    private long failures;
-    private long runs;
-    private long operations;
-    private long steps;
-    private long simulatedNs;
-    private long undecided;
 
-    private Simulate() {
+    Simulate() {
     }
 
     /** Runs the simulator with the options described in the class comment, and exits the process. */
     public static void main(final String[] args) {
-        System.exit(execute(args) ? 0 : 1);
+        try {
+            System.exit(execute(args) ? 0 : 1);
+        } catch (final InterruptedException ex) {
+            System.exit(1);
+        }
     }
 
     /** Runs the simulator like {@link #main}, but returns instead of exiting. Returns true if all seeds passed, or if all defects were caught. */
-    static boolean execute(final String[] args) {
+    static boolean execute(final String[] args) throws InterruptedException {
         final Simulate command = new Simulate();
         if (!command.parse(args)) {
             System.err.println("usage: simulate [--seed N | --seeds A..B] [--minutes M] [--trace] | " +
@@ -85,23 +86,20 @@ public final class Simulate {
         return isEachCaught;
     }
 
-    private boolean parse(final String[] args) {
+    boolean parse(final String[] args) {
         try {
             for (int i = 0; i < args.length; i++) {
                 switch (args[i]) {
                     case "--seed" -> {
                         first = Long.parseLong(args[++i]);
-                        last = first;
+                        isOneSeed = true;
                     }
                     case "--seeds" -> {
                         final String[] ends = args[++i].split("\\.\\.");
                         first = Long.parseLong(ends[0]);
-                        last = Long.parseLong(ends[1]);
+                        rangeEnd = Long.parseLong(ends[1]);
                     }
-                    case "--minutes" -> {
-                        untilNs = System.nanoTime() + (long)(Double.parseDouble(args[++i]) * NS_PER_MINUTE);
-                        last = first == last ? Long.MAX_VALUE : last;
-                    }
+                    case "--minutes" -> minutes = Double.parseDouble(args[++i]);
                     case "--trace" -> isTracing = true;
                     case "--defects" -> isHunting = true;
                     case "--defect" -> {
@@ -120,41 +118,19 @@ public final class Simulate {
         }
     }
 
-    private boolean run() {
-        final long startNs = System.nanoTime();
-        for (long seed = first; seed <= last && System.nanoTime() - untilNs < 0; seed++) {
-            runOne(seed);
+    long lastSeed() {
+        if (rangeEnd != null) {
+            return rangeEnd;
         }
-        final double seconds = (System.nanoTime() - startNs) / 1e9;
-        System.out.printf(
-            "%d seeds, %d failed, in %.1f s: %.2f seeds/s, %.1f simulated seconds per second, %.0f operations/s, %.0f steps/s; " +
-                "histories of %d keys were too long to be judged%n%s%n",
-            runs, failures, seconds, runs / seconds, simulatedNs / 1e9 / seconds, operations / seconds, steps / seconds, undecided, coverage);
-        return failures == 0;
+        return minutes > 0 ? Long.MAX_VALUE : isOneSeed ? first : DEFAULT_LAST_SEED;
     }
 
-    private void runOne(final long seed) {
-        final Simulation simulation = new Simulation(seed);
-        try {
-            simulation.run();
-            if (isTracing) {
-                System.out.println("seed " + seed + " trace " + Long.toHexString(simulation.trace()));
-            }
-        } catch (final AssertionError ex) {
-            failures++;
-            System.err.println(ex.getMessage());
-            for (Throwable cause = ex.getCause(); cause != null; cause = cause.getCause()) {
-                System.err.println(cause.getClass().getName());
-                for (final StackTraceElement element : cause.getStackTrace()) {
-                    System.err.println("    at " + element);
-                }
-            }
-        }
-        runs++;
-        operations += simulation.operationCount();
-        steps += simulation.stepCount();
-        simulatedNs += simulation.simulatedNs();
-        undecided += simulation.undecidedCount();
-        coverage.addAll(simulation.coverage());
+    private boolean run() throws InterruptedException {
+        final PrintWriter err = new PrintWriter(System.err);
+        final Campaign campaign = new Campaign(first, lastSeed(), 1, minutes, Integer.MAX_VALUE);
+        (isTracing ? campaign.tracing() : campaign).run(() -> campaign.printNewFailures(err));
+        campaign.printNewFailures(err);
+        campaign.printResult(new PrintWriter(System.out));
+        return campaign.failures().isEmpty();
     }
 }

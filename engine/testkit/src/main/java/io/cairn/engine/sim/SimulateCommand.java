@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,10 +39,10 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--seed", paramLabel = "N", description = "One seed. When it fails, the faults are reduced to those that matter.")
     private Long seed;
 
-    @Option(names = "--seeds", paramLabel = "A..B", defaultValue = "1..100", description = "Seeds from A to B (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seeds", paramLabel = "A..B", description = "Seeds from A to B (default: 1..100, or no last seed with --minutes).")
     private String seeds;
 
-    @Option(names = "--minutes", paramLabel = "M", description = "As many seeds as the time allows, from the first of --seeds on.")
+    @Option(names = "--minutes", paramLabel = "M", description = "Run seeds for this many minutes, or until the end of --seeds if it is given.")
     private double minutes;
 
     @Option(names = "--threads", paramLabel = "N", description = "Simulations at a time (default: one for each core).")
@@ -98,9 +97,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
     private Reduction parse() {
         try {
-            final String[] ends = seeds.split("\\.\\.", 2);
+            final String[] ends = (seeds == null ? "1..100" : seeds).split("\\.\\.", 2);
             first = Long.parseLong(ends[0]);
-            last = minutes > 0 && first == 1 && "1..100".equals(seeds) ? Long.MAX_VALUE : Long.parseLong(ends[1]);
+            last = minutes > 0 && seeds == null ? Long.MAX_VALUE : Long.parseLong(ends[1]);
         } catch (final NumberFormatException | IndexOutOfBoundsException ex) {
             throw new ParameterException(spec.commandLine(), "--seeds must be like 1..100, not '" + seeds + "'");
         }
@@ -136,7 +135,7 @@ public final class SimulateCommand implements Callable<Integer> {
             }
         } catch (final AssertionError ex) {
             failure = ex.getMessage();
-            say(ex);
+            Campaign.print(ex, spec.commandLine().getErr());
         }
         out.printf("%.1f s, %.1f simulated seconds, %d operations, %d steps%n%s%n", (System.nanoTime() - startNs) / 1e9,
             simulation.simulatedNs() / 1e9, simulation.operationCount(), simulation.stepCount(), simulation.coverage());
@@ -180,10 +179,9 @@ public final class SimulateCommand implements Callable<Integer> {
         out.flush();
         final Campaign campaign = new Campaign(first, last, threads, minutes, FAILURES_MAX).reduction(reduction);
         final boolean isShown = isTerminal();
-        final Set<AssertionError> printed = new HashSet<>();
-        final Runnable printFailures = () -> campaign.failures().values().stream().filter(printed::add).forEach(this::say);
-        campaign.tracing().run(() -> {
-            printFailures.run();
+        final PrintWriter err = spec.commandLine().getErr();
+        (trace ? campaign.tracing() : campaign).run(() -> {
+            campaign.printNewFailures(err);
             if (isShown) {
                 final String text = campaign.toString();
                 System.err.print("\r" + text.substring(0, Math.min(SHOWN_MAX, text.length())) + " ");
@@ -193,12 +191,8 @@ public final class SimulateCommand implements Callable<Integer> {
         if (isShown) {
             System.err.println();
         }
-        printFailures.run();
-        if (trace) {
-            campaign.traces().forEach((number, hash) -> out.println("seed " + number + " trace " + Long.toHexString(hash)));
-        }
-        out.println(campaign);
-        out.println(campaign.coverage());
+        campaign.printNewFailures(err);
+        campaign.printResult(out);
         if (!campaign.unreached().isEmpty()) {
             out.println("never reached, and so not tested: " + campaign.unreached());
         }
@@ -207,18 +201,6 @@ public final class SimulateCommand implements Callable<Integer> {
             write(campaign);
         }
         return campaign.failures().isEmpty() && campaign.unreached().isEmpty() ? 0 : 1;
-    }
-
-    private void say(final AssertionError failure) {
-        final PrintWriter err = spec.commandLine().getErr();
-        err.println(failure.getMessage());
-        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
-            err.println(cause.getClass().getName());
-            for (final StackTraceElement element : cause.getStackTrace()) {
-                err.println("    at " + element);
-            }
-        }
-        err.flush();
     }
 
     private void write(final Campaign campaign) throws IOException {

@@ -4,6 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
@@ -39,6 +40,24 @@ final class SimulateCommandTest {
     })
     void shouldExitWithTwoWhenTheCommandLineMakesNoSense(final String line) {
         assertEquals(USAGE, run(line), err.toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--minutes 1e-12, seeds 1 and on", "--minutes 1e-12 --seeds 1..100, seeds 1..100"})
+    void shouldHaveNoLastSeedWhenOnlyMinutesAreGiven(final String line, final String range) {
+        assertEquals(0, run(line), err.toString());
+        assertTrue(out.toString().startsWith(range + ","), out.toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--trace, 100", "--seed 7, 7", "--seeds 3..9 --minutes 5, 9", "--minutes 5 --seeds 3..9, 9", "--minutes 5, " + Long.MAX_VALUE,
+        "--seed 7 --minutes 5, " + Long.MAX_VALUE, "--minutes 5 --seed 7, " + Long.MAX_VALUE
+    })
+    void shouldRunForTheMinutesInTheStandaloneRunnerUnlessARangeIsGiven(final String line, final long lastSeed) {
+        final Simulate simulate = new Simulate();
+        assertTrue(simulate.parse(line.split(" ")));
+        assertEquals(lastSeed, simulate.lastSeed());
     }
 
     @Test
