@@ -13,12 +13,7 @@ import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.IdleStrategy;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.time.Instant;
@@ -35,25 +30,16 @@ import java.util.concurrent.CompletionException;
  * node.
  */
 @Command(name = "snapshot", description = "Lists, shows, verifies and takes the snapshots of a node.", synopsisSubcommandLabel = "COMMAND")
-final class SnapshotGroup {
+final class SnapshotGroup extends DirectoryGroup {
     private static final String ROOM = "snapshots";
     private static final String ROW = "%-46s %14s %6s %-24s %-11s %14s %6s %11s  %s%n";
     private static final String PART = "only a part of newer snapshots, and cannot be restored on its own";
     private static final String DIR = "Data directory or snapshot directory.";
 
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", scope = ScopeType.INHERIT, description = "Same as DIR.")
-    private Path dataDir;
-
     @Command(name = "list", description = "Lists the snapshots, the oldest first. A part only holds pages of newer ones, and cannot be restored.")
     void list(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
-        final Path dir = DirectoryArgument.of(subcommand("list"), dataDir, words).room(ROOM);
+        final Path dir = argument("list", words).room(ROOM);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         final Survey survey = verifier.survey(dir);
         if (!root.isJson()) {
@@ -85,7 +71,7 @@ final class SnapshotGroup {
     void show(@Parameters(arity = "0..2", paramLabel = "DIR|NAME",
         description = "Data directory or snapshot directory, then the name of a snapshot (default: the newest).") final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
-        final DirectoryArgument argument = DirectoryArgument.of(subcommand("show"), dataDir, words);
+        final DirectoryArgument argument = argument("show", words);
         final Path dir = argument.room(ROOM);
         final Survey survey = verifier.survey(dir);
         final String name = argument.words().isEmpty() ? newest(existing(verifier, dir), survey) : chosen(verifier, dir, argument).get(0);
@@ -136,7 +122,7 @@ final class SnapshotGroup {
         description = "Data directory or snapshot directory, then names of snapshots (default: all).") final List<String> words) {
         final StorageIo io = new MappedStorageIo();
         final SnapshotVerifier verifier = new SnapshotVerifier(io);
-        final DirectoryArgument argument = DirectoryArgument.of(subcommand("verify"), dataDir, words);
+        final DirectoryArgument argument = argument("verify", words);
         final Path dir = argument.room(ROOM);
         final List<String> names = argument.words().isEmpty() ? existing(verifier, dir) : chosen(verifier, dir, argument);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
@@ -204,7 +190,7 @@ final class SnapshotGroup {
         @Mixin final ConfigurationOptions configuration,
         @Mixin final MachineOptions machine) {
         machine.check(subcommand("take").commandLine());
-        final Path dir = DirectoryArgument.of(subcommand("take"), dataDir, words).directory();
+        final Path dir = argument("take", words).directory();
         final SnapshotManifest manifest;
         try (KvNode node = KvNode.open(dir, configuration, machine, root.console())) {
             final CompletableFuture<SnapshotManifest> taken = node.engine().takeSnapshot();
@@ -304,9 +290,5 @@ final class SnapshotGroup {
 
     private void line(final String label, final Object value) {
         root.console().out().printf("%-14s %s%n", label, value);
-    }
-
-    private CommandSpec subcommand(final String name) {
-        return spec.subcommands().get(name).getCommandSpec();
     }
 }

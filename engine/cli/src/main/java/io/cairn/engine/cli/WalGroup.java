@@ -8,12 +8,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,24 +16,15 @@ import java.util.List;
 
 /** Implements {@code cairn wal dump|verify|replay}, which read a node's log without modifying it. */
 @Command(name = "wal", description = "Shows, verifies and replays the write-ahead log of a node.", synopsisSubcommandLabel = "COMMAND")
-final class WalGroup {
+final class WalGroup extends DirectoryGroup {
     private static final String ROOM = "wal";
     private static final String DIR = "Data directory or log directory.";
-
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", scope = ScopeType.INHERIT, description = "Same as DIR.")
-    private Path dataDir;
 
     @Command(name = "dump", description = "Shows segments and records, damaged ones included.")
     void dump(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words, @Mixin final WalDump.Selection selection) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = DirectoryArgument.of(subcommand("dump"), dataDir, words).room(ROOM);
+        final Path dir = argument("dump", words).room(ROOM);
         new WalDump(log(io, dir), selection, root).run(dir);
     }
 
@@ -48,7 +34,7 @@ final class WalGroup {
         "Stop the node first: writes in progress are reported as damage."})
     void verify(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = DirectoryArgument.of(subcommand("verify"), dataDir, words).room(ROOM);
+        final Path dir = argument("verify", words).room(ROOM);
         log(io, dir);
         final WalVerification verification = WalRehearsal.verify(io, dir);
         final List<WalFinding> findings = verification.findings();
@@ -88,10 +74,9 @@ final class WalGroup {
     void replay(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or a copy of one.") final List<String> words,
         @Mixin final WalReplay.Options options) throws IOException {
-        final CommandSpec subcommand = subcommand("replay");
-        final DirectoryArgument argument = DirectoryArgument.of(subcommand, dataDir, words);
+        final DirectoryArgument argument = argument("replay", words);
         argument.room(ROOM);
-        new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), subcommand);
+        new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), subcommand("replay"));
     }
 
     private static WalInspector log(final StorageIo io, final Path dir) {
@@ -100,9 +85,5 @@ final class WalGroup {
             throw new CliFailure("no log in " + dir + ": it has no valid segment; name a data directory or its wal directory");
         }
         return inspector;
-    }
-
-    private CommandSpec subcommand(final String name) {
-        return spec.subcommands().get(name).getCommandSpec();
     }
 }
