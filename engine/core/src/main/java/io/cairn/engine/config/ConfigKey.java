@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 
 /** A configuration key, with its name, type, default, bounds and documentation. Immutable. */
 public final class ConfigKey {
+    private static final String AUTO = "auto";
+
     private final String name;
     private final ValueType type;
     private final String defaultValue;
@@ -33,8 +35,8 @@ public final class ConfigKey {
         this.cost = cost;
     }
 
-    private record Bounds(double min, double max, boolean powerOfTwo, boolean zeroIsOff) {
-        private static final Bounds NONE = new Bounds(0, Long.MAX_VALUE, false, false);
+    private record Bounds(double min, double max, boolean powerOfTwo, boolean zeroIsOff, boolean hasAuto) {
+        private static final Bounds NONE = new Bounds(0, Long.MAX_VALUE, false, false, false);
     }
 
     static ConfigKey size(final String name, final String defaultValue) {
@@ -76,18 +78,33 @@ public final class ConfigKey {
     }
 
     ConfigKey between(final String min, final String max) {
-        final Bounds refined = new Bounds(number(min), number(max), bounds.powerOfTwo(), bounds.zeroIsOff());
+        final Bounds refined = new Bounds(number(min), number(max), bounds.powerOfTwo(), bounds.zeroIsOff(), bounds.hasAuto());
         return new ConfigKey(name, type, defaultValue, refined, choices, doc, cost);
     }
 
     ConfigKey powerOfTwo() {
-        final Bounds refined = new Bounds(bounds.min(), bounds.max(), true, bounds.zeroIsOff());
+        final Bounds refined = new Bounds(bounds.min(), bounds.max(), true, bounds.zeroIsOff(), bounds.hasAuto());
         return new ConfigKey(name, type, defaultValue, refined, choices, doc, cost);
     }
 
     ConfigKey zeroIsOff() {
-        final Bounds refined = new Bounds(bounds.min(), bounds.max(), bounds.powerOfTwo(), true);
+        final Bounds refined = new Bounds(bounds.min(), bounds.max(), bounds.powerOfTwo(), true, bounds.hasAuto());
         return new ConfigKey(name, type, defaultValue, refined, choices, doc, cost);
+    }
+
+    /** Marks a number or boolean that behaves differently while it is not set. The value {@code auto} selects that behaviour. */
+    ConfigKey auto() {
+        final Bounds refined = new Bounds(bounds.min(), bounds.max(), bounds.powerOfTwo(), bounds.zeroIsOff(), true);
+        return new ConfigKey(name, type, defaultValue, refined, choices, doc, cost);
+    }
+
+    boolean isAuto(final String value) {
+        return bounds.hasAuto() && AUTO.equalsIgnoreCase(value);
+    }
+
+    /** Returns the default as the documentation names it. */
+    String defaultText() {
+        return bounds.hasAuto() ? AUTO : defaultValue.isEmpty() ? "empty" : defaultValue;
     }
 
     ConfigKey doc(final String sentence) {
@@ -144,7 +161,7 @@ public final class ConfigKey {
 
     /** Checks a value against the type and bounds. Returns the text for an error message, or null if the value is valid. */
     String problem(final String value) {
-        return switch (type) {
+        return isAuto(value) ? null : switch (type) {
             case TEXT -> null;
             case CHOICE, BOOLEAN -> choices.contains(value) ? null : "is not " + String.join(", ", choices);
             default -> problemOfNumber(value);

@@ -74,8 +74,8 @@ public final class ConfigKeys {
 
     /** The maximum size of a log segment. */
     public static final ConfigKey WAL_SEGMENT_SIZE = register(ConfigKey.size("wal.segment.size", "64m").between("64k", "1g").powerOfTwo()
-        .doc("Maximum size of a log segment. Segments are smaller while little is written or the volume is short of space, down to what one "
-            + "record of wal.record.max needs.")
+        .auto().doc("Maximum size of a log segment. Segments are smaller while little is written or the volume is short of space, down to what one "
+            + "record of wal.record.max needs. auto is 64m, or more if wal.record.max needs it.")
         .cost("Larger segments take more disk under load and a longer scan of the tail at start; smaller ones roll more often."));
 
     /** The number of log segments to preallocate. */
@@ -90,9 +90,10 @@ public final class ConfigKeys {
 
     /** The maximum payload size of a log record, which limits the size of a command. */
     public static final ConfigKey WAL_RECORD_MAX = register(ConfigKey.size("wal.record.max", "1570k").between("1k", "64m")
-        .doc("Maximum size of a command; a larger one is rejected before it is logged. A value may be 1,280 bytes smaller, and at most 8m; key and "
-            + "value together 256 bytes smaller. Use the same setting on every member, at most 16383k.")
-        .cost("Segments, both rings and cluster.log.term grow with it unless you set them; a ring holds eight times as much."));
+        .auto().doc("Maximum size of a command; a larger one is rejected before it is logged. A value may be 1,280 bytes smaller, and at most 8m; "
+            + "key and value together 256 bytes smaller. Use the same setting on every member, at most 16383k. auto is 1570k, and 1536k in a "
+            + "cluster that is still at the base feature level.")
+        .cost("Segments, both rings and cluster.log.term grow with it while they are auto; a ring holds eight times as much."));
 
     /** How many bytes ahead of the write position the log's pages are pre-faulted. */
     public static final ConfigKey WAL_PRETOUCH = register(ConfigKey.size("wal.pretouch", "1m").between("4k", "1g").zeroIsOff()
@@ -119,7 +120,8 @@ public final class ConfigKeys {
     /** A snapshot starts when the new log reaches this multiple of the size of the last snapshot's chain. */
     public static final ConfigKey SNAPSHOT_TRIGGER_RATIO = register(
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
-            .doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m).")
+            .doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m). 0 "
+                + "also turns off snapshot.trigger.replay, snapshot.trigger.idle and snapshot.close.timeout while they are auto.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** The time after which a new snapshot starts, if anything has changed. */
@@ -131,28 +133,29 @@ public final class ConfigKeys {
     /** The limit on the estimated log replay time after a crash, which snapshots keep the node below. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
         ConfigKey.duration("snapshot.trigger.replay", "8s").between("10ms", "1000000s").zeroIsOff()
-            .doc("Bounds the estimated replay after a crash. Snapshots start early enough to stay below it, and a leader or single node " +
-                "slows writers if they cannot keep up.")
+            .auto().doc("Bounds the estimated replay after a crash. Snapshots start early enough to stay below it, and a leader or single node "
+                + "slows writers if they cannot keep up. auto is 8s, or off if snapshot.trigger.ratio is 0.")
             .cost("Shorter writes changed pages more often and lowers the highest write rate; longer delays the start after a crash."));
 
     /** The time with almost no writes after which the node takes a snapshot and frees disk space. */
     public static final ConfigKey SNAPSHOT_TRIGGER_IDLE = register(
         ConfigKey.duration("snapshot.trigger.idle", "10s").between("10ms", "1000000s").zeroIsOff()
-            .doc("After this long with almost no writes the node takes a snapshot (if 4m of log or pages are new), and frees the disk that old " +
-                "log and deleted data take.")
+            .auto().doc("After this long with almost no writes the node takes a snapshot (if 4m of log or pages are new), and frees the disk that "
+                + "old log and deleted data take. auto is 10s, or off if snapshot.trigger.ratio is 0.")
             .cost("Shorter does background I/O in brief pauses of the load."));
 
     /** How long closing a node waits for its final snapshot. */
     public static final ConfigKey SNAPSHOT_CLOSE_TIMEOUT = register(
         ConfigKey.duration("snapshot.close.timeout", "55s").between("1ms", "3600s").zeroIsOff()
-            .doc("How long close waits for a last snapshot, which it takes if 4m of log or pages are new, and always with a custom state " +
-                "machine. If the time runs out, the next start replays the log instead.")
+            .auto().doc("How long close waits for a last snapshot, which it takes if 4m of log or pages are new, and always with a custom state "
+                + "machine. If the time runs out, the next start replays the log instead. auto is 55s, or off if snapshot.trigger.ratio is "
+                + "0.")
             .cost("Keep it below the time that your service manager allows before it kills the process."));
 
     /** Whether to keep an older snapshot that shares no file with the newest one. */
     public static final ConfigKey SNAPSHOT_FALLBACK = register(ConfigKey.bool("snapshot.fallback", "true")
-        .doc("Keep a second snapshot that shares no file with the newest, and the log after it. With false only the newest snapshot is kept, " +
-            "unless snapshot.retain is above 2. A node that is short of disk space gives up the fallback, unless you have set this key to true.")
+        .auto().doc("Keep a second snapshot that shares no file with the newest, and the log after it. With false only the newest snapshot is "
+            + "kept, unless snapshot.retain is above 2. auto is true, except that a node that is short of disk space gives up the fallback.")
         .cost("About twice the disk. Without it a damaged snapshot can be repaired only from another member or a backup."));
 
     /** The number of snapshots to retain. */
@@ -174,13 +177,16 @@ public final class ConfigKeys {
 
     /** The rate limit for writing snapshots, in bytes per second. */
     public static final ConfigKey SNAPSHOT_RATE = register(ConfigKey.size("snapshot.rate", "128m").between("64k", "1024g").zeroIsOff()
-        .doc("Bytes per second a snapshot may write, counted before compression, and less while commits wait for the disk; 0 is unlimited. " +
-            "A snapshot goes faster if it would not end before the next one is due, when the cache or the disk is nearly full, and at close.")
+        .auto().doc("Bytes per second a snapshot may write, counted before compression, and less while commits wait for the disk; 0 is unlimited. "
+            + "A snapshot goes faster if it would not end before the next one is due, when the cache or the disk is nearly full, and at "
+            + "close. auto is 128m, and is also exceeded to free memory that old page versions hold, unless durability is group or the "
+            + "profile sets a rate.")
         .cost("Higher competes with the log's fsyncs and raises tail latency; lower keeps old page versions in memory for longer."));
 
     /** Number of threads that read a snapshot when a node opens. */
     public static final ConfigKey SNAPSHOT_READ_THREADS = register(ConfigKey.integer("snapshot.read.threads", "2").between("1", "16")
-        .doc("Threads that read the newest snapshot's pages while the node opens; each reads one part of the file from front to back.")
+        .auto().doc("Threads that read the newest snapshot's pages while the node opens; each reads one part of the file from front to back. auto "
+            + "is 2, or less under a lower CPU limit.")
         .cost("One is enough for a device slower than about 1 GB/s; more threads than cores gain nothing. Use 1 on a spinning disk."));
 
     /** Whether a restore checks the structure of the trees in addition to the page checksums. */
@@ -190,23 +196,23 @@ public final class ConfigKeys {
 
     /** The number of entries kept before the log's compaction point, for slow followers and subscribers. */
     public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "100000").between("0", "1000000000000")
-        .doc("Entries kept before the log's compaction point, for slow followers and subscribers. Unless you set a log.trailing key, a "
-            + "compaction and an idle node keep only those that a follower or an open subscriber still needs. A node that is short of disk space "
-            + "keeps none.")
+        .auto().doc("Entries kept before the log's compaction point, for slow followers and subscribers. auto is 100000; a number also turns off "
+            + "log.trailing.bytes.max while that is auto. If all three log.trailing keys are auto, a compaction and an idle node keep only "
+            + "those that a follower or an open subscriber still needs. A node that is short of disk space keeps none.")
         .cost("Takes disk."));
 
     /** The maximum bytes of log that {@link #LOG_TRAILING_ENTRIES} may retain. */
     public static final ConfigKey LOG_TRAILING_BYTES_MAX = register(
         ConfigKey.size("log.trailing.bytes.max", "64m").between("64k", "1024g").zeroIsOff()
-            .doc("Maximum bytes of log before the newest snapshot that log.trailing.entries may keep, rounded up to whole segments. Off by default "
-                + "if you set log.trailing.entries.")
+            .auto().doc("Maximum bytes of log before the newest snapshot that log.trailing.entries may keep, rounded up to whole segments. auto is "
+                + "64m, or off if you set log.trailing.entries to a number.")
             .cost("With large entries, a follower or subscriber that falls further back needs a snapshot."));
 
     /** The bytes of log kept before the log's compaction point, for slow followers and subscribers. */
     public static final ConfigKey LOG_TRAILING_BYTES = register(ConfigKey.size("log.trailing.bytes", "0").between("64k", "1024g").zeroIsOff()
-        .doc("Bytes of log, in whole segments, kept before the log's compaction point, for slow followers and subscribers. Size it for the writes "
-            + "that a member misses while it is down. Whichever of this and log.trailing.entries keeps more applies; 0 uses log.trailing.entries "
-            + "alone.")
+        .auto().doc("Bytes of log, in whole segments, kept before the log's compaction point, for slow followers and subscribers. Size it for the "
+            + "writes that a member misses while it is down. Whichever of this and log.trailing.entries keeps more applies; 0 uses "
+            + "log.trailing.entries alone. auto is 0.")
         .cost("Takes disk."));
 
     /** The page size of the state's B-trees. */
@@ -223,8 +229,8 @@ public final class ConfigKeys {
 
     /** The size of the page cache; 0 derives it from the available memory. */
     public static final ConfigKey STATE_CACHE_SIZE = register(ConfigKey.size("state.cache.size", "0").between("0", "8192g")
-        .doc("Size of the page cache; other pages are read from the snapshot files on demand. 0 means half of the machine's or container's memory "
-            + "that remains after the heap.")
+        .auto().doc("Size of the page cache; other pages are read from the snapshot files on demand. auto and 0 mean half of the machine's or "
+            + "container's memory that remains after the heap.")
         .cost("A smaller cache reads from the disk more often, and takes snapshots more often to make room for changed pages."));
 
     /** Whether the page cache is filled before the node starts serving. */
@@ -254,14 +260,14 @@ public final class ConfigKeys {
 
     /** The capacity in bytes of the ring buffer from clients to the Sequencer. */
     public static final ConfigKey INGRESS_RING_SIZE = register(ConfigKey.size("ingress.ring.size", "16m").between("16k", "1g").powerOfTwo()
-        .doc("Capacity of the ring from clients to the Sequencer, at least eight of the longest commands (wal.record.max); a full ring causes back "
-            + "pressure.")
+        .auto().doc("Capacity of the ring from clients to the Sequencer, at least eight of the longest commands (wal.record.max); a full ring "
+            + "causes back pressure. auto is 16m, or more if wal.record.max needs it.")
         .cost("Larger rings hide bursts and lengthen the queue behind them; a ring beyond the processor's cache is slower."));
 
     /** The capacity in bytes of each client's reply ring buffer. */
     public static final ConfigKey REPLY_RING_SIZE = register(ConfigKey.size("reply.ring.size", "16m").between("16k", "1g").powerOfTwo()
-        .doc("Capacity of the ring from the Applier to a client, at least eight of the longest commands (wal.record.max); while it is full, no more "
-            + "requests of that client are accepted.")
+        .auto().doc("Capacity of the ring from the Applier to a client, at least eight of the longest commands (wal.record.max); while it is full, "
+            + "no more requests of that client are accepted. auto is 16m, or more if wal.record.max needs it.")
         .cost("Each client takes this much memory once its ring has wrapped around."));
 
     /** The maximum number of commands in flight per client. */
@@ -351,13 +357,14 @@ public final class ConfigKeys {
 
     /** The length of the Aeron term buffer that carries log entries to a member. */
     public static final ConfigKey CLUSTER_LOG_TERM = register(ConfigKey.size("cluster.log.term", "16m").between("64k", "1g").powerOfTwo()
-        .doc("Length of the Aeron term buffer that carries entries to a member; the largest message is an eighth of it, at most 16m.")
+        .auto().doc("Length of the Aeron term buffer that carries entries to a member; the largest message is an eighth of it, at most 16m. auto "
+            + "is 16m, or more if wal.record.max needs it.")
         .cost("Each pair of members uses three such buffers on each side."));
 
     /** The maximum UDP payload that a member sends. */
     public static final ConfigKey CLUSTER_MTU = register(ConfigKey.integer("cluster.mtu", "0").between("0", "65504")
-        .doc("Longest UDP payload that this member sends, a multiple of 32 from 512 on; 0 takes 8192 on the loopback and elsewhere 1216, which " +
-            "fits a path MTU of 1280. Term buffers grow to hold eight datagrams.")
+        .auto().doc("Longest UDP payload that this member sends, a multiple of 32 from 512 on; auto and 0 mean 8192 on the loopback and elsewhere "
+            + "1216, which fits a path MTU of 1280. Term buffers grow to hold eight datagrams.")
         .cost("Longer datagrams raise throughput (1440 fits plain Ethernet), but replication stalls on a path that drops them."));
 
     /** The local address that a member listens on, if it differs from its address in the member list. */

@@ -1,6 +1,5 @@
 package io.cairn.engine.config;
 
-import io.cairn.engine.config.EffectiveConfiguration.Layer;
 import org.agrona.SystemUtil;
 
 import java.util.ArrayList;
@@ -131,7 +130,7 @@ final class ConfigValidator {
         }
         if (chosen(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes()) {
             doubts.add(given(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
-                LimitedDefaults.written(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
+                AutoValues.written(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
         }
         final boolean neverSnapshots = configuration.integer(SNAPSHOT_TRIGGER_ENTRIES) == 0 && configuration.sizeBytes(SNAPSHOT_TRIGGER_BYTES) == 0 &&
             configuration.decimal(SNAPSHOT_TRIGGER_RATIO) == 0 && configuration.durationNs(SNAPSHOT_TRIGGER_INTERVAL) == 0;
@@ -149,7 +148,7 @@ final class ConfigValidator {
     }
 
     private static boolean chosen(final EffectiveConfiguration configuration, final ConfigKey key) {
-        return configuration.setting(key).layer().compareTo(Layer.PROFILE) > 0;
+        return configuration.setting(key).isSetByUser();
     }
 
     private static void refuseCluster(final EffectiveConfiguration configuration) {

@@ -113,6 +113,7 @@ public final class ConfigurationBuilder {
         for (final String name : new TreeSet<>(profile.values().keySet())) {
             put(settings, name, new Setting(profile.values().get(name), "profile " + profile.name(), Layer.PROFILE));
         }
+        final Map<ConfigKey, Setting> unset = Map.copyOf(settings);
         for (final String name : fromFile.names()) {
             if (!PROFILE.equals(name) && !name.startsWith(NODE_PREFIX)) {
                 put(settings, name, new Setting(fromFile.written(name), "file " + path, Layer.FILE));
@@ -121,10 +122,11 @@ public final class ConfigurationBuilder {
         final List<String> warnings = putSystemProperties(settings);
         code.forEach((name, value) -> put(settings, name, new Setting(value.strip(), "code", Layer.CODE)));
 
+        // A key set to auto behaves as if the user had not set it in any layer.
+        settings.replaceAll((key, setting) -> key.isAuto(setting.value()) ? unset.get(key) : setting);
+
         final ProcessLimits given = limits == null ? ProcessLimits.current() : limits;
-        LimitedDefaults.apply(settings, given, Runtime.getRuntime().maxMemory());
-        BufferDefaults.apply(settings);
-        RetentionDefaults.apply(settings);
+        AutoValues.apply(settings, given, Runtime.getRuntime().maxMemory());
 
         final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings);
         ProfileFit.apply(configuration, settings);

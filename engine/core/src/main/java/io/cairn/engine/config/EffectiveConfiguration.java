@@ -34,6 +34,9 @@ public final class EffectiveConfiguration {
      * @param layer the layer that supplied the value.
      */
     public record Setting(String value, String origin, Layer layer) {
+        boolean isSetByUser() {
+            return layer.compareTo(Layer.PROFILE) > 0;
+        }
     }
 
     /** The sources of a value, in increasing precedence. */
@@ -164,6 +167,6 @@ public final class EffectiveConfiguration {
         return key.name() + " = " + (setting.value().isEmpty() ? "\"\"" : setting.value()) + "  (" + setting.origin() + ")\n" +
             "    " + key.doc() + "\n" +
             "    Cost: " + key.cost() + "\n" +
-            "    Takes: " + key.allowed() + "; default " + (key.defaultValue().isEmpty() ? "empty" : key.defaultValue()) + "\n";
+            "    Takes: " + key.allowed() + "; default " + key.defaultText() + "\n";
     }
 }

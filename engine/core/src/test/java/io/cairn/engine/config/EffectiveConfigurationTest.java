@@ -62,6 +62,29 @@ class EffectiveConfigurationTest {
         assertEquals("low-latency", Profile.named("LOW_LATENCY").name());
     }
 
+    @ParameterizedTest
+    @MethodSource("profiles")
+    void shouldTreatAutoAsNotSetEvenOverALowerLayer(final String profile) {
+        final EffectiveConfiguration unset = builder().profile(profile).conclude();
+        for (final ConfigKey key : ConfigKeys.all().stream().filter(each -> each.isAuto("auto")).toList()) {
+            system.clear();
+            system.setProperty("cairn." + key.name(), key.defaultValue());
+            final EffectiveConfiguration auto = builder().profile(profile).set(key, "AUTO").conclude();
+            ConfigKeys.all().forEach(other -> assertEquals(unset.setting(other), auto.setting(other), key + " changed " + other));
+            assertTrue(key.doc().matches(".*auto (is|and) " + key.defaultValue() + "\\b.*"), key.doc());
+        }
+    }
+
+    @Test
+    void shouldComputeAutoFromOtherKeysAndRefuseItWhereNothingIsComputed() {
+        final EffectiveConfiguration configuration = builder().set("snapshot.trigger.ratio", "0").set("snapshot.trigger.idle", "auto")
+            .set("snapshot.trigger.replay", "8s").set("wal.record.max", "4m").set("reply.ring.size", "auto").conclude();
+        assertEquals("0", configuration.text(ConfigKeys.SNAPSHOT_TRIGGER_IDLE));
+        assertEquals("8s", configuration.text(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY));
+        assertEquals("raised for wal.record.max", configuration.setting(ConfigKeys.REPLY_RING_SIZE).origin());
+        assertTrue(refusal(builder().set("snapshot.retain", "auto")).contains("snapshot.retain=auto is not"));
+    }
+
     @Test
     void shouldUseBalancedWhenNothingIsSaid() {
         final EffectiveConfiguration configuration = builder().conclude();
@@ -229,7 +252,7 @@ class EffectiveConfigurationTest {
             assertTrue(text.contains("\n" + configuration.explain(key)), key.name());
         }
         assertTrue(text.contains("wal.segment.size = 32m  (code)\n    " + ConfigKeys.WAL_SEGMENT_SIZE.doc() + "\n    Cost: "), text);
-        assertTrue(text.contains("    Takes: 64k to 1g, a power of two; default 64m\n"), text);
+        assertTrue(text.contains("    Takes: 64k to 1g, a power of two; default auto\n"), text);
     }
 
     @Test

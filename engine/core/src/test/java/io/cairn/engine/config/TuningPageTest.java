@@ -49,7 +49,7 @@ class TuningPageTest {
         text.append("The cost is in italics.\n\n");
         for (final ConfigKey key : ConfigKeys.all()) {
             final String allowed = key.allowed().replace(" to ", "\u2013").replace("0 = off", "0=off").replace("a power", "power");
-            text.append("* **`").append(key.name()).append('=').append(balanced.text(key)).append("`**");
+            text.append("* **`").append(key.name()).append('=').append(key.isAuto("auto") ? "auto" : balanced.text(key)).append("`**");
             text.append(List.of("true|false", "a text").contains(allowed) ? "" : " (" + allowed.replace('|', '/') + ")");
             text.append("<br>\n  ").append(key.doc()).append("None.".equals(key.cost()) ? "" : "<br>\n  *" + key.cost() + "*").append('\n');
         }

@@ -2,18 +2,20 @@ package io.cairn.engine.config;
 
 import io.cairn.engine.config.EffectiveConfiguration.Layer;
 import io.cairn.engine.config.EffectiveConfiguration.Setting;
+import org.agrona.BitUtil;
 import org.agrona.SystemUtil;
 
+import java.util.List;
 import java.util.Map;
 
 import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_READ_THREADS;
 import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
 
 /**
- * Lowers default and profile values to fit the process's memory and CPU limits, as in a container. Values set by the user are never changed.
+ * Computes the values of keys that are {@code auto}, from the process's limits and from other keys. Values set by the user are never changed.
  * {@link ProfileFit} does the same for threading and idle strategies.
  */
-final class LimitedDefaults {
+final class AutoValues {
     /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
     private static final long OVERHEAD_BYTES = 256L << 20;
     /** The page cache always gets at least 1 / SHARE_MIN of the memory limit. */
@@ -23,19 +25,21 @@ final class LimitedDefaults {
     private final Map<ConfigKey, Setting> settings;
     private final ProcessLimits limits;
 
-    private LimitedDefaults(final Map<ConfigKey, Setting> settings, final ProcessLimits limits) {
+    private AutoValues(final Map<ConfigKey, Setting> settings, final ProcessLimits limits) {
         this.settings = settings;
         this.limits = limits;
     }
 
     static void apply(final Map<ConfigKey, Setting> settings, final ProcessLimits limits, final long heapBytes) {
-        final LimitedDefaults defaults = new LimitedDefaults(settings, limits);
+        final AutoValues defaults = new AutoValues(settings, limits);
         if (limits.isMemoryLimited()) {
             defaults.limitCache(heapBytes);
         }
         if (limits.cores() < limits.machineCores()) {
             defaults.limitReadThreads();
         }
+        defaults.fitLargestRecord();
+        defaults.yieldToUserRetention();
     }
 
     /**
@@ -49,13 +53,44 @@ final class LimitedDefaults {
 
     private void limitReadThreads() {
         final String origin = "limit of " + ThreadChoice.coresText(limits.cores());
-        if (SNAPSHOT_READ_THREADS.parseLong(settings.get(SNAPSHOT_READ_THREADS).value()) > limits.cores()) {
+        if (number(SNAPSHOT_READ_THREADS) > limits.cores()) {
             put(SNAPSHOT_READ_THREADS, Integer.toString(limits.cores()), origin);
         }
     }
 
+    /** Raises the sizes of segments, rings and term buffers to fit the largest record. */
+    private void fitLargestRecord() {
+        final long recordBytesMax = number(ConfigKeys.WAL_RECORD_MAX);
+        raise(ConfigKeys.WAL_SEGMENT_SIZE, ConfigValidator.segmentBytesMin(recordBytesMax));
+        for (final ConfigKey key : List.of(ConfigKeys.INGRESS_RING_SIZE, ConfigKeys.REPLY_RING_SIZE, ConfigKeys.CLUSTER_LOG_TERM)) {
+            raise(key, ConfigValidator.ringBytesMin(recordBytesMax));
+        }
+    }
+
+    private void raise(final ConfigKey key, final long bytesMin) {
+        if (number(key) < bytesMin) {
+            put(key, SystemUtil.formatSize(BitUtil.findNextPositivePowerOfTwo(bytesMin)), "raised for " + ConfigKeys.WAL_RECORD_MAX);
+        }
+    }
+
+    /** Disables defaults that would override the user's choice of log retention or snapshot triggers. */
+    private void yieldToUserRetention() {
+        if (settings.get(ConfigKeys.LOG_TRAILING_ENTRIES).isSetByUser()) {
+            put(ConfigKeys.LOG_TRAILING_BYTES_MAX, "0", "off because " + ConfigKeys.LOG_TRAILING_ENTRIES + " is set");
+        }
+        // A user who disables the ratio wants snapshots only at their own limits or schedule.
+        if (Double.parseDouble(settings.get(ConfigKeys.SNAPSHOT_TRIGGER_RATIO).value()) == 0) {
+            List.of(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY, ConfigKeys.SNAPSHOT_TRIGGER_IDLE, ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT)
+                .forEach(key -> put(key, "0", "off because " + ConfigKeys.SNAPSHOT_TRIGGER_RATIO + " is off"));
+        }
+    }
+
+    private long number(final ConfigKey key) {
+        return key.parseLong(settings.get(key).value());
+    }
+
     private void put(final ConfigKey key, final String value, final String origin) {
-        if (settings.get(key).layer().compareTo(Layer.PROFILE) <= 0) {
+        if (!settings.get(key).isSetByUser()) {
             settings.put(key, new Setting(value, origin, Layer.PROFILE));
         }
     }
