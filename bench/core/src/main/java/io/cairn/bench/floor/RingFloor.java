@@ -8,6 +8,7 @@ import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 
 /**
  * Baseline for any reply from another thread: the round trip of one message between two busy-spinning threads over two Agrona one-to-one ring
@@ -57,7 +58,7 @@ public final class RingFloor {
 
     private void besideEcho(final Runnable measurement) {
         isRunning = true;
-        final Thread echo = new Thread(this::echo, "ring-floor-echo");
+        final Thread echo = new Thread(() -> echo(requests, replies, () -> isRunning), "ring-floor-echo");
         echo.setDaemon(true);
         echo.start();
         try {
@@ -112,13 +113,14 @@ public final class RingFloor {
         received = 0;
     }
 
-    private void echo() {
+    /** Copies each request to {@code replies}, spinning while idle, until {@code isRunning} returns false. */
+    public static void echo(final OneToOneRingBuffer requests, final OneToOneRingBuffer replies, final BooleanSupplier isRunning) {
         final MessageHandler onRequest = (type, buffer, index, length) -> {
             while (!replies.write(type, buffer, index, length)) {
                 Thread.onSpinWait();
             }
         };
-        while (isRunning) {
+        while (isRunning.getAsBoolean()) {
             if (requests.read(onRequest, 1) == 0) {
                 Thread.onSpinWait();
             }

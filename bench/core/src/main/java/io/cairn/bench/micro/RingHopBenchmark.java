@@ -1,5 +1,6 @@
 package io.cairn.bench.micro;
 
+import io.cairn.bench.floor.RingFloor;
 import org.agrona.concurrent.MessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
@@ -46,22 +47,9 @@ public class RingHopBenchmark {
     @Setup
     public void start() {
         isRunning = true;
-        echo = new Thread(this::echo, "ring-hop-echo");
+        echo = new Thread(() -> RingFloor.echo(requests, replies, () -> isRunning), "ring-hop-echo");
         echo.setDaemon(true);
         echo.start();
-    }
-
-    private void echo() {
-        final MessageHandler onRequest = (type, buffer, index, length) -> {
-            while (!replies.write(type, buffer, index, length)) {
-                Thread.onSpinWait();
-            }
-        };
-        while (isRunning) {
-            if (requests.read(onRequest, 1) == 0) {
-                Thread.onSpinWait();
-            }
-        }
     }
 
     @TearDown
