@@ -16,7 +16,6 @@ import io.cairn.engine.pipeline.ThreadEnd;
 import io.cairn.engine.pipeline.clock.ClockNotice;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
-import io.cairn.engine.pipeline.link.EngineStatistics.AgentRole;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.status.AgentKind;
@@ -294,16 +293,14 @@ public final class EngineMonitor implements AutoCloseable {
     }
 
     private void sampleCache(final PageCache cache) {
-        if (cache != null) {
-            final long misses = cache.missCount();
-            final long hits = Math.max(cache.hitCount(), counters.counter(EngineCounter.CACHE_HITS).get());
-            set(EngineCounter.CACHE_LIMIT, cache.capacityBytes());
-            set(EngineCounter.CACHE_USED, cache.usedBytes());
-            set(EngineCounter.CACHE_DIRTY, cache.dirtyBytes());
-            set(EngineCounter.CACHE_HITS, hits);
-            set(EngineCounter.CACHE_MISSES, misses);
-            set(EngineCounter.CACHE_HIT_PERCENT, misses == 0 ? 100 : StorageMetrics.percent(hits, hits + misses));
-        }
+        final long misses = cache.missCount();
+        final long hits = Math.max(cache.hitCount(), counters.counter(EngineCounter.CACHE_HITS).get());
+        set(EngineCounter.CACHE_LIMIT, cache.capacityBytes());
+        set(EngineCounter.CACHE_USED, cache.usedBytes());
+        set(EngineCounter.CACHE_DIRTY, cache.dirtyBytes());
+        set(EngineCounter.CACHE_HITS, hits);
+        set(EngineCounter.CACHE_MISSES, misses);
+        set(EngineCounter.CACHE_HIT_PERCENT, misses == 0 ? 100 : StorageMetrics.percent(hits, hits + misses));
     }
 
     private void sampleFallbacks() {
@@ -468,7 +465,7 @@ public final class EngineMonitor implements AutoCloseable {
         private final AtomicCounter forceTime;
         private final AtomicCounter forceTimeMax;
         private final LatencyHistogram fsyncTimes = new LatencyHistogram();
-        private final AtomicCounter[] dutyCycleMax = new AtomicCounter[AgentRole.values().length];
+        private final AtomicCounter[] dutyCycleMax = new AtomicCounter[AgentKind.values().length];
         /** Assigned before the agents start, which makes it visible to their threads. */
         private SnapshotUpkeep upkeep;
         /** The reason for the snapshot in progress. Owned by the Snapshotter's thread. */
@@ -484,8 +481,8 @@ public final class EngineMonitor implements AutoCloseable {
             forcedEntries = counters.counter(EngineCounter.FORCED_ENTRIES);
             forceTime = counters.counter(EngineCounter.FORCE_TIME);
             forceTimeMax = counters.counter(EngineCounter.FORCE_TIME_MAX);
-            for (final AgentRole role : AgentRole.values()) {
-                dutyCycleMax[role.ordinal()] = counters.dutyCycleMax(AgentKind.valueOf(role.name()));
+            for (final AgentKind agent : AgentKind.values()) {
+                dutyCycleMax[agent.ordinal()] = counters.dutyCycleMax(agent);
             }
         }
 
@@ -572,8 +569,8 @@ public final class EngineMonitor implements AutoCloseable {
         }
 
         @Override
-        public void onDutyCycleMax(final AgentRole role, final long durationNs) {
-            dutyCycleMax[role.ordinal()].proposeMaxRelease(durationNs);
+        public void onDutyCycleMax(final AgentKind agent, final long durationNs) {
+            dutyCycleMax[agent.ordinal()].proposeMaxRelease(durationNs);
         }
     }
 }

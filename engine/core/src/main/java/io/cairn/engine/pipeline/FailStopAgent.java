@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.status.AgentKind;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;
 import org.agrona.concurrent.NanoClock;
@@ -15,7 +16,7 @@ final class FailStopAgent implements Agent {
     private final Agent delegate;
     private final EngineFailure failure;
     private final EngineStatistics statistics;
-    private final EngineStatistics.AgentRole role;
+    private final AgentKind role;
     private final NanoClock clock;
     private final int timedEvery;
     /** Preallocated, because the failure may be a full heap. */
@@ -24,12 +25,7 @@ final class FailStopAgent implements Agent {
     private long cycleMaxNs;
 
     /** @param timedEvery one in this many duty cycles is timed. Sampling spares application threads the cost of reading the clock. */
-    FailStopAgent(
-        final Agent delegate,
-        final AgentReports reports,
-        final EngineStatistics.AgentRole role,
-        final NanoClock clock,
-        final int timedEvery) {
+    FailStopAgent(final Agent delegate, final AgentReports reports, final AgentKind role, final NanoClock clock, final int timedEvery) {
         this.delegate = delegate;
         this.role = role;
         this.clock = clock;

@@ -12,7 +12,6 @@ import io.cairn.engine.pipeline.applier.ApplierAgent;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.EngineStatistics.AgentRole;
 import io.cairn.engine.pipeline.link.GaugingIdleStrategy;
 import io.cairn.engine.pipeline.link.LoadGauge;
 import io.cairn.engine.pipeline.link.Wakeup;
@@ -20,6 +19,7 @@ import io.cairn.engine.pipeline.link.WakeupIdleStrategy;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
 import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
 import io.cairn.engine.pipeline.syncer.SyncerAgent;
+import io.cairn.engine.status.AgentKind;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.wal.SegmentAllocator;
 import org.agrona.concurrent.Agent;
@@ -106,12 +106,12 @@ final class Threading {
         if (!settings.backgroundThreads()) {
             return invoked(new HandDrivenAgents(settings, sequencer, applier, syncer, allocator, snapshotter));
         }
-        add(Thread.MIN_PRIORITY, failStop(allocator, AgentRole.ALLOCATOR),
+        add(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
             new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
-        add(Thread.MIN_PRIORITY, failStop(snapshotter, AgentRole.SNAPSHOTTER), new WakeupIdleStrategy(
+        add(Thread.MIN_PRIORITY, failStop(snapshotter, AgentKind.SNAPSHOTTER), new WakeupIdleStrategy(
             snapshotter.wakeup(), configuration.choice(ConfigKeys.IDLE_SNAPSHOTTER, IdleKind.class), snapshotter::parkNs));
         if (isSyncerThreaded()) {
-            add(Thread.NORM_PRIORITY, failStop(syncer, AgentRole.SYNCER), syncerIdle(syncer));
+            add(Thread.NORM_PRIORITY, failStop(syncer, AgentKind.SYNCER), syncerIdle(syncer));
         }
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
             sequencerWakeup,
@@ -126,14 +126,14 @@ final class Threading {
         final FailStopAgent callerAgent = mode == ThreadingMode.INVOKER || mode == ThreadingMode.CALLERS ? invoked(combined) : null;
         switch (mode) {
             case INVOKER -> { }
-            case SINGLE, SHARED -> addReplying(failStop(combined, AgentRole.SEQUENCER), path, gauging);
+            case SINGLE, SHARED -> addReplying(failStop(combined, AgentKind.SEQUENCER), path, gauging);
             case CALLERS -> addReplying(new CombinerAgent(callerAgent, combinerLock, sequencerIdle, park), path, gauging);
             default -> {
-                addReplying(failStop(applier, AgentRole.APPLIER), path, new WakeupIdleStrategy(
+                addReplying(failStop(applier, AgentKind.APPLIER), path, new WakeupIdleStrategy(
                     applierWakeup,
                     configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
                     new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(gauge));
-                addReplying(failStop(sequencer, AgentRole.SEQUENCER), path, gauging);
+                addReplying(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
             }
         }
         return callerAgent;
@@ -172,12 +172,12 @@ final class Threading {
         threads.add(new AgentThread(agent, idleStrategy, reports.failure(), priority));
     }
 
-    private FailStopAgent failStop(final Agent agent, final AgentRole role) {
+    private FailStopAgent failStop(final Agent agent, final AgentKind role) {
         return new FailStopAgent(agent, reports, role, settings.nanoClock(), 1);
     }
 
     private FailStopAgent invoked(final Agent agent) {
-        return new FailStopAgent(agent, reports, AgentRole.SEQUENCER, settings.nanoClock(), INVOKED_TIMED_EVERY);
+        return new FailStopAgent(agent, reports, AgentKind.SEQUENCER, settings.nanoClock(), INVOKED_TIMED_EVERY);
     }
 
     private boolean parks(final ConfigKey key) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.status.AgentKind;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.plan.Reason;
 
@@ -64,19 +65,5 @@ public interface EngineStatistics {
     }
 
     /** An agent's duty cycle has taken longer than any before it. */
-    void onDutyCycleMax(AgentRole role, long durationNs);
-
-    /** The agents whose duty cycles are measured. */
-    enum AgentRole {
-        /** Orders commands and appends them to the log. */
-        SEQUENCER,
-        /** Fsyncs the log. */
-        SYNCER,
-        /** Applies committed entries to the state. */
-        APPLIER,
-        /** Writes snapshots. */
-        SNAPSHOTTER,
-        /** Preallocates log segments. */
-        ALLOCATOR
-    }
+    void onDutyCycleMax(AgentKind agent, long durationNs);
 }
