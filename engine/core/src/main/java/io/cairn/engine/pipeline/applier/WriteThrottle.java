@@ -35,7 +35,7 @@ final class WriteThrottle {
     private final PipelinePositions positions;
     private final NanoClock clock;
     private final Span stall = new Span(Operation.WRITE_STALL);
-    /** Null if all pages are in memory. */
+    /** Null while the state is rebuilt from an empty one, which no snapshot can relieve. */
     private PageCache cache;
     private long dirtyBytesBefore;
     private long dirtyBytesMax;
