@@ -1,20 +1,15 @@
 package io.cairn.fsm;
 
-import io.cairn.fsm.page.BTreeCursor;
-import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.ReadTree;
 import io.cairn.fsm.page.TableConsumer;
-import io.cairn.fsm.page.ValueView;
-import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 
 /** Provides read access to the user tables of a pinned state. Only one thread may use it at a time. */
 final class PinnedTables implements ReadTableSource {
     private final ReadTables tables;
     private final int defaultTableId;
-    private final Int2ObjectHashMap<PinnedTable> opened = new Int2ObjectHashMap<>();
+    private final Int2ObjectHashMap<ReadTable> opened = new Int2ObjectHashMap<>();
 
     PinnedTables(final ReadTables tables) {
         this.tables = tables;
@@ -27,7 +22,7 @@ final class PinnedTables implements ReadTableSource {
 
     @Override
     public ReadTable readTable(final int tableId) {
-        final PinnedTable table = opened.get(tableId);
+        final ReadTable table = opened.get(tableId);
         return table == null ? openTable(tableId) : table;
     }
 
@@ -63,42 +58,8 @@ final class PinnedTables implements ReadTableSource {
         if (tree == null) {
             return null;
         }
-        final PinnedTable table = new PinnedTable(tree);
+        final ReadTable table = new ReadTable(tree);
         opened.put(tableId, table);
         return table;
-    }
-
-    private static final class PinnedTable implements ReadTable {
-        private final ReadTree tree;
-        private BTreeCursor cursor;
-
-        private PinnedTable(final ReadTree tree) {
-            this.tree = tree;
-        }
-
-        @Override
-        public int get(
-            final DirectBuffer key, final int keyOffset, final int keyLength,
-            final MutableDirectBuffer target, final int targetOffset, final int capacity) {
-            return tree.get(key, keyOffset, keyLength, target, targetOffset, capacity);
-        }
-
-        @Override
-        public boolean find(final DirectBuffer key, final int keyOffset, final int keyLength, final ValueView view) {
-            return tree.find(key, keyOffset, keyLength, view);
-        }
-
-        @Override
-        public void expect(final LookupBatch lookups, final Bytes key) {
-            lookups.add(tree, key.buffer(), key.offset(), key.length());
-        }
-
-        @Override
-        public BTreeCursor cursor() {
-            if (cursor == null) {
-                cursor = tree.cursor();
-            }
-            return cursor;
-        }
     }
 }

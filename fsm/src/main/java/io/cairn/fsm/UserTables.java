@@ -1,13 +1,8 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.page.BTree;
-import io.cairn.fsm.page.BTreeCursor;
-import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.TableConsumer;
 import io.cairn.fsm.page.Tables;
-import io.cairn.fsm.page.ValueView;
-import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 
 /**
@@ -16,16 +11,16 @@ import org.agrona.collections.Int2ObjectHashMap;
  */
 final class UserTables implements ReadTableSource {
     private final Tables tables;
-    private final Int2ObjectHashMap<UserTable> named = new Int2ObjectHashMap<>();
-    private final UserTable defaultTable;
+    private final Int2ObjectHashMap<ReadTable> named = new Int2ObjectHashMap<>();
+    private final ReadTable defaultTable;
 
     UserTables(final Tables tables) {
         this.tables = tables;
         final BTree existing = tables.table(KeyValueStateMachine.DEFAULT_TABLE_NAME);
-        defaultTable = new UserTable(existing == null ? tables.create(KeyValueStateMachine.DEFAULT_TABLE_NAME) : existing);
+        defaultTable = new ReadTable(existing == null ? tables.create(KeyValueStateMachine.DEFAULT_TABLE_NAME) : existing);
         tables.forEach((tableId, name, size) -> {
-            if (!isReserved(name) && tableId != defaultTable.tree.tableId()) {
-                named.put(tableId, new UserTable(tables.table(tableId)));
+            if (!isReserved(name) && tableId != defaultTable.live.tableId()) {
+                named.put(tableId, new ReadTable(tables.table(tableId)));
             }
         });
     }
@@ -37,22 +32,22 @@ final class UserTables implements ReadTableSource {
     /** Returns the tree for a table id as commands use it (0 for the default table), or null if there is no such table. */
     BTree tree(final int tableId) {
         if (tableId == KeyValueCommands.DEFAULT_TABLE) {
-            return defaultTable.tree;
+            return defaultTable.live;
         }
-        final UserTable table = named.get(tableId);
-        return table == null ? null : table.tree;
+        final ReadTable table = named.get(tableId);
+        return table == null ? null : table.live;
     }
 
     /**
      * Returns the user table with the given {@link BTree#tableId()}, which is the id that the expiry index stores, or null if the table was dropped.
      */
     BTree treeById(final int treeId) {
-        return treeId == defaultTable.tree.tableId() ? defaultTable.tree : tree(treeId);
+        return treeId == defaultTable.live.tableId() ? defaultTable.live : tree(treeId);
     }
 
     /** Returns the table id that commands use for a tree, which is 0 for the default table. */
     int idOf(final BTree tree) {
-        return tree == defaultTable.tree ? KeyValueCommands.DEFAULT_TABLE : tree.tableId();
+        return tree == defaultTable.live ? KeyValueCommands.DEFAULT_TABLE : tree.tableId();
     }
 
     @Override
@@ -92,7 +87,7 @@ final class UserTables implements ReadTableSource {
     /** Creates a table, which must not exist yet, and returns its id. */
     int create(final String name) {
         final BTree tree = tables.create(name);
-        named.put(tree.tableId(), new UserTable(tree));
+        named.put(tree.tableId(), new ReadTable(tree));
         return tree.tableId();
     }
 
@@ -100,40 +95,5 @@ final class UserTables implements ReadTableSource {
     void drop(final String name) {
         named.remove(tables.tableId(name));
         tables.drop(name);
-    }
-
-    /** A table's B-tree, with a single cursor that all queries reuse. */
-    private static final class UserTable implements ReadTable {
-        private final BTree tree;
-        private BTreeCursor cursor;
-
-        private UserTable(final BTree tree) {
-            this.tree = tree;
-        }
-
-        @Override
-        public int get(
-            final DirectBuffer key, final int keyOffset, final int keyLength,
-            final MutableDirectBuffer target, final int targetOffset, final int capacity) {
-            return tree.get(key, keyOffset, keyLength, target, targetOffset, capacity);
-        }
-
-        @Override
-        public boolean find(final DirectBuffer key, final int keyOffset, final int keyLength, final ValueView view) {
-            return tree.find(key, keyOffset, keyLength, view);
-        }
-
-        @Override
-        public void expect(final LookupBatch lookups, final Bytes key) {
-            lookups.add(tree, key.buffer(), key.offset(), key.length());
-        }
-
-        @Override
-        public BTreeCursor cursor() {
-            if (cursor == null) {
-                cursor = tree.cursor();
-            }
-            return cursor;
-        }
     }
 }
