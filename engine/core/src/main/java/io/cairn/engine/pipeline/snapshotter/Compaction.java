@@ -6,12 +6,6 @@ import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.SnapshotHistory;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-
 /**
  * Runs a compaction that a user has requested. It takes a snapshot, has the store rewrite that snapshot and its fallback without dead pages, and
  * waits until the old files and log segments are deleted. Requests that arrive during a compaction share the next one. Each step is an ordinary
@@ -23,12 +17,12 @@ final class Compaction {
     private static final CompactionStatus NOT_BEGUN = new CompactionStatus(0, 0, 0, 0);
     private static final long STATUS_STEP_BYTES = 1 << 20;
 
+    final PendingRequests<CompactionStatus> requests = new PendingRequests<>();
+
     private final NodeStorage storage;
     private final SnapshotStore store;
     private final SnapshotHistory history;
     private final LogRelease release;
-    private final Queue<CompletableFuture<CompactionStatus>> requests = new ConcurrentLinkedQueue<>();
-    private final List<CompletableFuture<CompactionStatus>> waiting = new ArrayList<>();
     private long index;
     private long writtenBytesBefore;
     private long diskBytesBefore;
@@ -43,20 +37,13 @@ final class Compaction {
         store = storage.snapshots();
     }
 
-    /** Queues a compaction request. Any thread may call this. */
-    CompletableFuture<CompactionStatus> request() {
-        final CompletableFuture<CompactionStatus> future = new CompletableFuture<>();
-        requests.add(future);
-        return future;
-    }
-
     /** Returns the progress of the running compaction, or the result of the last one. Any thread may call this. */
     CompactionStatus status() {
         return status;
     }
 
     boolean isRunning() {
-        return !waiting.isEmpty();
+        return requests.isWaiting();
     }
 
     /** Returns true while the compaction is waiting for compacted log segments to be deleted. */
@@ -67,7 +54,7 @@ final class Compaction {
     /** Advances the compaction by one step. Must not be called while a snapshot is being written or received. */
     int doWork(final long appliedIndex) {
         if (!isRunning()) {
-            return requests.isEmpty() || !release.beginCompaction() ? 0 : begin(appliedIndex);
+            return !requests.hasQueued() || !release.beginCompaction() ? 0 : begin(appliedIndex);
         }
         if (store.errorCount() != errorsBefore) {
             fail(new SnapshotException("the compaction failed, and no data was lost: " + store.lastError()));
@@ -90,15 +77,12 @@ final class Compaction {
         status = new CompactionStatus(writtenBytes, writtenBytes, diskBytesBefore, diskBytes());
         store.upkeep().compact(0);
         release.endCompaction();
-        waiting.forEach(future -> future.complete(status));
-        waiting.clear();
+        requests.complete(status);
         return 1;
     }
 
     private int begin(final long appliedIndex) {
-        for (CompletableFuture<CompactionStatus> request = requests.poll(); request != null; request = requests.poll()) {
-            waiting.add(request);
-        }
+        requests.accept();
         index = appliedIndex;
         isReleasing = false;
         writtenBytesBefore = store.upkeep().writtenBytes();
@@ -126,15 +110,7 @@ final class Compaction {
         if (isRunning()) {
             store.upkeep().compact(0);
             release.endCompaction();
-            waiting.forEach(future -> future.completeExceptionally(cause));
-            waiting.clear();
-        }
-    }
-
-    /** Fails the requests that have not started. Any thread may call this once the Snapshotter has stopped. */
-    void refuseRequests(final SnapshotException cause) {
-        for (CompletableFuture<CompactionStatus> request = requests.poll(); request != null; request = requests.poll()) {
-            request.completeExceptionally(cause);
+            requests.fail(cause);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.engine.storage.LogRetention;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
@@ -24,8 +25,8 @@ import io.cairn.snapshot.plan.SnapshotHistory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Collects the {@link Planner}'s measurements in every duty cycle and computes the plan, which {@link SnapshotterAgent} carries out. Runs on the
- * Snapshotter, unless a method allows any thread.
+ * Connects the {@link Planner} to the node: in every duty cycle it collects the measurements, computes the plan and applies the plan's limits.
+ * {@link SnapshotterAgent} carries out the plan's action. Runs on the Snapshotter, unless a method allows any thread.
  */
 final class SnapshotSchedule {
     private static final long UNIT_BYTES = 4 << 20;
@@ -38,12 +39,11 @@ final class SnapshotSchedule {
 
     final SnapshotHistory history;
     final ReplayEstimate replay;
-    /** The planner's input. The agent sets the fields that only it knows before calling {@link #plan}. */
+    /** The planner's input. The agent sets the fields that only it knows before calling {@link #replan}. */
     final Measurements now = new Measurements();
-    /** The applied log bytes at the last {@link #plan}. The write limits of the plan are relative to this position. */
-    long logBytes;
+    /** The planner's output, which each {@link #replan} overwrites. */
+    final Plan plan = new Plan();
 
-    private final Plan plan = new Plan();
     private final PlanLimits limits;
     private final NodeStorage storage;
     private final SnapshotStore store;
@@ -53,6 +53,8 @@ final class SnapshotSchedule {
     private final long idleLogBytesMax;
     private final long idleNs;
 
+    /** The applied log bytes at the last {@link #replan}. The write limits of the plan are relative to this position. */
+    private long logBytes;
     private long activeNs;
     private long activeLogBytes;
     private long measuredBytes = -1;
@@ -105,12 +107,12 @@ final class SnapshotSchedule {
     }
 
     /**
-     * Updates the measurements and returns the plan, which is valid until the next call.
+     * Updates the measurements and the plan.
      *
      * @param snapshotIndex the index that a snapshot would have if it started now.
      * @param writer the writer of the snapshot in progress, or null.
      */
-    Plan plan(final long nowNs, final long snapshotIndex, final SnapshotWriter writer) {
+    void replan(final long nowNs, final long snapshotIndex, final SnapshotWriter writer) {
         logBytes = positions.appliedBytes.get();
         measureState(nowNs);
         history.newest(store.newestIndex());
@@ -129,8 +131,25 @@ final class SnapshotSchedule {
         volume.measure(nowNs, now, plan);
 
         Planner.plan(limits, now, plan);
+    }
 
-        return plan;
+    /**
+     * Passes the plan's limits to the store, the Applier and the log's segment allocator.
+     *
+     * @param isReleasing true while a requested compaction waits for log segments to be deleted.
+     */
+    void applyLimits(final boolean isReleasing) {
+        volume.apply(now, plan);
+        store.upkeep().unthrottle(plan.isUnthrottled);
+        store.warming(replay.isWorthWarming());
+        final WriteLimit limit = positions.writeLimit;
+        limit.reason = plan.slowReason;
+        limit.horizonNs = plan.horizonNs;
+        limit.roomBytesMin = plan.slowRoomBytesMin;
+        limit.untilBytes = logBytes + plan.slowUntilBytes;
+        limit.fromBytes = logBytes + plan.slowAfterBytes;
+        storage.log().allocator().trim(now.isIdle || plan.isShortOfSpace || isReleasing);
+        storage.log().allocator().spareMemory(store.exceedsMemory());
     }
 
     private void measureState(final long nowNs) {

@@ -18,30 +18,21 @@ import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
-import io.cairn.engine.pipeline.link.WriteLimit;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
-import io.cairn.snapshot.plan.Reason;
 import io.cairn.snapshot.plan.SnapshotHistory;
-import io.cairn.telemetry.Operation;
-import io.cairn.telemetry.Span;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
-import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
 
@@ -51,19 +42,10 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
- * Carries out the {@link Plan}: asks the Applier to capture the state, writes the snapshot in the background, and asks the Syncer to compact the log.
- *
- * <p>Crash safety: the log is fsynced up to the snapshot's index before writing starts, at every durability level, so a snapshot is never ahead of
- * its log. A single rename publishes the snapshot. Only then is the log compacted, up to the index that the store no longer needs. A crash between
- * these two steps leaves extra log, which the next start compacts.
- *
- * <p>A failed snapshot does not stop the node. The log is kept, the error is counted, and the snapshot is retried after a backoff.
+ * Runs the background work on snapshots, as the {@link Plan} directs. At most one of {@link LocalSnapshots}, {@link ReceivedSnapshots} and
+ * {@link StateRebuild} is active at a time. Compaction, retention and scrubbing run while none is.
  */
 public final class SnapshotterAgent implements Agent {
-    private enum State {
-        IDLE, CAPTURING, FORCING, WRITING, REBUILDING
-    }
-
     private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     /** A received snapshot is verified and restored at this multiple of the transfer rate, which leaves CPU for the log and other members. */
     private static final int INSTALL_RATE_FACTOR = 4;
@@ -77,34 +59,30 @@ public final class SnapshotterAgent implements Agent {
     private final SnapshotHandover handover;
     /** Captures the state for incremental snapshots that are sent to peers. */
     private final SnapshotHandover incrementHandover;
-    private final SyncerRequests syncerRequests;
     private final WriteAheadLog log;
     private final PipelinePositions positions;
     private final NodeStorage storage;
     private final EngineFailure failure;
-    private final boolean isIncremental;
     private final boolean hasCustomMachine;
     /**
      * True if a snapshot may exceed its rate limit to save memory. False if commits wait for fsyncs, or if the user or a profile has set the rate.
      */
     private final boolean exceedsRateToSaveMemory;
-    private final Wakeup applierWakeup;
-    private final EpochClock epochClock;
     private final NanoClock nanoClock;
     private final EngineStatistics statistics;
-    private final SimulationHooks hooks;
     private final Scrubber scrubber;
     private final OutcomeWriter outcomes;
     private final VolumeUpkeep volume;
     private final PlannedCompaction plannedCompaction;
     private final SnapshotSchedule schedule;
+    private final Plan plan;
     private final LogRelease release;
     private final Compaction compaction;
-    private final CacheUpkeep cache;
+    private final LocalSnapshots local;
+    private final StateRebuild rebuild;
     private final Pacer pause;
     private final BackgroundPark park;
     private final Wakeup wakeup = new Wakeup(true);
-    private final SnapshotDemands demands = new SnapshotDemands();
 
     /** Null on a single node. */
     private final Transfers transfers;
@@ -114,15 +92,8 @@ public final class SnapshotterAgent implements Agent {
     /** Null unless the node runs on the system clock. */
     private final SleepWatch sleepWatch;
 
-    private final Span span = new Span(Operation.SNAPSHOT);
-
-    private State state = State.IDLE;
-    private Reason reason = Reason.NONE;
-    private SnapshotWriter writer;
+    private boolean isRebuilding;
     private boolean hasTransferred;
-    private Plan plan = new Plan();
-    private long begunNs;
-    private int formatVersionMax;
     private long nextTidyNs;
     /** True while the log does not continue the state, so that a snapshot from a peer is needed. */
     private volatile boolean isIncomplete;
@@ -148,19 +119,14 @@ public final class SnapshotterAgent implements Agent {
         final EffectiveConfiguration configuration = settings.configuration();
         this.storage = storage;
         this.positions = positions;
-        syncerRequests = syncer;
         handover = applier.snapshot();
         incrementHandover = applier.increment();
-        applierWakeup = applier.wakeup();
         final PipelineCounts counts = reports.counts();
         statistics = reports.statistics();
         failure = reports.failure();
-        hooks = settings.hooks();
         store = storage.snapshots();
         log = storage.log();
-        epochClock = settings.epochClock();
         nanoClock = settings.nanoClock();
-        isIncremental = configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
         hasCustomMachine = !(storage.state().machine() instanceof KeyValueStateMachine);
         exceedsRateToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
@@ -176,14 +142,17 @@ public final class SnapshotterAgent implements Agent {
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
             positions, reports, received, received::incrementBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
-        release = new LogRelease(configuration, log, store, syncerRequests, logNeededFrom);
-        volume = new VolumeUpkeep(settings, storage, release, syncerRequests, logNeededFrom, positions, statistics);
+        release = new LogRelease(configuration, log, store, syncer, logNeededFrom);
+        volume = new VolumeUpkeep(settings, storage, release, syncer, logNeededFrom, positions, statistics);
         schedule = new SnapshotSchedule(settings, storage, volume, positions, counts);
         history = schedule.history;
+        plan = schedule.plan;
         plannedCompaction = new PlannedCompaction(store, statistics);
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
-        cache = new CacheUpkeep(storage, positions, syncer, applier, statistics);
+        rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
         compaction = new Compaction(storage, history, release);
+        local = new LocalSnapshots(
+            settings, storage, positions, syncer, applier, statistics, schedule, outcomes, release, compaction, this::onPublished);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
@@ -210,12 +179,7 @@ public final class SnapshotterAgent implements Agent {
      * Requests a snapshot now. The future completes with the published manifest, or exceptionally if the snapshot fails. Any thread may call this.
      */
     public CompletableFuture<SnapshotManifest> demand() {
-        final CompletableFuture<SnapshotManifest> future = demands.add();
-        wakeup.signal();
-        if (closed) {
-            refuseDemands();
-        }
-        return future;
+        return submit(local.demands);
     }
 
     /**
@@ -223,7 +187,11 @@ public final class SnapshotterAgent implements Agent {
      * this.
      */
     public CompletableFuture<CompactionStatus> compact() {
-        final CompletableFuture<CompactionStatus> future = compaction.request();
+        return submit(compaction.requests);
+    }
+
+    private <T> CompletableFuture<T> submit(final PendingRequests<T> requests) {
+        final CompletableFuture<T> future = requests.add();
         wakeup.signal();
         if (closed) {
             refuseDemands();
@@ -267,7 +235,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns how long this agent's thread may park after a duty cycle without work. */
     public long parkNs() {
-        final boolean isBusy = state != State.IDLE || received.isActive() || isIncomplete || hasTransferred ||
+        final boolean isBusy = !isIdle() || received.isActive() || isIncomplete || hasTransferred ||
             transfers != null && transfers.isActive() ||
             storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || plan.isShortOfSpace && !plan.isFull || compaction.isRunning();
         hasTransferred = false;
@@ -294,43 +262,40 @@ public final class SnapshotterAgent implements Agent {
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && pause.allows(nowNs);
         final int released = mayRelease ? pause.charge(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
-        return work + released + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + switch (state) {
-            case IDLE -> received.isActive() ? received.doWork(nowNs, pause) : cache.beginRebuild(nowNs) ? rebuild(nowNs) : decide(nowNs);
-            case REBUILDING -> rebuild(nowNs);
-            case CAPTURING -> awaitCapture();
-            case FORCING -> awaitDurable();
-            case WRITING -> pause.allows(nowNs) ? pause.charge(nowNs, write(nowNs)) : 0;
-        };
+        return work + released + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
+    }
+
+    private int step(final long nowNs) {
+        if (local.isActive()) {
+            return local.doWork(nowNs, pause);
+        }
+        if (isRebuilding) {
+            return awaitRebuild(nowNs);
+        }
+        return received.isActive() ? received.doWork(nowNs, pause) : rebuild.begin(nowNs) ? awaitRebuild(nowNs) : decide(nowNs);
+    }
+
+    private boolean isIdle() {
+        return !local.isActive() && !isRebuilding;
     }
 
     private void replan(final long nowNs) {
-        if (state == State.IDLE) {
+        if (isIdle()) {
             takeDemands();
-            cache.forgetFailure(positions.applied.get());
+            // Snapshots no longer count as failing once there is nothing left to write.
+            if (positions.snapshotsFailing.get() != 0 && positions.applied.get() <= store.newestIndex()) {
+                positions.snapshotsFailing.set(0);
+            }
         }
         final Measurements now = schedule.now;
         now.isClosing = isClosing;
         now.isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
         now.isFallbackNeeded = isClosing || isReceiving() || store.newestIndex() > positions.applied.get() || volume.hasFailedToVerify(nowNs);
-        now.writingNs = nowNs - begunNs;
-        now.hasTooManyCopies = state == State.WRITING && exceedsRateToSaveMemory && cache.hasTooManyCopies();
+        now.writingNs = nowNs - local.begunNs();
+        now.hasTooManyCopies = local.writer() != null && exceedsRateToSaveMemory && local.hasTooManyCopies();
         plannedCompaction.measure(nowNs, now, plan.continuesCompaction, compaction.isRunning());
-        plan = schedule.plan(nowNs, cache.snapshotIndex(), writer);
-        applyLimits(now);
-    }
-
-    private void applyLimits(final Measurements now) {
-        volume.apply(now, plan);
-        store.upkeep().unthrottle(plan.isUnthrottled);
-        store.warming(schedule.replay.isWorthWarming());
-        final WriteLimit limit = positions.writeLimit;
-        limit.reason = plan.slowReason;
-        limit.horizonNs = plan.horizonNs;
-        limit.roomBytesMin = plan.slowRoomBytesMin;
-        limit.untilBytes = schedule.logBytes + plan.slowUntilBytes;
-        limit.fromBytes = schedule.logBytes + plan.slowAfterBytes;
-        log.allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
-        log.allocator().spareMemory(store.exceedsMemory());
+        schedule.replan(nowNs, rebuild.snapshotIndex(), local.writer());
+        schedule.applyLimits(compaction.isReleasing());
         if (transfers != null) {
             transfers.limitIncrements(plan.temporaryBytesMax);
         }
@@ -344,10 +309,10 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private void takeDemands() {
-        demands.accept();
+        local.demands.accept();
         // Renew the request while callers are waiting. The history drops it if there is nothing to write, for example while a received snapshot is
         // ahead of the state.
-        if (transfers != null && transfers.takeSnapshotWanted() || demands.isWaiting()) {
+        if (transfers != null && transfers.takeSnapshotWanted() || local.demands.isWaiting()) {
             history.demand();
         }
     }
@@ -357,21 +322,21 @@ public final class SnapshotterAgent implements Agent {
         history.demand();
     }
 
-    private int rebuild(final long nowNs) {
-        final boolean isOver = cache.endRebuild();
+    private int awaitRebuild(final long nowNs) {
+        final boolean isOver = rebuild.end();
         if (isOver) {
             schedule.onRestored(storage.state(), nowNs);
         }
-        state = isOver ? State.IDLE : State.REBUILDING;
-        isIncomplete = cache.isIncomplete();
+        isRebuilding = !isOver;
+        isIncomplete = rebuild.isIncomplete();
         return isOver ? 1 : 0;
     }
 
     private int decide(final long nowNs) {
         final long applied = positions.applied.get();
-        if (demands.isWaiting() && applied == store.newestIndex()) {
-            store.newest().ifPresentOrElse(demands::complete,
-                () -> demands.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
+        if (local.demands.isWaiting() && applied == store.newestIndex()) {
+            store.newest().ifPresentOrElse(local.demands::complete,
+                () -> local.demands.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
             return 1;
         }
         if (!isReceiving() && volume.removeDamaged(nowNs) > 0) {
@@ -379,7 +344,11 @@ public final class SnapshotterAgent implements Agent {
         }
         final int compacted = isReceiving() ? 0 : compaction.doWork(applied);
         if (plan.action == Plan.Action.SNAPSHOT) {
-            begin(nowNs);
+            if (!isReceiving()) {
+                // Run retention now, because back-to-back snapshots leave no other time for it.
+                store.removeExpendable();
+            }
+            local.begin(plan.reason, nowNs);
             return 1;
         }
         final int reclaimed = isReceiving() || isClosing ? 0 : reclaim(nowNs);
@@ -407,26 +376,6 @@ public final class SnapshotterAgent implements Agent {
         return 0;
     }
 
-    private void begin(final long nowNs) {
-        if (!isReceiving()) {
-            // Run retention now, because back-to-back snapshots leave no other time for it.
-            store.removeExpendable();
-        }
-        history.begun();
-        cache.onSnapshotBegun();
-        begunNs = nowNs;
-        reason = plan.reason;
-        span.begin();
-        // This format is safe for all members: the state records a feature level only once it is committed, and the snapshot captures this state or a
-        // later one.
-        formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
-        statistics.onSnapshotBegun(plan.reason);
-        hooks.onSnapshotBegun(plan.reason);
-        handover.request();
-        applierWakeup.signal();
-        state = State.CAPTURING;
-    }
-
     /** Returns true while a snapshot is being received. Retention must pause then, or it could delete that snapshot's base. */
     private boolean isReceiving() {
         return transfers != null && transfers.receiver().isActive();
@@ -449,99 +398,14 @@ public final class SnapshotterAgent implements Agent {
         return work;
     }
 
-    private int awaitCapture() {
-        if (handover.isFailed()) {
-            final RuntimeException cause = handover.failure();
-            failed(new SnapshotException("the state could not be captured for a snapshot: " + cause.getMessage(), cause));
-            return 1;
-        }
-        if (!handover.isCaptured()) {
-            return 0;
-        }
-        schedule.replay.onFrozen(handover.index(), handover.logBytes());
-        syncerRequests.requestForce(handover.index());
-        state = State.FORCING;
-        return 1;
-    }
-
-    private int awaitDurable() {
-        if (WriteAheadLog.index(log.durablePosition()) < handover.index()) {
-            return 0;
-        }
-        outcomes.sync();
-        final SnapshotRequest request = new SnapshotRequest(handover.index(), handover.term(), handover.timestampMs())
-            .pages(storage.state().tables(), handover.pin())
-            .machineSnapshot(handover.machineSnapshot())
-            .createdMs(epochClock.time())
-            .walChain(handover.chain())
-            .configuration(handover.configuration())
-            .formatVersionMax(formatVersionMax)
-            .incremental(isIncremental);
-        try {
-            writer = store.begin(request);
-            state = State.WRITING;
-            release.request(handover.index());
-        } catch (final SnapshotException ex) {
-            failed(ex);
-        }
-        return 1;
-    }
-
-    private int write(final long nowNs) {
-        final long damagedBefore = store.damage().damagedCount();
-        final int work = store.doWork(nowNs) + writer.doWork(nowNs);
-        if (writer.isDone()) {
-            final SnapshotWriter done = writer;
-            if (done.state() == SnapshotWriter.State.PUBLISHED) {
-                published(done.manifest().orElseThrow(), nanoClock.nanoTime());
-            } else if (store.damage().damagedCount() != damagedBefore) {
-                // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
-                history.cancelled();
-                finish();
-            } else {
-                failed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
-            }
-            return 1;
-        }
-        return work;
-    }
-
-    private void published(final SnapshotManifest manifest, final long nowNs) {
-        history.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
-        statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
-        schedule.replay.onPublished();
-        cache.onPublished(nowNs - begunNs);
-        final boolean isCurrent = handover.isCurrent();
-        finish();
+    /** Frees the log and the older snapshots that a newly published snapshot has made unnecessary. */
+    private void onPublished(final long nowNs) {
         release.request();
         if (plan.isShortOfSpace && !isReceiving()) {
             store.removeExpendable();
             volume.releaseTrailingLog(nowNs);
         }
         volume.onReleased(nowNs);
-        if (isCurrent) {
-            demands.complete(manifest);
-        }
-    }
-
-    private void failed(final SnapshotException cause) {
-        history.failed(nanoClock.nanoTime());
-        cache.onFailed();
-        statistics.onSnapshotFailure(cause);
-        compaction.fail(cause);
-        finish();
-        demands.fail(cause);
-    }
-
-    private void finish() {
-        if (span.end()) {
-            final SnapshotManifest manifest = writer == null ? null : writer.manifest().orElse(null);
-            span.commit((manifest == null ? "not published, begun" : (manifest.isIncremental() ? "incremental" : "full") + " at entry " +
-                manifest.index() + ", " + writer.bytesWritten() + " bytes,") + " because " + reason.text());
-        }
-        writer = null;
-        handover.done();
-        state = State.IDLE;
     }
 
     /** Stops throttling the reads of a snapshot installation, so that they do not delay shutdown. Any thread may call this. */
@@ -560,12 +424,9 @@ public final class SnapshotterAgent implements Agent {
             if (transfers != null) {
                 transfers.close();
             }
-            if (writer != null) {
-                writer.cancel();
-                finish();
-            }
+            local.cancel();
         } finally {
-            demands.fail(endCause("the snapshot was published"));
+            local.demands.fail(endCause("the snapshot was published"));
             refuseDemands();
             compaction.fail(endCause("the compaction was done"));
         }
@@ -573,7 +434,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Releases any state that the Applier captured after this agent had stopped. Call it after all agents have stopped. */
     public void abandon() {
-        cache.abandon();
+        rebuild.abandon();
         IncrementPreparer.release(handover);
         IncrementPreparer.release(incrementHandover);
         received.abandon();
@@ -591,8 +452,8 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private void refuseDemands() {
-        compaction.refuseRequests(endCause("the compaction began"));
-        demands.refuseQueued(endCause("the snapshot was published"));
+        compaction.requests.refuseQueued(endCause("the compaction began"));
+        local.demands.refuseQueued(endCause("the snapshot was published"));
     }
 
     @Override
@@ -603,7 +464,7 @@ public final class SnapshotterAgent implements Agent {
     private final class InstallOwner implements ReceivedSnapshots.Owner {
         @Override
         public boolean isIdle() {
-            return state == State.IDLE;
+            return SnapshotterAgent.this.isIdle();
         }
 
         @Override

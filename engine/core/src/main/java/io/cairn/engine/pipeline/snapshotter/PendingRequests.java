@@ -1,7 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotManifest;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -9,31 +8,35 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** The futures of callers that have requested a snapshot. Owned by the Snapshotter, unless a method allows any thread. */
-final class SnapshotDemands {
-    private final Queue<CompletableFuture<SnapshotManifest>> queued = new ConcurrentLinkedQueue<>();
-    private final List<CompletableFuture<SnapshotManifest>> waiting = new ArrayList<>();
+/** The futures of callers that have requested a snapshot or a compaction. Owned by the Snapshotter, unless a method allows any thread. */
+final class PendingRequests<T> {
+    private final Queue<CompletableFuture<T>> queued = new ConcurrentLinkedQueue<>();
+    private final List<CompletableFuture<T>> waiting = new ArrayList<>();
 
     /** Queues a request. Any thread may call this. */
-    CompletableFuture<SnapshotManifest> add() {
-        final CompletableFuture<SnapshotManifest> future = new CompletableFuture<>();
+    CompletableFuture<T> add() {
+        final CompletableFuture<T> future = new CompletableFuture<>();
         queued.add(future);
         return future;
     }
 
-    /** Accepts the queued requests. Call it only between snapshots, so that no request is answered with a state captured before it was made. */
+    /** Accepts the queued requests. Call it only between operations, so that no request is answered by one that began before it was made. */
     void accept() {
         while (!queued.isEmpty()) {
             waiting.add(queued.poll());
         }
     }
 
+    boolean hasQueued() {
+        return !queued.isEmpty();
+    }
+
     boolean isWaiting() {
         return !waiting.isEmpty();
     }
 
-    void complete(final SnapshotManifest manifest) {
-        waiting.forEach(future -> future.complete(manifest));
+    void complete(final T result) {
+        waiting.forEach(future -> future.complete(result));
         waiting.clear();
     }
 
@@ -44,7 +47,7 @@ final class SnapshotDemands {
 
     /** Fails the requests that have not been accepted. Any thread may call this once the Snapshotter has closed. */
     void refuseQueued(final SnapshotException cause) {
-        for (CompletableFuture<SnapshotManifest> future = queued.poll(); future != null; future = queued.poll()) {
+        for (CompletableFuture<T> future = queued.poll(); future != null; future = queued.poll()) {
             future.completeExceptionally(cause);
         }
     }

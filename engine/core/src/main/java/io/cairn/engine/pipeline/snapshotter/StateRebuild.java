@@ -18,8 +18,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Handles the page cache on behalf of the Snapshotter: it monitors the memory used by copy-on-write during a snapshot, and rebuilds the state if a
- * page turns out to be damaged.
+ * Rebuilds the live state if one of its pages turns out to be unreadable.
  *
  * <p>To rebuild, it quarantines the damaged snapshot and restores the newest remaining one. The Applier then replays the log without sending replies.
  * A member whose log does not reach back far enough requests a snapshot from its peers. After a transient read error nothing is quarantined, and the
@@ -28,9 +27,7 @@ import java.util.concurrent.TimeUnit;
  * <p>A crash during a rebuild is harmless, because the quarantine is the only change on disk and a restart would make it too. Runs on the
  * Snapshotter.
  */
-final class CacheUpkeep {
-    /** A snapshot ignores its rate limit once the old page versions that it holds in memory exceed both this size and a fifth of the state. */
-    private static final long RETIRED_BYTES_MIN = 64L << 20;
+final class StateRebuild {
     private static final long REBUILD_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
     /** The node stops if it cannot read its snapshots for this long. */
     private static final long REBUILD_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
@@ -41,14 +38,12 @@ final class CacheUpkeep {
     private final SyncerRequests syncer;
     private final ApplierRequests applier;
     private final EngineStatistics statistics;
-    private long retiredBytesBefore;
-    private boolean hadTooManyCopies;
     /** The unreadable page that has made the live state unusable, or null. */
     private SnapshotFinding unread;
     private long unreadSinceNs;
     private long retryNs;
 
-    CacheUpkeep(
+    StateRebuild(
         final NodeStorage storage,
         final PipelinePositions positions,
         final SyncerRequests syncer,
@@ -63,51 +58,11 @@ final class CacheUpkeep {
     }
 
     /**
-     * Records the memory already held by old page versions, so that those kept for read views do not count against this snapshot. Call it before the
-     * state is captured.
-     */
-    void onSnapshotBegun() {
-        retiredBytesBefore = retiredBytes();
-        hadTooManyCopies = false;
-    }
-
-    /**
-     * Returns true if copy-on-write during this snapshot has used too much memory. It then stays true, because throttling again would only cause more
-     * copies.
-     */
-    boolean hasTooManyCopies() {
-        hadTooManyCopies |= retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
-        return hadTooManyCopies;
-    }
-
-    private long retiredBytes() {
-        return storage.cache().retiredBytes(storage.state().tables().arena());
-    }
-
-    /**
      * Returns the index that a snapshot would have now. A state being rebuilt from an empty one cannot be snapshotted until it knows the cluster
      * membership again, so it reports the newest snapshot's index.
      */
     long snapshotIndex() {
         return positions.rebuiltIndex.get() >= 0 && storage.state().manifest() == null ? store.newestIndex() : positions.stateIndex();
-    }
-
-    void onPublished(final long durationNs) {
-        positions.snapshotDurationNs.set(durationNs);
-        positions.snapshotsFailing.set(0);
-    }
-
-    /** Clears the flag that snapshots are failing once there is nothing left to write. Call it between snapshots. */
-    void forgetFailure(final long appliedIndex) {
-        if (positions.snapshotsFailing.get() != 0 && appliedIndex <= store.newestIndex()) {
-            positions.snapshotsFailing.set(0);
-        }
-    }
-
-    void onFailed() {
-        if (!storage.state().tables().arena().memory().isDamaged()) {
-            positions.snapshotsFailing.set(1);
-        }
     }
 
     /**
@@ -116,7 +71,7 @@ final class CacheUpkeep {
      * @return true if a new state has been handed to the Applier.
      * @throws EngineException if the page cannot be recovered.
      */
-    boolean beginRebuild(final long nowNs) {
+    boolean begin(final long nowNs) {
         final PageArena arena = storage.state().tables().arena();
         if (!arena.memory().isDamaged()) {
             unread = null;
@@ -183,7 +138,7 @@ final class CacheUpkeep {
     }
 
     /** Returns true once the Applier has switched to the rebuilt state. */
-    boolean endRebuild() {
+    boolean end() {
         if (applier.rebuild().state() != RebuildHandover.ADOPTED) {
             return false;
         }

@@ -1,0 +1,245 @@
+package io.cairn.engine.pipeline.snapshotter;
+
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.pipeline.link.ApplierRequests;
+import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.OutcomeWriter;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.SnapshotHandover;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotRequest;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.plan.Reason;
+import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
+import io.cairn.wal.WriteAheadLog;
+
+import java.util.function.LongConsumer;
+
+/**
+ * Takes this node's own snapshots, one at a time: asks the Applier to capture the state, waits for the log, and writes the snapshot in slices. Runs
+ * on the Snapshotter.
+ *
+ * <p>Crash safety: the log is fsynced up to the snapshot's index before writing starts, at every durability level, so a snapshot is never ahead of
+ * its log. A single rename publishes the snapshot. Only then is the log compacted, up to the index that the store no longer needs. A crash between
+ * these two steps leaves extra log, which the next start compacts.
+ *
+ * <p>A failed snapshot does not stop the node. The log is kept, the error is counted, and the snapshot is retried after a backoff.
+ */
+final class LocalSnapshots {
+    private enum State {
+        IDLE, CAPTURING, FORCING, WRITING
+    }
+
+    /** A snapshot ignores its rate limit once the old page versions that it holds in memory exceed both this size and a fifth of the state. */
+    private static final long RETIRED_BYTES_MIN = 64L << 20;
+
+    final PendingRequests<SnapshotManifest> demands = new PendingRequests<>();
+
+    private final NodeSettings settings;
+    private final NodeStorage storage;
+    private final SnapshotStore store;
+    private final PipelinePositions positions;
+    private final SyncerRequests syncer;
+    private final ApplierRequests applier;
+    private final SnapshotHandover handover;
+    private final EngineStatistics statistics;
+    private final SnapshotHistory history;
+    private final ReplayEstimate replay;
+    private final OutcomeWriter outcomes;
+    private final LogRelease release;
+    private final Compaction compaction;
+    private final LongConsumer onPublished;
+    private final Span span = new Span(Operation.SNAPSHOT);
+
+    private State state = State.IDLE;
+    private Reason reason = Reason.NONE;
+    private SnapshotWriter writer;
+    private long begunNs;
+    private int formatVersionMax;
+    /** The memory held by old page versions before the capture. Those are kept for read views, and do not count against this snapshot. */
+    private long retiredBytesBefore;
+    private boolean hadTooManyCopies;
+
+    /** @param onPublished is called with the current time after each publication, before the waiting callers are answered. */
+    LocalSnapshots(
+        final NodeSettings settings, final NodeStorage storage, final PipelinePositions positions, final SyncerRequests syncer,
+        final ApplierRequests applier, final EngineStatistics statistics, final SnapshotSchedule schedule, final OutcomeWriter outcomes,
+        final LogRelease release, final Compaction compaction, final LongConsumer onPublished) {
+        this.settings = settings;
+        this.storage = storage;
+        this.positions = positions;
+        this.syncer = syncer;
+        this.applier = applier;
+        this.statistics = statistics;
+        this.outcomes = outcomes;
+        this.release = release;
+        this.compaction = compaction;
+        this.onPublished = onPublished;
+        store = storage.snapshots();
+        handover = applier.snapshot();
+        history = schedule.history;
+        replay = schedule.replay;
+    }
+
+    boolean isActive() {
+        return state != State.IDLE;
+    }
+
+    /** Returns the writer of the snapshot in progress, or null if writing has not started. */
+    SnapshotWriter writer() {
+        return writer;
+    }
+
+    long begunNs() {
+        return begunNs;
+    }
+
+    /**
+     * Returns true if copy-on-write during this snapshot has used too much memory. It then stays true, because throttling again would only cause more
+     * copies. Call it only while there is a {@link #writer()}.
+     */
+    boolean hasTooManyCopies() {
+        hadTooManyCopies |= retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
+        return hadTooManyCopies;
+    }
+
+    private long retiredBytes() {
+        return storage.cache().retiredBytes(storage.state().tables().arena());
+    }
+
+    void begin(final Reason why, final long nowNs) {
+        history.begun();
+        retiredBytesBefore = retiredBytes();
+        hadTooManyCopies = false;
+        begunNs = nowNs;
+        reason = why;
+        span.begin();
+        // This format is safe for all members: the state records a feature level only once it is committed, and the snapshot captures this state or a
+        // later one.
+        formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
+        statistics.onSnapshotBegun(reason);
+        settings.hooks().onSnapshotBegun(reason);
+        handover.request();
+        applier.wakeup().signal();
+        state = State.CAPTURING;
+    }
+
+    /** Advances the snapshot in progress by one step. */
+    int doWork(final long nowNs, final Pacer pause) {
+        return switch (state) {
+            case IDLE -> 0;
+            case CAPTURING -> awaitCapture();
+            case FORCING -> awaitDurable();
+            case WRITING -> pause.allows(nowNs) ? pause.charge(nowNs, write(nowNs)) : 0;
+        };
+    }
+
+    private int awaitCapture() {
+        if (handover.isFailed()) {
+            final RuntimeException cause = handover.failure();
+            failed(new SnapshotException("the state could not be captured for a snapshot: " + cause.getMessage(), cause));
+            return 1;
+        }
+        if (!handover.isCaptured()) {
+            return 0;
+        }
+        replay.onFrozen(handover.index(), handover.logBytes());
+        syncer.requestForce(handover.index());
+        state = State.FORCING;
+        return 1;
+    }
+
+    private int awaitDurable() {
+        if (WriteAheadLog.index(storage.log().durablePosition()) < handover.index()) {
+            return 0;
+        }
+        outcomes.sync();
+        final SnapshotRequest request = new SnapshotRequest(handover.index(), handover.term(), handover.timestampMs())
+            .pages(storage.state().tables(), handover.pin())
+            .machineSnapshot(handover.machineSnapshot())
+            .createdMs(settings.epochClock().time())
+            .walChain(handover.chain())
+            .configuration(handover.configuration())
+            .formatVersionMax(formatVersionMax)
+            .incremental(settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL));
+        try {
+            writer = store.begin(request);
+            state = State.WRITING;
+            release.request(handover.index());
+        } catch (final SnapshotException ex) {
+            failed(ex);
+        }
+        return 1;
+    }
+
+    private int write(final long nowNs) {
+        final long damagedBefore = store.damage().damagedCount();
+        final int work = store.doWork(nowNs) + writer.doWork(nowNs);
+        if (writer.isDone()) {
+            final SnapshotWriter done = writer;
+            if (done.state() == SnapshotWriter.State.PUBLISHED) {
+                published(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
+            } else if (store.damage().damagedCount() != damagedBefore) {
+                // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
+                history.cancelled();
+                finish();
+            } else {
+                failed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
+            }
+            return 1;
+        }
+        return work;
+    }
+
+    private void published(final SnapshotManifest manifest, final long nowNs) {
+        history.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
+        statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
+        replay.onPublished();
+        positions.snapshotDurationNs.set(nowNs - begunNs);
+        positions.snapshotsFailing.set(0);
+        final boolean isCurrent = handover.isCurrent();
+        finish();
+        onPublished.accept(nowNs);
+        if (isCurrent) {
+            demands.complete(manifest);
+        }
+    }
+
+    private void failed(final SnapshotException cause) {
+        history.failed(settings.nanoClock().nanoTime());
+        if (!storage.state().tables().arena().memory().isDamaged()) {
+            positions.snapshotsFailing.set(1);
+        }
+        statistics.onSnapshotFailure(cause);
+        compaction.fail(cause);
+        finish();
+        demands.fail(cause);
+    }
+
+    private void finish() {
+        if (span.end()) {
+            final SnapshotManifest manifest = writer == null ? null : writer.manifest().orElse(null);
+            span.commit((manifest == null ? "not published, begun" : (manifest.isIncremental() ? "incremental" : "full") + " at entry " +
+                manifest.index() + ", " + writer.bytesWritten() + " bytes,") + " because " + reason.text());
+        }
+        writer = null;
+        handover.done();
+        state = State.IDLE;
+    }
+
+    void cancel() {
+        if (writer != null) {
+            writer.cancel();
+            finish();
+        }
+    }
+}
