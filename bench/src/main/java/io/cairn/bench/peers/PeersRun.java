@@ -86,7 +86,7 @@ public final class PeersRun {
             jitter.reset();
         }
         for (int run = 0; run < plan.runs(); run++) {
-            final String title = "run " + (run + 1) + " of " + plan.runs() + (isForced ? ", forced" : "");
+            final String title = "run " + (run + 1) + " of " + plan.runs() + (isForced ? ", with fsync" : "");
             progress.accept(title + ": baselines");
             settleDisk();
             beforeRound.run();

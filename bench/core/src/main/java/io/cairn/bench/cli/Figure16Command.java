@@ -36,11 +36,11 @@ import java.util.stream.Collectors;
     name = "figure-16",
     mixinStandardHelpOptions = true,
     description = {
-        "The election experiment of the Raft paper's figure 16: five members, the leader dies at a random moment within its heartbeat interval after "
-            + "a heartbeat to everybody, logs are of unequal length so that two of the four survivors cannot win. Timed until all others have heard "
-            + "another leader, for each range of election timeouts, with and without PreVote.",
-        "On virtual time the members' protocol runs alone, in seconds, and the same seed gives the same figures. On real engines messages are "
-            + "delayed, a client writes, and it is shown for how long it could not."
+        "Runs the election experiment of the Raft paper's figure 16. The leader of five members crashes at a random time within one heartbeat "
+            + "interval after it has sent a heartbeat to all followers. The logs differ in length, so that two of the four survivors cannot win. "
+            + "Measures the time until all survivors have heard from a new leader, for each range of election timeouts, with and without PreVote.",
+        "On virtual time only the Raft protocol runs; it takes seconds, and the same seed gives the same figures. On real engines messages "
+            + "are delayed, and the report shows how long a client could not write."
     })
 final class Figure16Command implements Callable<Integer> {
     private static final int TRIALS_MAX = 1_000_000;
@@ -60,7 +60,7 @@ final class Figure16Command implements Callable<Integer> {
     private Ground ground;
 
     @Option(names = "--trials", paramLabel = "N", converter = Converters.Count.class,
-        description = "Leaders that die for each range (default: " + VIRTUAL_TRIALS + " on virtual time, " + ENGINE_TRIALS + " on real engines).")
+        description = "Leader crashes for each range (default: " + VIRTUAL_TRIALS + " on virtual time, " + ENGINE_TRIALS + " on real engines).")
     private Long trials;
 
     @Option(names = "--timeouts", paramLabel = "MIN-MAX", split = ",", converter = Range.class,

@@ -63,11 +63,11 @@ final class MicroCommand implements Callable<Integer> {
     private long forks;
 
     @Option(names = "--iterations", paramLabel = "N", converter = Converters.Count.class,
-        description = "Measured iterations in each JVM (default: 5, or what the benchmark says).")
+        description = "Measured iterations in each JVM (default: 5, or the benchmark's own).")
     private Long iterations;
 
     @Option(names = "--warm-ups", paramLabel = "N", converter = Converters.Count.class,
-        description = "Iterations before those (default: 3, or what the benchmark says).")
+        description = "Iterations before those (default: 3, or the benchmark's own).")
     private Long warmUps;
 
     @Option(names = "--time", paramLabel = "TIME", defaultValue = "2s", converter = Converters.DurationNs.class,

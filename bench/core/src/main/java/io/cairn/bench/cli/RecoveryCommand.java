@@ -38,7 +38,7 @@ import java.util.stream.Stream;
     name = "recovery",
     description = {
         "Time to open after a clean close: from a snapshot of a state of a given size (beside cat of the same snapshot's files), and from a log of a "
-            + "given number of commands without any snapshot (the replay rate). The page cache is dropped before each, where the system permits it; "
+            + "given number of commands without any snapshot (the replay rate). The page cache is dropped before each, if the system permits it; "
             + "the start of the JVM is not part of it, and its classes are loaded and compiled.",
         "Writes about three times the size of the state, and 200 bytes for each command of the log."
     })

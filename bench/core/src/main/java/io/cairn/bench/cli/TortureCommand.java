@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
     description = {
         "Starts real member processes on the loopback, lets clients put, compare-and-set, increment, delete and read, and meanwhile kills (SIGKILL), "
             + "pauses (SIGSTOP) and restarts members at random: mostly one, now and then a majority or all; partitions the network, drops packets, "
-            + "and fills the disk of one (a small file system that is mounted for it, where that is permitted).",
+            + "and fills the disk of one (a small file system that is mounted for it, if that is permitted).",
         "Afterwards every acknowledged write must be there exactly once, the history of all clients linearizable, every member up without help "
             + "and all digests equal. Exit code 0 if so."
     })

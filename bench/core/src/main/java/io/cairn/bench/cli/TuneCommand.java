@@ -74,7 +74,7 @@ final class TuneCommand implements Callable<Integer> {
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
     private Path dataDirectory;
 
-    @Option(names = "--quick", description = "A first look in less than a minute: fewer keys and turns, fractions of a second for each.")
+    @Option(names = "--quick", description = "A rough result in less than a minute: fewer keys and turns, fractions of a second for each.")
     private boolean isQuick;
 
     @Option(names = "--only", paramLabel = "KEY", split = ",",
@@ -201,7 +201,7 @@ final class TuneCommand implements Callable<Integer> {
     private void checkFile() {
         OutputOptions.check("--out", file);
         if (Files.exists(file) && !isForced) {
-            throw new BenchException("--out " + file + " exists: give another file, or --force to write over it");
+            throw new BenchException("--out " + file + " exists: give another file, or --force to overwrite it");
         }
         if (output.json != null && file.toAbsolutePath().normalize().equals(output.json.toAbsolutePath().normalize())) {
             throw new BenchException("--out and --json name the same file: " + file);

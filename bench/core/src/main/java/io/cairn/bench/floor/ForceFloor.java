@@ -57,7 +57,7 @@ public final class ForceFloor implements AutoCloseable {
      */
     public ForceFloor(final Path directory, final int recordBytes) throws IOException {
         if (recordBytes < 1 || recordBytes > FILE_BYTES / 2) {
-            throw new IllegalArgumentException("a record of " + recordBytes + " bytes does not fit this floor: 1 to " + FILE_BYTES / 2);
+            throw new IllegalArgumentException("a record of " + recordBytes + " bytes does not fit the fsync baseline: 1 to " + FILE_BYTES / 2);
         }
         this.recordBytes = recordBytes;
         record = ByteBuffer.allocateDirect(recordBytes);

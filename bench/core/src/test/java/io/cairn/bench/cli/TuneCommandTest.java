@@ -129,7 +129,7 @@ final class TuneCommandTest {
     @Test
     void shouldLeaveAFileThatExistsAsItIsUnlessForced() throws IOException {
         final Path file = Files.writeString(directory.resolve("mine.properties"), "durability=os\n");
-        assertRefused(FAILURE, "--out DIR/mine.properties", "--force to write over it");
+        assertRefused(FAILURE, "--out DIR/mine.properties", "--force to overwrite it");
         assertEquals("durability=os\n", Files.readString(file));
     }
 }

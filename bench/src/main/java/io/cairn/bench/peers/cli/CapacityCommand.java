@@ -124,7 +124,7 @@ final class CapacityCommand implements Callable<Integer> {
     private long durationNs;
 
     @Option(names = "--load-limit", paramLabel = "TIME", defaultValue = "30min", converter = Converters.DurationNs.class,
-        description = "load, memory: cut off the load of RocksDB or LMDB after this time, report its rate and share so far, and skip its other "
+        description = "load, memory: stop the load of RocksDB or LMDB after this time, report its rate and share so far, and skip its other "
             + "phases (default: ${DEFAULT-VALUE}).")
     private long loadLimitNs;
 
@@ -181,7 +181,7 @@ final class CapacityCommand implements Callable<Integer> {
         require(baseline != null || !products.contains(CapacityRun.BASELINE), "--only baseline: give its class path with --baseline");
         if (baseline != null) {
             require(!Baseline.isHidden(), "--baseline cannot work from one jar that also holds the engine: run bench/bin/cairn-bench of a build");
-            Baseline.missingClasses(baseline).forEach(name -> require(false, "--baseline has no " + name + ": give the whole class path of a build"));
+            Baseline.missingClasses(baseline).forEach(name -> require(false, "--baseline has no " + name + ": give the full class path of a build"));
         }
         require(!rows.contains("large") || columns().stream().anyMatch(CapacityRun::isCairn), "--rows large measures only Cairn: add it to --only");
         require(keys <= KEYS_MAX, "--keys " + keys + " is more than 1,000,000,000");

@@ -61,7 +61,7 @@ final class PeersCommand implements Callable<Integer> {
     @Option(names = "--list", description = "List the products in the suite and their configuration, and measure nothing.")
     private boolean isList;
 
-    @Option(names = "--quick", description = "A first look: fewer keys, fractions of a second for each phase.")
+    @Option(names = "--quick", description = "A rough result: fewer keys, fractions of a second for each phase.")
     private boolean isQuick;
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
@@ -76,7 +76,7 @@ final class PeersCommand implements Callable<Integer> {
     private long rate;
 
     @Option(names = "--forced-rate", paramLabel = "N", defaultValue = "1k", converter = Converters.Count.class,
-        description = "The same with fsync (default: ${DEFAULT-VALUE}).")
+        description = "Operations per second in the open loop with fsync (default: ${DEFAULT-VALUE}).")
     private long forcedRate;
 
     @Option(names = "--duration", paramLabel = "TIME", converter = Converters.DurationNs.class,

@@ -25,8 +25,8 @@ import java.util.concurrent.Callable;
 @Command(
     name = "simulate",
     description = {
-        "Simulates whole clusters with their clients under every fault that docs/proof.md names, each from one seed, and checks what must hold. "
-            + "Exit code 1 when an invariant broke: what it prints then runs the same again."
+        "Simulates clusters and their clients under the faults that docs/proof.md lists, one deterministic run for each seed, and checks the "
+            + "invariants. Exit code 1 if one is violated; the output then has the command that reproduces the run."
     })
 public final class SimulateCommand implements Callable<Integer> {
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
@@ -36,7 +36,7 @@ public final class SimulateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--seed", paramLabel = "N", description = "One seed. When it fails, the faults are reduced to those that matter.")
+    @Option(names = "--seed", paramLabel = "N", description = "Run one seed. If it fails, its faults are shrunk to a minimal case.")
     private Long seed;
 
     @Option(names = "--seeds", paramLabel = "A..B", description = "Seeds from A to B (default: 1..100, or no last seed with --minutes).")
@@ -48,38 +48,38 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--threads", paramLabel = "N", description = "Simulations at a time (default: one for each core).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
-    @Option(names = "--trace", description = "Print the hash of everything that happened, for each seed: equal wherever the same code runs.")
+    @Option(names = "--trace", description = "Print each seed's trace hash, which is the same on every machine for the same code.")
     private boolean trace;
 
     @Option(names = "--windows", description = "Disks refuse to rename or delete what is open or mapped, as on Windows.")
     private boolean windows;
 
-    @Option(names = "--defects", description = "Put one known mistake after the other into the product: each must be caught.")
+    @Option(names = "--defects", description = "Inject known bugs into the product, one at a time; the simulator must detect each.")
     private boolean defects;
 
-    @Option(names = "--defect", paramLabel = "NAME", description = "Only this one.")
+    @Option(names = "--defect", paramLabel = "NAME", description = "Inject only the bugs whose name matches this regular expression.")
     private String defect;
 
-    @Option(names = "--json", paramLabel = "FILE", description = "Write what came of it as JSON.")
+    @Option(names = "--json", paramLabel = "FILE", description = "Write the result as JSON.")
     private Path json;
 
     @Option(names = "--shrink", paramLabel = "SECONDS", defaultValue = "60",
         description = "Time for reducing the faults of a --seed that fails, 0 for none (default: ${DEFAULT-VALUE}).")
     private double shrinkSeconds;
 
-    @Option(names = "--without", paramLabel = "KINDS", description = "With --seed: kinds of faults that do not happen, such as loss,crash.")
+    @Option(names = "--without", paramLabel = "KINDS", description = "With --seed: kinds of fault to disable, such as loss,crash.")
     private String without;
 
-    @Option(names = "--skip", paramLabel = "NUMBERS", description = "With --seed: numbers of scheduled faults that do not happen, such as 3,5-9.")
+    @Option(names = "--skip", paramLabel = "NUMBERS", description = "With --seed: numbers of scheduled faults to skip, such as 3,5-9.")
     private String skip;
 
-    @Option(names = "--faults-from", paramLabel = "TIME", defaultValue = "0s", description = "With --seed: nothing happens before.")
+    @Option(names = "--faults-from", paramLabel = "TIME", defaultValue = "0s", description = "With --seed: inject no faults before this time.")
     private String from;
 
-    @Option(names = "--faults-until", paramLabel = "TIME", description = "With --seed: everything heals then.")
+    @Option(names = "--faults-until", paramLabel = "TIME", description = "With --seed: heal all faults at this time.")
     private String until;
 
-    @Option(names = "--clients", paramLabel = "N", defaultValue = "2147483647", description = "With --seed: most clients at work.")
+    @Option(names = "--clients", paramLabel = "N", defaultValue = "2147483647", description = "With --seed: maximum number of clients.")
     private int clients;
 
     private long first;
@@ -117,7 +117,7 @@ public final class SimulateCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), String.valueOf(ex.getMessage()));
         }
         if (seed == null && !reduction.equals(Reduction.NONE)) {
-            throw new ParameterException(spec.commandLine(), "faults are left out of one --seed, not of many");
+            throw new ParameterException(spec.commandLine(), "options that remove faults or clients need --seed");
         }
         return reduction.onWindows(windows);
     }
