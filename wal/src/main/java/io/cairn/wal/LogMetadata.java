@@ -310,6 +310,13 @@ final class LogMetadata {
         return nextSegmentId++;
     }
 
+    /** Makes the most recently taken id available again. No file may ever have carried it. */
+    synchronized void returnSegmentId(final long id) {
+        if (id == nextSegmentId - 1) {
+            nextSegmentId = id;
+        }
+    }
+
     private static String shorten(final String bootId) {
         final byte[] bytes = bootId.getBytes(StandardCharsets.UTF_8);
         return bytes.length <= BOOT_ID_LENGTH_MAX ? bootId : bootId.substring(0, BOOT_ID_LENGTH_MAX / 4);

@@ -64,6 +64,8 @@ public final class SegmentAllocator implements Agent {
     /** An upper bound on the length of the prepared segments. */
     private int readyLengthMax;
     private boolean diskFull;
+    /** True from an open that found no file descriptor until the next retry. Meanwhile the disk counts as full, and the pool is not used. */
+    private boolean lacksDescriptors;
     private int fullCycles;
     private int pinnedCycles;
     private int waitingCycles;
@@ -91,7 +93,15 @@ public final class SegmentAllocator implements Agent {
         sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
         pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree);
-        factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true);
+        factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true, this::onNoDescriptor);
+    }
+
+    private void onNoDescriptor(final SpareFile unopened) {
+        diskFull = true;
+        lacksDescriptors = true;
+        if (unopened != null) {
+            pool.add(unopened);
+        }
     }
 
     /** Attaches the allocator to the appender, and initializes the disk usage. Called once recovery is complete. */
@@ -138,7 +148,7 @@ public final class SegmentAllocator implements Agent {
         waitingCycles = isShrinking && !waiting.isEmpty() ? Math.min(FULL_CYCLES, waitingCycles + 1) : 0;
         isTrimmed = isGivingBack() && oversizedTail == null && !appender.isSealDue() && retired.isEmpty() && pool.isEmpty() &&
             !sizing.isOversized(readyLengthMax) && !removal.isFreeing() && !isWaitingForReaders();
-        final boolean isNothingLeft = diskFull && ready.isEmpty() && pool.isEmpty() && retired.isEmpty();
+        final boolean isNothingLeft = diskFull && ready.isEmpty() && (pool.isEmpty() || lacksDescriptors) && retired.isEmpty();
         pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
         exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
         return work;
@@ -325,8 +335,8 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Returns true if an append that needs a new segment cannot proceed: the disk is full, no segment is prepared, and none can be recycled or a
-     * reader has pinned the recyclable ones for too long.
+     * Returns true if an append that needs a new segment cannot proceed: the disk is full or no file descriptor is left, no segment is
+     * prepared, and none can be recycled or a reader has pinned the recyclable ones for too long.
      */
     public boolean isOutOfSpace() {
         return exhausted;
@@ -423,6 +433,8 @@ public final class SegmentAllocator implements Agent {
                 diskBytes.addAndGet(-segment.length());
             } else if (segment.length() >= context.segmentBytesMin() && pool.size() + ready.size() < context.recycledMax()) {
                 pool.add(SpareFile.of(segment));
+                // This file is still open, so recycling it needs no descriptor.
+                lacksDescriptors = false;
             } else {
                 delete(SpareFile.of(segment));
             }
@@ -440,6 +452,7 @@ public final class SegmentAllocator implements Agent {
             return false;
         }
         fullCycles = 0;
+        lacksDescriptors = false;
         measure();
         diskFull = sizing.usableBytes() < 2L * context.segmentBytesMin() || !sizing.mayCreate(context.segmentBytesMin());
         return !diskFull;
@@ -482,7 +495,7 @@ public final class SegmentAllocator implements Agent {
 
     private int prepareOne(final boolean ignoresReservation) {
         final boolean mayCreate = !diskFull || hasRoomAgain();
-        if (!mayCreate && pool.isEmpty()) {
+        if (!mayCreate && (pool.isEmpty() || lacksDescriptors)) {
             return 0;
         }
         measure();

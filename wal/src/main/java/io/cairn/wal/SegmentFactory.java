@@ -3,6 +3,7 @@ package io.cairn.wal;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import io.cairn.wal.io.Advice;
+import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
@@ -12,6 +13,7 @@ import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
 
@@ -35,6 +37,10 @@ import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
  *
  * <p>If commits wait for fsyncs, however, each of them would also wait for the dirty segment to be written. The segment is then fsynced slice by
  * slice within the {@link IoBudget}, without pauses if the appender is about to need it, and stays clean until it is pre-touched.
+ *
+ * <p><b>A lack of file descriptors</b> is transient. Opening the file is the first step that touches it, so a failed open leaves the directory as it
+ * was, and a crash finds nothing new. No file has carried the id, which is therefore used again. Renames and deletes need no descriptor, and the
+ * directory can be fsynced through the descriptor that its lock holds, so no fsync is skipped or repeated.
  */
 final class SegmentFactory {
     private final WalContext context;
@@ -46,6 +52,8 @@ final class SegmentFactory {
     private final PreparationPace pace;
     private final AtomicLong diskBytes;
     private final Runnable onDiskFull;
+    /** Called if no file descriptor is left, with the spare file that could not be reopened, or with null for a new file. */
+    private final Consumer<SpareFile> onNoDescriptor;
     private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
     private final Span span = new Span(Operation.SEGMENT_PREPARATION);
     private final boolean isKeptClean;
@@ -59,7 +67,8 @@ final class SegmentFactory {
         final LogHealth health,
         final PreparationPace pace,
         final AtomicLong diskBytes,
-        final Runnable onDiskFull) {
+        final Runnable onDiskFull,
+        final Consumer<SpareFile> onNoDescriptor) {
         this.context = context;
         this.clusterId = clusterId;
         this.metadata = metadata;
@@ -67,6 +76,7 @@ final class SegmentFactory {
         this.pace = pace;
         this.diskBytes = diskBytes;
         this.onDiskFull = onDiskFull;
+        this.onNoDescriptor = onNoDescriptor;
         storageIo = context.storageIo();
         dir = context.dir();
         isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced();
@@ -79,7 +89,7 @@ final class SegmentFactory {
     }
 
     /**
-     * Creates a new segment file, or returns null if the disk is full.
+     * Creates a new segment file, or returns null if the disk is full or no file descriptor is left.
      *
      * @param isTouched false to leave faulting in its pages to {@link PreTouch}, which is allowed only if {@link #canCreateUntouched}.
      */
@@ -128,6 +138,11 @@ final class SegmentFactory {
             }
             return publish(segment) ? segment : null;
         } catch (final StorageException failure) {
+            if (file == null && FileRefusal.isOutOfDescriptors(failure.getCause())) {
+                metadata.returnSegmentId(id);
+                onNoDescriptor.accept(null);
+                return null;
+            }
             abandon(region, file, temporary);
             return refused(failure, "no segment could be prepared");
         } catch (final OutOfMemoryError failure) {
@@ -298,6 +313,11 @@ final class SegmentFactory {
             region = file.map(0, length, true);
             region.advise(Advice.RANDOM);
         } catch (final StorageException failure) {
+            if (file == null && FileRefusal.isOutOfDescriptors(failure.getCause())) {
+                diskBytes.addAndGet(spare.length() - length);
+                onNoDescriptor.accept(new SpareFile(path, spare.length(), null));
+                return null;
+            }
             abandon(region, file, path);
             diskBytes.addAndGet(-length);
             return refused(failure, "a segment could not be recycled");

@@ -62,6 +62,12 @@ public final class FileRefusal {
             usableBytes(path) < Math.max(ROOM_MIN, neededBytes);
     }
 
+    /** Returns true if {@code cause}, which may be null, reports that the process or the system had no file descriptor left to open a file. */
+    public static boolean isOutOfDescriptors(final Throwable cause) {
+        final String text = cause instanceof IOException failure ? systemText(failure) : null;
+        return text != null && (text.startsWith(PosixMemory.text(PosixMemory.EMFILE)) || text.startsWith(PosixMemory.text(PosixMemory.ENFILE)));
+    }
+
     private static String systemText(final IOException cause) {
         return cause instanceof FileSystemException ? ((FileSystemException)cause).getReason() : cause.getMessage();
     }

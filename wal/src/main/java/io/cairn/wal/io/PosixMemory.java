@@ -13,8 +13,10 @@ import java.nio.file.Path;
  * @hidden
  */
 public final class PosixMemory {
-    /** The Linux errno values for an I/O error, a full disk and an exceeded quota. */
+    /** The Linux errno values for an I/O error, a lack of file descriptors, a full disk and an exceeded quota. */
     static final int EIO = 5;
+    static final int ENFILE = 23;
+    static final int EMFILE = 24;
     static final int ENOSPC = 28;
     static final int EDQUOT = 122;
 
@@ -75,6 +77,7 @@ public final class PosixMemory {
         }
         return switch (error) {
             case EIO -> "Input/output error";
+            case ENFILE, EMFILE -> "Too many open files";
             case ENOSPC -> "No space left on device";
             case EDQUOT -> "Disk quota exceeded";
             default -> "error number " + error;

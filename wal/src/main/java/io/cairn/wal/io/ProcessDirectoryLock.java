@@ -1,6 +1,8 @@
 package io.cairn.wal.io;
 
 import io.cairn.wal.lock.LockFile;
+import io.cairn.wal.platform.OperatingSystem;
+import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -28,6 +30,9 @@ final class ProcessDirectoryLock implements DirectoryLock {
     private final Object key;
     private final boolean isWritable;
     private final LockFile file;
+    /** The locked directory, kept open for {@link #forceHeld}. Null if the platform does not fsync directories. Published through {@link #HELD}. */
+    private FileChannel directory;
+    private Object directoryKey;
 
     private ProcessDirectoryLock(final Path path, final Object key, final boolean isWritable, final LockFile file) {
         this.path = path;
@@ -42,6 +47,10 @@ final class ProcessDirectoryLock implements DirectoryLock {
         try {
             final ProcessDirectoryLock lock = open(path, true);
             try {
+                if (OperatingSystem.CURRENT.syncsDirectories()) {
+                    lock.directory = InterruptedChannels.keptOpen(FileChannel.open(dir, StandardOpenOption.READ));
+                    lock.directoryKey = key(dir);
+                }
                 if (!lock.file.tryLock(path, String.format("%-" + PID_LENGTH + "s", ProcessHandle.current().pid()))) {
                     throw new StorageException(
                         StorageException.Kind.LOCKED,
@@ -52,12 +61,25 @@ final class ProcessDirectoryLock implements DirectoryLock {
                 return lock;
             } finally {
                 if (!HELD.contains(lock)) {
+                    CloseHelper.quietClose(lock.directory);
                     lock.discard();
                 }
             }
         } catch (final IOException failure) {
             throw FileRefusal.of(path, "the directory cannot be locked", failure);
         }
+    }
+
+    /** Fsyncs a directory that this process has locked, which needs no new file descriptor. Returns false if it holds no lock on the directory. */
+    static boolean forceHeld(final Path dir) throws IOException {
+        final Object wanted = key(dir);
+        for (final ProcessDirectoryLock lock : HELD) {
+            if (wanted.equals(lock.directoryKey)) {
+                lock.directory.force(true);
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Implements {@link StorageIo#lockHolder} for a real directory. */
@@ -122,6 +144,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
         if (!HELD.remove(this)) {
             return;
         }
+        CloseHelper.quietClose(directory);
         try (file) {
             for (final ProcessDirectoryLock kept : KEPT_OPEN) {
                 if (kept.key.equals(key) && KEPT_OPEN.remove(kept)) {

@@ -166,10 +166,21 @@ final class SystemStorageIo implements StorageIo {
         if (!OperatingSystem.CURRENT.syncsDirectories()) {
             return;
         }
+        try {
+            openAndForce(dir);
+        } catch (final IOException failure) {
+            throw FileRefusal.of(dir, "the directory cannot be fsynced", failure);
+        }
+    }
+
+    private static void openAndForce(final Path dir) throws IOException {
         try (FileChannel channel = InterruptedChannels.keptOpen(FileChannel.open(dir, StandardOpenOption.READ))) {
             channel.force(true);
         } catch (final IOException failure) {
-            throw FileRefusal.of(dir, "the directory cannot be fsynced", failure);
+            // Only the open can run out of descriptors, so this never repeats a failed fsync.
+            if (!FileRefusal.isOutOfDescriptors(failure) || !ProcessDirectoryLock.forceHeld(dir)) {
+                throw failure;
+            }
         }
     }
 
