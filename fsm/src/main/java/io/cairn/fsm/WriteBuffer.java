@@ -1,6 +1,5 @@
 package io.cairn.fsm;
 
-import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageArena;
@@ -47,7 +46,6 @@ final class WriteBuffer {
     private static final int KEY_BYTES_MAX = 128;
     private static final int PUT_BYTES_MAX = 4096;
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
-    private static final Outlined<WriteBuffer> FLUSH = WriteBuffer::flushFirst;
     private static final VarHandle COUNT;
     private static final VarHandle REUSED;
 
@@ -148,10 +146,7 @@ final class WriteBuffer {
      * unpublished.
      */
     void flush() {
-        Outlined.call(FLUSH, this, count);
-    }
-
-    private long flushFirst(final int flushed) {
+        final int flushed = count;
         if (flushed > 1) {
             for (int i = 0; i < flushed; i++) {
                 lookups.addPut(slots[i].tree, buffer, slots[i].offset, slots[i].keyLength, StoredValue.PLAIN_HEADER + slots[i].valueLength);
@@ -164,7 +159,6 @@ final class WriteBuffer {
             versions.publish(versions.published() + 1);
         }
         COUNT.setRelease(this, 0);
-        return 0;
     }
 
     /**

@@ -1,2 +1,2 @@
-/** Internal utilities that depend on JIT compiler behaviour: an inlining barrier and a stack space probe. */
+/** The internal stack space probe, which depends on JIT compiler behaviour. */
 package io.cairn.fsm.jit;

@@ -1,6 +1,5 @@
 package io.cairn.fsm.page;
 
-import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
@@ -31,8 +30,6 @@ public final class LookupBatch {
     private static final int LINE_LENGTH = 64;
     /** The number of bytes prefetched per leaf entry, enough for the tail of a typical key and a typical value. */
     private static final int ENTRY_LENGTH = 2 * LINE_LENGTH;
-    private static final Outlined<LookupBatch> DESCEND = LookupBatch::descend;
-    private static final Outlined<LookupBatch> TOUCH = (batch, unused) -> batch.touch();
 
     private final PageArena arena;
     private final int pageSize;
@@ -120,18 +117,18 @@ public final class LookupBatch {
             roots[count] = root;
         }
         if (count == CAPACITY) {
-            Outlined.call(DESCEND, this, CAPACITY);
+            descend(CAPACITY);
         } else if (++count == CAPACITY) {
-            Outlined.call(DESCEND, this, 0);
+            descend(0);
         }
     }
 
     /** Prefetches the leaves and entries of the keys added since the previous call, and starts a new batch. */
     public void load() {
         if (count < CAPACITY) {
-            Outlined.call(DESCEND, this, 0);
+            descend(0);
         }
-        Outlined.call(TOUCH, this, 0);
+        touch();
         nextRoute = 0;
         routeCount = count;
         count = 0;
@@ -173,7 +170,7 @@ public final class LookupBatch {
      * Finds the leaves for all keys in the batch, or for the single extra key if {@code from} is {@link #CAPACITY}. Starts asynchronous reads of the
      * leaves that are not in memory.
      */
-    private long descend(final int from) {
+    private void descend(final int from) {
         final int to = from == CAPACITY ? CAPACITY + 1 : count;
         final int guard = arena.enter();
         try {
@@ -200,10 +197,9 @@ public final class LookupBatch {
         } finally {
             arena.exit(guard);
         }
-        return 0;
     }
 
-    private long touch() {
+    private void touch() {
         final int guard = arena.enter();
         try {
             touchLeaves();
@@ -211,7 +207,6 @@ public final class LookupBatch {
         } finally {
             arena.exit(guard);
         }
-        return 0;
     }
 
     private void chooseChildren(final int from, final int to, final int level) {

@@ -1,6 +1,5 @@
 package io.cairn.fsm.page;
 
-import io.cairn.fsm.jit.Outlined;
 import org.agrona.UnsafeApi;
 
 import java.lang.invoke.MethodHandles;
@@ -29,9 +28,6 @@ public final class PageArena implements AutoCloseable {
     private static final int TIDY_DROP_STEPS = 16;
     private static final int TIDY_RECLAIM_STEPS = 256;
     private static final int[] NO_PAGES = {};
-    private static final Outlined<PageArena> COPY = PageArena::copyPage;
-    private static final Outlined<PageArena> RETIRE = PageArena::retirePage;
-    private static final Outlined<PageArena> TAKE = (arena, unused) -> arena.take();
     private static final VarHandle AVAILABLE;
 
     static {
@@ -355,7 +351,7 @@ public final class PageArena implements AutoCloseable {
 
     /** Allocates a page in the current epoch, initializes it as empty, and returns its id. */
     int allocate(final int type, final int level) {
-        final int pageId = (int)Outlined.call(TAKE, this, 0);
+        final int pageId = take();
         final long page = address(pageId);
         UnsafeApi.putLong(page + PageDescriptor.EPOCH_OFFSET, epoch);
         UnsafeApi.putLong(page + PageDescriptor.PAGE_ID_OFFSET, pageId | (long)type << 32 | (long)level << 40);
@@ -369,10 +365,6 @@ public final class PageArena implements AutoCloseable {
      * the original is retired. Otherwise it keeps its id, but its address may change.
      */
     int copy(final int pageId) {
-        return (int)Outlined.call(COPY, this, pageId);
-    }
-
-    private int copyPage(final int pageId) {
         final long original = address(pageId);
         PageStateException.check(!isCurrent(original) && PageDescriptor.pageId(original) == pageId, "the page is not one to be copied");
         if (!reclaimer.isShared(pageId, PageDescriptor.epoch(original))) {
@@ -381,7 +373,7 @@ public final class PageArena implements AutoCloseable {
             lists.born(pageId, epoch);
             return pageId;
         }
-        final int copyId = (int)Outlined.call(TAKE, this, 0);
+        final int copyId = take();
         final long copy = address(copyId);
         UnsafeApi.copyMemory(original, copy, pageSize);
         PageDescriptor.epoch(copy, epoch);
@@ -395,10 +387,6 @@ public final class PageArena implements AutoCloseable {
      * contains it can be read.
      */
     void retire(final int pageId) {
-        Outlined.call(RETIRE, this, pageId);
-    }
-
-    private long retirePage(final int pageId) {
         final long birth = lists.birth(pageId);
         PageStateException.check(lists.isAlive(pageId, epoch), "the page to retire is not live");
         livePages--;
@@ -410,7 +398,6 @@ public final class PageArena implements AutoCloseable {
             memory.retire(pageId);
             reclaimer.add(pageId);
         }
-        return 0;
     }
 
     /** Queues a subtree for deletion. {@link #dropStep()} retires its pages incrementally. */

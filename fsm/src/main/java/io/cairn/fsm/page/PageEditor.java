@@ -1,6 +1,5 @@
 package io.cairn.fsm.page;
 
-import io.cairn.fsm.jit.Outlined;
 import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 
@@ -37,8 +36,6 @@ import static io.cairn.fsm.page.SlottedPage.value;
 final class PageEditor {
     /** The minimum length in bytes at which a common key prefix is worth storing separately. */
     private static final int PREFIX_LENGTH_MIN = 4;
-    private static final Outlined<PageEditor> LAY_OUT = PageEditor::layOutChosen;
-    private static final Outlined<PageEditor> APPEND = PageEditor::appendFrom;
 
     final PageFormat format = new PageFormat();
 
@@ -47,11 +44,6 @@ final class PageEditor {
     private final long scratch;
     private final KeyBuffer firstKey;
     private final KeyBuffer lastKey;
-    /** This field and the next three pass arguments to the methods that are called through {@link Outlined}. */
-    private long chosenPage;
-    private long appendSource;
-    private long appendTarget;
-    private int appendEnd;
 
     PageEditor(final int pageSize) {
         this.pageSize = pageSize;
@@ -166,20 +158,10 @@ final class PageEditor {
      * the target's prefix.
      */
     void append(final long source, final int from, final int to, final long target) {
-        appendSource = source;
-        appendTarget = target;
-        appendEnd = to;
-        Outlined.call(APPEND, this, from);
-    }
-
-    private long appendFrom(final int from) {
-        final long source = appendSource;
-        final long target = appendTarget;
-        final int to = appendEnd;
         final boolean leaf = isLeaf(source);
         if (prefixLength(source) == prefixLength(target)) {
             appendSamePrefix(source, from, to, leaf, target);
-            return 0;
+            return;
         }
         for (int i = from; i < to; i++) {
             final long slot = slot(source, i);
@@ -192,7 +174,6 @@ final class PageEditor {
                 Bytes.copy(null, SlottedPage.valueAddress(source, slot), null, inline, inlineBytes);
             }
         }
-        return 0;
     }
 
     private void appendSamePrefix(final long source, final int from, final int to, final boolean leaf, final long target) {
@@ -311,12 +292,6 @@ final class PageEditor {
 
     /** Rebuilds a page with a compacted heap and a prefix of the given length, which all its keys must share. */
     private void layOut(final long page, final int prefix) {
-        chosenPage = page;
-        Outlined.call(LAY_OUT, this, prefix);
-    }
-
-    private long layOutChosen(final int prefix) {
-        final long page = chosenPage;
         final int count = count(page);
         copyToScratch(page);
         if (prefix == prefixLength(page)) {
@@ -329,7 +304,6 @@ final class PageEditor {
             setPrefix(page, firstKey, count > first ? prefix : 0);
         }
         append(scratch, 0, count, page);
-        return 0;
     }
 
     private void setPrefix(final long page, final KeyBuffer key, final int prefix) {

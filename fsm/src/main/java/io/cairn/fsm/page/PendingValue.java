@@ -1,6 +1,5 @@
 package io.cairn.fsm.page;
 
-import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
@@ -12,8 +11,6 @@ import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
  * writes the inline bytes once the leaf has room. Owned by one tree.
  */
 final class PendingValue {
-    private static final Outlined<PendingValue> PREPARE_LARGE = PendingValue::prepareLarge;
-
     /** The value field to store in the leaf's slot, which encodes the storage form (see {@link LeafValues}). */
     int field;
     int inlineLength;
@@ -78,7 +75,7 @@ final class PendingValue {
         } else if (keyLength + length <= inlineMax) {
             inline();
         } else {
-            Outlined.call(PREPARE_LARGE, this, inlineMax - keyLength - SPLIT_HEADER_LENGTH);
+            prepareLarge(inlineMax - keyLength - SPLIT_HEADER_LENGTH);
         }
     }
 
@@ -95,7 +92,7 @@ final class PendingValue {
         }
     }
 
-    private long prepareLarge(final int restMax) {
+    private void prepareLarge(final int restMax) {
         final int chainRest = length % pieceLength;
         final int sharedRest = Math.max(sharedRestMin, length - halfLength);
         if (length > pieceLength && chainRest > 0 && chainRest <= restMax) {
@@ -107,7 +104,6 @@ final class PendingValue {
         } else {
             chain();
         }
-        return 0;
     }
 
     private void inline() {

@@ -3,7 +3,6 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.BlockedCallers;
 import io.cairn.engine.pipeline.link.StackGuard;
-import io.cairn.fsm.jit.Outlined;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,9 +28,6 @@ final class StoreConnection {
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
-    private final Outlined<Call<?>> submission = (call, unused) -> admit(call);
-    private final Outlined<Call<?>> rounds = (own, unused) -> run(own);
-    private final Outlined<Call<?>> idling = this::idle;
     private final EmbeddedClient client;
     private final CallWindow window;
     /** Null unless callers run the fsync on their own threads. */
@@ -102,7 +98,7 @@ final class StoreConnection {
      */
     boolean submit(final Call<?> call) {
         try {
-            Outlined.call(submission, call, 0);
+            admit(call);
             return await(call);
         } finally {
             if (!call.isDone && (call.isBlocking() || !call.isSent)) {
@@ -111,14 +107,13 @@ final class StoreConnection {
         }
     }
 
-    private long admit(final Call<?> call) {
+    private void admit(final Call<?> call) {
         if (round.compareAndSet(IDLE, RUNNING)) {
-            Outlined.call(rounds, call, 0);
+            run(call);
         } else {
             enqueue(call);
             combine();
         }
-        return 0;
     }
 
     /** Queues the calling thread's own call, or fails it if the heap is full. */
@@ -133,12 +128,12 @@ final class StoreConnection {
     private void combine() {
         if (round.getAndSet(RUN_AGAIN) == IDLE) {
             round.set(RUNNING);
-            Outlined.call(rounds, null, 0);
+            run(null);
         }
     }
 
     /** Runs rounds until no more are requested. Waiters are unparked only after a round has ended, because they may preempt this thread. */
-    private long run(final Call<?> own) {
+    private void run(final Call<?> own) {
         Call<?> unqueued = own;
         boolean isAgain;
         do {
@@ -154,7 +149,6 @@ final class StoreConnection {
                 LockSupport.unpark(call.waiter);
             }
         } while (isAgain && round.compareAndSet(IDLE, RUNNING));
-        return 0;
     }
 
     private void step(final Call<?> own) {
@@ -237,7 +231,7 @@ final class StoreConnection {
                 if (call.isSent && (isInterrupted || !call.isBlocking())) {
                     break;
                 }
-                idleCount = (int)Outlined.call(idling, call, idleCount);
+                idleCount = idle(call, idleCount);
             }
             return !isInterrupted;
         } finally {

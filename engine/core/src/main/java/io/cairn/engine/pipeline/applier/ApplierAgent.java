@@ -29,7 +29,6 @@ import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
-import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.PageStateException;
@@ -58,15 +57,6 @@ public final class ApplierAgent implements Agent {
     private static final int TICK_BURST_MAX = 16;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
-    private static final Outlined<ApplierAgent> SERVE = (applier, unused) -> applier.serve();
-    private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
-    /**
-     * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
-     * need disk reads.
-     */
-    private static final Outlined<ApplierAgent> RECLAIM =
-        (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().tidy();
-    private static final Outlined<ApplierAgent> APPLY = (applier, unused) -> applier.applyNext() ? 1 : 0;
 
     private final NodeStorage storage;
     private final InstallHandover installs;
@@ -183,7 +173,7 @@ public final class ApplierAgent implements Agent {
         final PageMemory used = memory;
         used.beginBatch();
         try {
-            return used.isDamaged() ? awaitOtherState() : (int)Outlined.call(SERVE, this, 0);
+            return used.isDamaged() ? awaitOtherState() : serve();
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
             return 1;
@@ -230,10 +220,13 @@ public final class ApplierAgent implements Agent {
                 flush();
             }
             throttle.endBatch(appliedBytes);
-            Outlined.call(RECLAIM, this, 0);
+            // Free retired pages, and thus their files, even if the load allocates no pages. Dropped pages may need reads, and wait for idle time.
+            if (!tables.arena().hasDroppedPages()) {
+                tables.arena().tidy();
+            }
         } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
             cursor.releaseIfDone();
-            work += (int)Outlined.call(TIDY, this, 0);
+            work += flush() + tidy();
         }
         if (isCatchingUp()) {
             return work + serveWhileCatchingUp();
@@ -386,7 +379,7 @@ public final class ApplierAgent implements Agent {
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && !pending.isDirect(limit);
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
-            if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull(appliedBytes)) {
+            if (!applyNext() || throttle.isBatchFull(appliedBytes)) {
                 break;
             }
         }
