@@ -60,6 +60,7 @@ final class ConstrainedJvmProgram {
             switch (arguments[0]) {
                 case "virtual-threads" -> program.runVirtualThreads(store);
                 case "stack-overflows" -> program.overflowStacks(store);
+                case "stack-margin" -> program.writeAtEveryDepth(store);
                 default -> program.readAll(store);
             }
             program.sample();
@@ -184,6 +185,34 @@ final class ConstrainedJvmProgram {
             } else {
                 store.page(KeyRange.all().from(key).limit(RANGE_ROWS));
             }
+        }
+    }
+
+    /** The writes pass through the depths at which each stack probe just succeeds, which leaves the engine's code the least room. */
+    private void writeAtEveryDepth(final KeyValueStore store) throws InterruptedException {
+        for (int number = 0; number < keys; number++) {
+            request(store, PUT, number);
+        }
+        final Thread thread = new Thread(null, () -> {
+            for (int i = 0; i < 4; i++) {
+                writeWhileReturning(store);
+            }
+        }, "nesting", 250_000);
+        thread.setUncaughtExceptionHandler((ended, failure) -> onError(failure));
+        thread.start();
+        thread.join();
+        request(store, PUT, 0);
+        readAll(store);
+    }
+
+    /** Overflows the stack, and on the way back puts a new key in every frame. */
+    private void writeWhileReturning(final KeyValueStore store) {
+        try {
+            writeWhileReturning(store);
+            final int number = keys + random.nextInt(1 << 20);
+            store.put(key(number), value(number));
+        } catch (final StackOverflowError expected) {
+            overflows++;
         }
     }
 

@@ -3,6 +3,8 @@ package io.cairn.engine;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.io.StringReader;
@@ -49,6 +51,17 @@ final class ConstrainedJvmTest {
             "-XX:CompileCommand=quiet", "-XX:CompileCommand=exclude,io.cairn.*::exit");
         assertTrue(number(results, "overflows") > 100, results::toString);
         assertTrue(number(results, "cacheKib") < 20 << 10, results::toString);
+    }
+
+    /** Frame sizes depend on the JDK and on the compiler, both for the stack probe and for the code that it protects. */
+    @ParameterizedTest
+    @CsvSource({"false, -Xint", "false, -XX:TieredStopAtLevel=1", "false, -XX:-TieredCompilation",
+        "true, -Xint", "true, -XX:TieredStopAtLevel=1", "true, -XX:-TieredCompilation"})
+    void shouldKeepRunningWhenACallerWritesAtEveryStackDepth(final boolean isNewest, final String compiler) throws IOException, InterruptedException {
+        final Path jdk = isNewest ? newestJdk() : THIS_JDK;
+        assumeTrue(!isNewest || version(jdk) > version(THIS_JDK), "no later JDK is installed: set JAVA_HOME_25");
+        final Properties results = run(jdk, "stack-margin", 4_000, "-Xmx256m", "-Dcairn.threading.mode=callers", compiler);
+        assertTrue(number(results, "overflows") > 100, results::toString);
     }
 
     @Test
