@@ -28,7 +28,7 @@ final class AdminCall implements ClientTask {
         this.request = request;
         this.deadlineNs = deadlineNs;
         channel = new AdminChannel<>(agent, target, context, body -> AdminFrames.copy(body, body.capacity()));
-        explanation = "member " + target + " does not answer";
+        explanation = "member " + target + " " + RemoteAgent.SILENCE;
     }
 
     CompletableFuture<byte[]> answer() {

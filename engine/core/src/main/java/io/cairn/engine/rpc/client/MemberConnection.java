@@ -8,15 +8,10 @@ import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
 import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.net.Endpoints;
-import io.cairn.engine.net.auth.ConnectionMac;
 import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.TransportChannels;
-import io.cairn.engine.net.tls.PublicationSink;
-import io.cairn.engine.net.tls.TlsEnd;
 import io.cairn.engine.net.tls.TlsFailure;
 import io.cairn.engine.net.tls.TlsFrame;
-import io.cairn.engine.net.tls.TlsPeer;
-import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.rpc.protocol.AuthenticatedCodec;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
@@ -28,7 +23,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -86,20 +80,11 @@ final class MemberConnection {
     private final ClientMessage in = new ClientMessage();
     private final ClientMessage out = new ClientMessage();
     private final ControlledFragmentAssembler assembler = new ControlledFragmentAssembler(this::onMessage, ASSEMBLED_LENGTH_MIN, true);
-    private final TlsSession.Handler decryptedHandler = this::onDecrypted;
-    private final PublicationSink frames = new PublicationSink();
+    private final Handshake handshake;
     private final PartAssembler parts = new PartAssembler();
     private final long startNs;
     private State state = State.FINDING;
-    /** Empty without a shared secret. */
-    private List<byte[]> macKeys = List.of();
-    /** Null unless both ends have agreed on MACs. */
-    private AuthenticatedCodec authenticated;
-    /** Null if the client does not use TLS. */
-    private TlsSession tls;
     private boolean isTlsBegun;
-    private byte[] hello = {};
-    private byte[] challenge = {};
     private long clusterId;
     private Map<Integer, String> members;
     private Listener listener;
@@ -111,7 +96,7 @@ final class MemberConnection {
     private int requestBytesMax;
     private int frameBytesMax;
     private int closeReason = CloseReason.TIMED_OUT;
-    private String explanation = "";
+    private String explanation;
     private boolean isPathFaulty;
     private long nowNs;
     private long stateNs;
@@ -130,6 +115,7 @@ final class MemberConnection {
         final long nowNs) {
         streams = new ConnectionStreams(network, settings, connectionId);
         writer = new MessageWriter(codec);
+        handshake = new Handshake(settings, connectionId, writer, this::onDecrypted);
         this.settings = settings;
         this.codec = codec;
         this.view = view;
@@ -168,33 +154,18 @@ final class MemberConnection {
             return;
         }
         explanation = silence();
-        if (settings.tls() != null && !hasClientHello()) {
-            return;
+        if (settings.tls() != null) {
+            // A JVM's first handshake is slow, so prepare the ClientHello before a stream occupies one of the member's slots.
+            stateNs = nowNs - startNs < BUSY_MEMBER_NS ? nowNs : stateNs;
+            if (!handshake.prepareTls(target, wake)) {
+                return;
+            }
         }
         try {
             streams.request(place);
         } catch (final AeronException | IOException | IllegalArgumentException ex) {
             fail("member " + target + " cannot be reached: " + ex.getMessage());
         }
-    }
-
-    /**
-     * Prepares the ClientHello, and returns true once it is ready. A JVM's first handshake is slow, so this runs before a stream occupies one of the
-     * member's slots.
-     */
-    private boolean hasClientHello() {
-        if (tls == null) {
-            tls = new TlsSession(
-                settings.tls(),
-                TlsEnd.CLIENT,
-                TlsPeer.member(target, settings.isSharedMemory() ? null : target),
-                new TlsFrame(TlsEnd.CLIENT, 0, 0, 0, connectionId),
-                TlsSession.MESSAGE_BYTES_MAX,
-                wake);
-        }
-        tls.poll(decryptedHandler);
-        stateNs = nowNs - startNs < BUSY_MEMBER_NS ? nowNs : stateNs;
-        return !tls.isComputing();
     }
 
     /** Polls for messages, advances the handshake and enforces timeouts. Returns the amount of work done. */
@@ -229,18 +200,16 @@ final class MemberConnection {
     }
 
     private int runTls() {
-        final int work = tls.poll(decryptedHandler) + tls.flush(frames.wrap(streams.publication()));
-        final TlsFailure failure = tls.failure();
-        if (failure != null && state != State.CLOSED) {
-            tls.sendFailure(frames);
+        final int work = handshake.pollTls(streams.publication());
+        final TlsFailure failure = state == State.CLOSED ? null : handshake.reportTlsFailure();
+        if (failure != null) {
             // Treat only a failed handshake as a refusal. If the session was open, the next one may succeed with a renewed certificate.
             if (failure.needsAttention() && state != State.OPEN) {
                 refuse(failure.text());
             } else {
                 fail(failure.text());
             }
-        } else if (state == State.SECURING && tls.isOpen()) {
-            writer.encrypt(tls);
+        } else if (state == State.SECURING && handshake.tryEncrypt()) {
             enter(State.GREETING);
         }
         return work;
@@ -266,21 +235,13 @@ final class MemberConnection {
             }
             return 0;
         }
-        if (usesSecret()) {
-            macKeys = ConnectionMac.keysOf(settings.authenticator());
-            hello = macKeys.isEmpty() ? settings.authenticator().hello() : ConnectionMac.mark(settings.authenticator().hello());
-        }
         enter(State.GREETING);
         return 1 + greet();
     }
 
-    /** Returns true if the handshake uses the secret. With TLS, a secret is used only for admission tokens. */
-    private boolean usesSecret() {
-        return settings.authenticator() != null && settings.tls() == null;
-    }
-
     private int greet() {
-        final boolean beginsTls = tls != null && !isTlsBegun;
+        final boolean beginsTls = settings.tls() != null && !isTlsBegun;
+        final byte[] hello = handshake.hello();
         out.reset(ClientMessage.CONNECT, connectionId);
         out.clusterId = beginsTls ? 0 : settings.clusterId();
         out.responseStream = streams.responseStream();
@@ -295,10 +256,8 @@ final class MemberConnection {
     }
 
     private int answer() {
-        final byte[] answer = settings.authenticator().answer(hello, challenge);
-        out.reset(ClientMessage.ANSWER, connectionId);
-        out.clusterId = clusterId;
-        if (!offer(new UnsafeBuffer(answer), 0, answer.length)) {
+        final byte[] answer = handshake.answer();
+        if (!send(ClientMessage.ANSWER, 0, new UnsafeBuffer(answer), 0, answer.length)) {
             return 0;
         }
         enter(State.ANSWERED);
@@ -328,6 +287,7 @@ final class MemberConnection {
         if (state == State.CLOSED) {
             return Action.CONTINUE;
         }
+        final AuthenticatedCodec authenticated = handshake.authenticated();
         if (settings.tls() != null) {
             onTlsFrame(buffer, offset, length);
         } else if (authenticated == null) {
@@ -352,8 +312,7 @@ final class MemberConnection {
      */
     private void onTlsFrame(final DirectBuffer buffer, final int offset, final int length) {
         if (isTlsBegun && TlsFrame.isFrame(buffer, offset, length)) {
-            tls.receive(buffer, offset, length);
-            tls.poll(decryptedHandler);
+            handshake.onTlsFrame(buffer, offset, length);
         } else if (state != State.OPEN && codec.decode(buffer, offset, length, in) && in.connectionId == connectionId) {
             if (in.type == ClientMessage.CLOSED && in.status != CloseReason.NOT_LEADER) {
                 onClosed(false);
@@ -380,57 +339,36 @@ final class MemberConnection {
         }
     }
 
+    /** Handles a complete message, and ignores one that is not expected in the current state. */
     private void onWhole() {
-        switch (in.type) {
-            case ClientMessage.REPLIES -> {
-                if (state == State.OPEN) {
-                    listener.onReplies(in.body);
-                }
-            }
-            case ClientMessage.ADMIN_REPLY -> {
-                if (state == State.OPEN) {
-                    listener.onAdminReply(in.context, in.body);
-                }
-            }
-            case ClientMessage.HEARTBEAT -> {
-                if (state == State.OPEN) {
-                    leaderId = in.leaderId;
-                    leaderTerm = in.term;
-                }
-            }
-            case ClientMessage.CHALLENGE -> onChallenge();
-            case ClientMessage.CONNECTED -> onConnected();
-            case ClientMessage.CLOSED -> onClosed(!usesSecret() || state == State.ANSWERED || state == State.OPEN);
-            default -> {
-                // Members send no other type.
-            }
+        if (in.type == ClientMessage.CLOSED) {
+            onClosed(!handshake.usesSecret() || state == State.ANSWERED || state == State.OPEN);
+        } else if (state == State.OPEN && in.type == ClientMessage.REPLIES) {
+            listener.onReplies(in.body);
+        } else if (state == State.OPEN && in.type == ClientMessage.ADMIN_REPLY) {
+            listener.onAdminReply(in.context, in.body);
+        } else if (state == State.OPEN && in.type == ClientMessage.HEARTBEAT) {
+            leaderId = in.leaderId;
+            leaderTerm = in.term;
+        } else if (state == State.GREETED && in.type == ClientMessage.CHALLENGE && in.body.capacity() <= Authenticator.MESSAGE_BYTES_MAX) {
+            onChallenge();
+        } else if ((state == State.GREETED || state == State.ANSWERED) && in.type == ClientMessage.CONNECTED) {
+            onConnected();
         }
     }
 
     private void onChallenge() {
-        if (state != State.GREETED || in.body.capacity() > Authenticator.MESSAGE_BYTES_MAX) {
-            return;
-        }
-        if (!usesSecret()) {
+        if (!handshake.usesSecret()) {
             refuse("the cluster asks for a secret: give the client the one that its members have");
             return;
         }
-        challenge = new byte[in.body.capacity()];
-        in.body.getBytes(0, challenge);
         clusterId = in.clusterId;
-        if (!macKeys.isEmpty() && ConnectionMac.isMarked(challenge)) {
-            authenticated = new AuthenticatedCodec(new ConnectionMac(macKeys.get(0), true, connectionId, flags, hello, challenge), connectionId);
-            writer.authenticate(authenticated);
-        }
+        handshake.onChallenge(in.body, flags);
         enter(State.ANSWERING);
     }
 
     private void onConnected() {
-        if (state != State.GREETED && state != State.ANSWERED) {
-            return;
-        }
-        if (usesSecret() &&
-            (state != State.ANSWERED || !settings.authenticator().isProofGood(hello, challenge, ConnectionBody.first(in.body)))) {
+        if (handshake.usesSecret() && (state != State.ANSWERED || !handshake.isProofGood(ConnectionBody.first(in.body)))) {
             refuse("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
             return;
         }
@@ -464,7 +402,7 @@ final class MemberConnection {
         fail(new String(ConnectionBody.first(in.body), StandardCharsets.UTF_8));
     }
 
-    /** Sends a message on the open connection. Returns false if it was not sent; retry in a later cycle unless the connection has closed. */
+    /** Sends a message to the member. Returns false if it was not sent; retry in a later cycle unless the connection has closed. */
     boolean send(final int type, final long context, final DirectBuffer body, final int offset, final int length) {
         out.reset(type, connectionId);
         out.clusterId = clusterId;
@@ -516,9 +454,7 @@ final class MemberConnection {
         }
         state = State.CLOSED;
         streams.close();
-        if (tls != null) {
-            tls.close();
-        }
+        handshake.close();
     }
 
     boolean isOpen() {
@@ -564,7 +500,7 @@ final class MemberConnection {
 
     /** Returns how many bytes of entries fit in the longest message. */
     int messageBytesMax() {
-        final int widest = tls == null ? 0 : FrameDescriptor.computeMaxMessageLength(settings.termLength());
+        final int widest = settings.tls() == null ? 0 : FrameDescriptor.computeMaxMessageLength(settings.termLength());
         return Math.max(widest, streams.publication().maxMessageLength()) - ClientCodec.PREFIX_LENGTH;
     }
 

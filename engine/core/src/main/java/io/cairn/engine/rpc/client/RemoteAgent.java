@@ -199,15 +199,10 @@ public final class RemoteAgent implements Agent {
         return work;
     }
 
-    /** Starts a connection to a member. Returns null while there is no network. */
+    /** Starts a connection to a member. A standby connection always has short term buffers. Returns null while there is no network. */
     MemberConnection connect(final String target, final int flags, final MemberConnection.Listener listener, final long nowNs) {
-        return aeron == null ? null : new MemberConnection(network, connectionSettings, codec, view, refusals, target, flags, listener, nowNs);
-    }
-
-    /** Starts a standby connection, which always has short term buffers. Returns null while there is no network. */
-    MemberConnection connectStandby(final String target, final MemberConnection.Listener listener, final long nowNs) {
-        return aeron == null ? null :
-            new MemberConnection(network, narrowSettings, codec, view, refusals, target, ClientMessage.FLAG_STANDBY, listener, nowNs);
+        final RemoteSettings chosen = flags == ClientMessage.FLAG_STANDBY ? narrowSettings : connectionSettings;
+        return aeron == null ? null : new MemberConnection(network, chosen, codec, view, refusals, target, flags, listener, nowNs);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 
 import java.util.Arrays;
@@ -51,7 +52,7 @@ final class Standbys implements MemberConnection.Listener {
             } else if (connections[id] != null) {
                 work += poll(id, nowNs);
             } else if (nowNs - retryAtNs[id] >= 0 && Long.bitCount(present) < CONNECTIONS_MAX) {
-                connections[id] = agent.connectStandby(view.targetOf(id), this, nowNs);
+                connections[id] = agent.connect(view.targetOf(id), ClientMessage.FLAG_STANDBY, this, nowNs);
                 present |= connections[id] == null ? 0 : 1L << id;
             }
         }
