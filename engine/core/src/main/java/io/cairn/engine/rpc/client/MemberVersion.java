@@ -130,9 +130,11 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         }
         if (next != null && current == null) {
             asked = null;
-            begin(next, false);
+            current = next;
+            isKeeping = false;
         } else if (current == null && versionId != 0 && nowNs - askedNs > KEEP_NS) {
-            begin(new VersionRequest(versionId, kind, 0, false, NOTHING), true);
+            current = new VersionRequest(versionId, kind, 0, false, NOTHING);
+            isKeeping = true;
         }
         if (current == null || isOver || isPaused && nowNs - askedNs < RETRY_NS) {
             return 0;
@@ -142,11 +144,6 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         isQueued = true;
         agent.channels().enqueue(target, SharedChannel.Purpose.VERSIONS, this, nowNs);
         return 1;
-    }
-
-    private void begin(final VersionRequest request, final boolean isOnlyToKeep) {
-        current = request;
-        isKeeping = isOnlyToKeep;
     }
 
     @Override

@@ -150,10 +150,10 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private int converse() {
         final int work = connection.doWork(nowNs);
-        if (!connected && connection.isOpen() && !isAdmitted()) {
-            return work + rejectMember();
-        }
         if (!connected && connection.isOpen()) {
+            if (!isAdmitted()) {
+                return work + rejectMember();
+            }
             connected = true;
             agent.onAdmitted();
             search.succeeded(connection, nowNs);
@@ -387,6 +387,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             // The request has already been answered with a timeout.
             return;
         }
+        final boolean isRetry = store.isAttempted(sequence);
         if (index < 0 && (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED)) {
             redirecting = true;
             store.waits(sequence);
@@ -394,20 +395,10 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             redirecting = true;
             store.attempted(sequence);
             store.waits(sequence);
-        } else if (store.isAttempted(sequence)) {
-            onRepeated(sequence, status, index, body, offset, length);
-        } else {
-            onOutcome(sequence, status, index, body, offset, length);
-        }
-    }
-
-    /** Handles the reply to a retried request. If the retry is refused, the earlier attempt may still have taken effect. */
-    private void onRepeated(
-        final long sequence, final int status, final long index, final DirectBuffer body, final int offset, final int length) {
-        final int type = store.type(sequence);
-        if (type == IngressDescriptor.COMMAND && (index < 0 || status == ApplyStatus.SESSION_EXPIRED)) {
+        } else if (isRetry && store.type(sequence) == IngressDescriptor.COMMAND && (index < 0 || status == ApplyStatus.SESSION_EXPIRED)) {
+            // The retry was refused, but the earlier attempt may still have taken effect.
             fail(sequence, ReplyStatus.UNKNOWN);
-        } else if (type == IngressDescriptor.CLOSE_SESSION && status == ApplyStatus.SESSION_EXPIRED) {
+        } else if (isRetry && store.type(sequence) == IngressDescriptor.CLOSE_SESSION && status == ApplyStatus.SESSION_EXPIRED) {
             deliver(sequence, ApplyStatus.OK, index, body, offset, 0);
         } else {
             onOutcome(sequence, status, index, body, offset, length);
