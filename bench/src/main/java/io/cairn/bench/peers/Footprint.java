@@ -1,7 +1,7 @@
 package io.cairn.bench.peers;
 
-import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.MachineFacts;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -140,6 +140,6 @@ public final class Footprint {
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
         }
-        return DataDirectory.sizeBytes(directory);
+        return MachineFacts.directoryBytes(directory);
     }
 }

@@ -4,7 +4,6 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.wal.io.FileTrees;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -111,15 +110,6 @@ public final class DataDirectory implements AutoCloseable {
     /** Returns true if the directory is on an in-memory file system, where fsync never reaches a disk. */
     public boolean isInMemory() {
         return MEMORY_FILE_SYSTEMS.contains(MachineFacts.fileSystem(path));
-    }
-
-    /** Returns the total length of all files under the directory. */
-    public static long sizeBytes(final Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
     }
 
     /** Deletes a temporary directory. A directory given by the user is kept, except for its scratch subdirectory. */

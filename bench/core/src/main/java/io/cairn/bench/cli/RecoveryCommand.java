@@ -109,7 +109,7 @@ final class RecoveryCommand implements Callable<Integer> {
         final long keys = Math.max(1, size / (runner.data.keyBytes + runner.data.valueBytes));
         try {
             fill(directory, keys, keys, true);
-            final long bytes = DataDirectory.sizeBytes(directory.resolve(SNAPSHOTS));
+            final long bytes = MachineFacts.directoryBytes(directory.resolve(SNAPSHOTS));
             final Opened opened = reopen(directory, SNAPSHOTS, "open", "from a snapshot of " + Figures.bytes(size), bytes);
             results.add(result("cat", "of the snapshot's files", bytes, opened.catsNs()));
             final long openNs = median(opened.opensNs());
@@ -127,7 +127,7 @@ final class RecoveryCommand implements Callable<Integer> {
     private void fromLog(final Path directory, final long count) throws IOException {
         try {
             fill(directory, runner.data.keys, count, false);
-            final long bytes = DataDirectory.sizeBytes(directory.resolve(LOG));
+            final long bytes = MachineFacts.directoryBytes(directory.resolve(LOG));
             final Opened opened = reopen(directory, LOG, "replay", "of " + Figures.count(count) + " commands", count);
             results.add(result("cat", "of the log's files", bytes, opened.catsNs()));
             final long openNs = median(opened.opensNs());

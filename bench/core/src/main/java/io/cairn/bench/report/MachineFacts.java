@@ -3,6 +3,7 @@ package io.cairn.bench.report;
 import com.sun.management.OperatingSystemMXBean;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Describes the machine on which a benchmark ran, so that readers can interpret the results. Omits anything that identifies a user or host. */
 public final class MachineFacts {
@@ -54,6 +56,15 @@ public final class MachineFacts {
         final int cores = Runtime.getRuntime().availableProcessors();
         return cores >= LOAD_AVERAGE_BEFORE ? null :
             "the machine was busy before this run (load average " + LOAD_AVERAGE_BEFORE + " on " + cores + " cores): its figures are worth little";
+    }
+
+    /** Returns the total length of all files under the directory. */
+    public static long directoryBytes(final Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
     }
 
     private static double loadAverage() {

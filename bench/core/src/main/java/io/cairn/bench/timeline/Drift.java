@@ -1,7 +1,7 @@
 package io.cairn.bench.timeline;
 
-import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.MachineFacts;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,7 +52,7 @@ public final class Drift implements AutoCloseable {
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
             final Matcher resident = RESIDENT.matcher(Files.readString(Path.of("/proc/self/status"), StandardCharsets.ISO_8859_1));
             return !resident.find() ? Optional.empty() : Optional.of(
-                new Sample(System.nanoTime(), Long.parseLong(resident.group(1)) << 10, descriptors.count(), DataDirectory.sizeBytes(directory)));
+                new Sample(System.nanoTime(), Long.parseLong(resident.group(1)) << 10, descriptors.count(), MachineFacts.directoryBytes(directory)));
         } catch (final IOException | UncheckedIOException ex) {
             return Optional.empty();
         }

@@ -1,5 +1,6 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.report.MachineFacts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -170,7 +171,7 @@ final class CommandLinesTest {
             path = temporary.path();
             Files.createDirectories(path.resolve("a/b"));
             Files.writeString(path.resolve("a/b/c"), "12345");
-            assertEquals(5, DataDirectory.sizeBytes(path));
+            assertEquals(5, MachineFacts.directoryBytes(path));
         }
         assertFalse(Files.exists(path));
     }
