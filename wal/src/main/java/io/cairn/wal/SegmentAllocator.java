@@ -80,6 +80,7 @@ public final class SegmentAllocator implements Agent {
     private volatile Segment oversizedTail;
     private volatile boolean isTrimmed;
     private volatile boolean exhausted;
+    private volatile boolean isOutOfDescriptors;
 
     SegmentAllocator(
         final WalContext context, final long clusterId, final LogMetadata metadata, final CursorRegistry cursors, final LogHealth health) {
@@ -150,6 +151,7 @@ public final class SegmentAllocator implements Agent {
             !sizing.isOversized(readyLengthMax) && !removal.isFreeing() && !isWaitingForReaders();
         final boolean isNothingLeft = diskFull && ready.isEmpty() && (pool.isEmpty() || lacksDescriptors) && retired.isEmpty();
         pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
+        isOutOfDescriptors = lacksDescriptors;
         exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
         return work;
     }
@@ -340,6 +342,11 @@ public final class SegmentAllocator implements Agent {
      */
     public boolean isOutOfSpace() {
         return exhausted;
+    }
+
+    /** Returns true if the last attempt to open a segment failed because no file descriptor was left. */
+    public boolean isOutOfDescriptors() {
+        return isOutOfDescriptors;
     }
 
     /**

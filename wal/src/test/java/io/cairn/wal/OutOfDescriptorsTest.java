@@ -54,6 +54,7 @@ final class OutOfDescriptorsTest {
                     nowMs++;
                     assertEquals(0, log.allocator().doWork());
                     assertTrue(log.allocator().isOutOfSpace());
+                    assertTrue(log.allocator().isOutOfDescriptors());
                 }
                 assertTrue(refusals >= 10 && refusals <= 30, refusals + " attempts in 200 ms");
                 assertEquals(1, refusedNewFiles.size(), "every attempt has the same id");

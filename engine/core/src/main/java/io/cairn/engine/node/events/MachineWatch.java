@@ -39,7 +39,10 @@ final class MachineWatch {
     private void lookAtRoom() {
         final boolean isFullNow = wal.allocator().isOutOfSpace();
         if (isFullNow && !isFull) {
-            log.tell(EventTopic.WARNING, Level.WARN, "the disk of the log is full: free some space; " +
+            final String cause = wal.allocator().isOutOfDescriptors() ?
+                "the log cannot open a segment, because no file descriptor is left: close files or raise 'ulimit -n'; " :
+                "the disk of the log is full: free some space; ";
+            log.tell(EventTopic.WARNING, Level.WARN, cause +
                 (isMember ? "another member takes over as leader if possible" : "writes are refused until then, reads continue"));
         } else if (isFull && !isFullNow) {
             log.tell(EventTopic.WARNING, Level.INFO, "the disk of the log has room again");
