@@ -438,7 +438,7 @@ public final class SegmentAllocator implements Agent {
             if (segment.path() == null) {
                 segment.close();
                 diskBytes.addAndGet(-segment.length());
-            } else if (segment.length() >= context.segmentBytesMin() && makeRoomInPool(segment.length())) {
+            } else if (segment.length() >= context.segmentBytesMin() && pool.size() + ready.size() < context.recycledMax()) {
                 pool.add(SpareFile.of(segment));
                 // This file is still open, so recycling it needs no descriptor.
                 lacksDescriptors = false;
@@ -447,14 +447,6 @@ public final class SegmentAllocator implements Agent {
             }
         }
         return work;
-    }
-
-    /**
-     * Returns true if the pool can take a file of this length. A file that suits the load displaces one that will not be recycled. Under sustained
-     * load the allocator never gets far enough ahead to trim, so short files from before the load would otherwise occupy the pool for good.
-     */
-    private boolean makeRoomInPool(final int length) {
-        return pool.size() + ready.size() < context.recycledMax() || sizing.suits(length) && trimOne() > 0;
     }
 
     /**

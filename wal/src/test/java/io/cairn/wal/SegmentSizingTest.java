@@ -1,6 +1,5 @@
 package io.cairn.wal;
 
-import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.junit.jupiter.api.AfterEach;
@@ -88,42 +87,6 @@ final class SegmentSizingTest {
         assertTrue(write(10, 10_000));
         log.force();
         assertEquals(MIN, longest("spare"));
-    }
-
-    @Test
-    void shouldRecycleUnderALoadThatNeverLetsTheAllocatorGetAhead() {
-        open(false);
-        assertTrue(write(200, 1_000));
-        // Use up the prepared segments under load, so that the short ones compacted next fill the pool.
-        for (int i = 0; i < 200; i++) {
-            assertTrue(fixture.append(RecordDescriptor.COMMAND, log.lastIndex() + 1, 1, PAYLOAD_BYTES) > 0);
-            log.publish();
-            log.forceFull();
-        }
-        log.force();
-        log.releasePrefix(log.lastIndex() + 1);
-        final long[] created = {0};
-        disk.observer((number, operation, path) -> created[0] += operation == SimulatedOperation.CREATE ? 1 : 0);
-        long peakBytes = 0;
-        for (int round = 0; round < 8; round++) {
-            created[0] = 0;
-            for (int i = 0; i < 500; i++) {
-                // The allocator runs only when the appender has no segment left.
-                assertTrue(fixture.append(RecordDescriptor.COMMAND, log.lastIndex() + 1, 1, PAYLOAD_BYTES) > 0);
-                log.publish();
-                log.forceFull();
-                peakBytes = Math.max(peakBytes, log.diskBytes());
-            }
-            log.force();
-            log.releasePrefix(log.lastIndex() + 1);
-        }
-        assertEquals(0, created[0], "files created in the last round");
-        assertTrue(peakBytes < 8 * MAX + MIN, peakBytes + " bytes");
-
-        settle();
-        nowMs += 600_000;
-        settle();
-        assertTrue(log.diskBytes() < MAX + 5 * MIN, () -> log.diskBytes() + " bytes at rest");
     }
 
     @Test
