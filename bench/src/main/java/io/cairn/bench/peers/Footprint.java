@@ -27,7 +27,8 @@ public final class Footprint {
     static final String MEMORY = "memoryBytes";
 
     private static final Path SMAPS = Path.of("/proc/self/smaps");
-    private static final Pattern HEAP_SPACE = Pattern.compile("\\[0x([0-9a-f]+), ?0x[0-9a-f]+, ?0x([0-9a-f]+)\\)");
+    /** The address range of a heap space. ParallelGC and SerialGC print a third address in the middle, and G1 does not. */
+    private static final Pattern HEAP_SPACE = Pattern.compile("\\[0x([0-9a-f]+),(?: ?0x[0-9a-f]+,)? ?0x([0-9a-f]+)\\)");
     private static final Pattern MAPPING = Pattern.compile("^([0-9a-f]+)-([0-9a-f]+) .*");
     private static final long DU_TIMEOUT_SECONDS = 60;
     private static final int UNKNOWN = 0;
