@@ -1,0 +1,135 @@
+package io.cairn.bench.report;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/**
+ * Checks that the tables and the chart of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
+ * results from that directory and rewrites the pages, which is the last step of {@code bench/figures/measure}.
+ */
+class PublishedFiguresTest {
+    private static final Path ROOT = Path.of(System.getProperty("basedir", "."), "..", "..").toAbsolutePath().normalize();
+    private static final Path RUNS = ROOT.resolve("bench/figures/runs.tsv");
+    private static final Path CURVES = ROOT.resolve("bench/figures/latency.json");
+    private static final Path CHART = ROOT.resolve("docs/latency.svg");
+    private static final String README = "README.md";
+    private static final String BENCHMARKS = "docs/benchmarks.md";
+    private static final Pattern TABLE = Pattern.compile("(<!--table:([a-z-]+)-->\n).*?(<!--end-->)", Pattern.DOTALL);
+    private static final Set<String> BASELINES = Set.of(Floor.RING_ROUND_TRIP, Floor.FORCE, Floor.GROUP_COMMIT);
+    private static final String STYLE = """
+        <style>text{font-family:system-ui,Helvetica,Arial,sans-serif}.grid{stroke:#dfe4ea}.grid.minor{stroke:#eef1f4}
+        .tick,.axis{fill:#5b6877;font-size:12px}.curve{fill:none;stroke:currentColor;stroke-width:2.4;stroke-linejoin:round}
+        .curve.floor{stroke-width:1.6;stroke-dasharray:6 5}.end{fill:currentColor}.name{fill:currentColor;font-size:12.5px}.off{display:none}
+        .leader{fill:none;stroke:currentColor;opacity:.55;stroke-dasharray:1 3}
+        .c0{color:#1f6feb}.c1{color:#0b8f6a}.c2{color:#d0501b}.c3{color:#8a3ffc}.floor{color:#6b7682}</style>
+        <rect width="100%" height="100%" fill="#fff"/>
+        """;
+
+    private static List<FigureTable> tables;
+    private static MeasuredRuns runs;
+
+    @BeforeAll
+    static void readResults() throws IOException {
+        tables = FigureTable.parse(Files.readAllLines(ROOT.resolve("bench/figures/tables.txt")));
+        runs = MeasuredRuns.read(RUNS);
+        if (System.getProperty("figures.from") != null) {
+            update(Path.of(System.getProperty("figures.from")));
+        }
+    }
+
+    private static void update(final Path directory) throws IOException {
+        runs.load(directory);
+        runs.write(RUNS, tables.stream().flatMap(table -> table.rows().stream()).map(FigureTable.Row::figure).collect(Collectors.toSet())::contains);
+        if (Files.exists(directory.resolve("latency.json"))) {
+            final Document all = document(directory.resolve("latency.json"));
+            final List<Floor> baselines = all.floors().stream().filter(floor -> BASELINES.contains(floor.name())).toList();
+            final Document curves =
+                new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, List.of(), Map.of());
+            Files.writeString(CURVES, Json.writeCompact(curves.toJson()) + '\n');
+        }
+        Files.writeString(CHART, chart());
+        for (final String page : List.of(README, BENCHMARKS)) {
+            Files.writeString(ROOT.resolve(page), withTables(page));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {README, BENCHMARKS})
+    void shouldShowTheMeasuredRunsInTheTables(final String page) throws IOException {
+        final String text = Files.readString(ROOT.resolve(page));
+        assertTrue(TABLE.matcher(text).find(), page + " has no generated table");
+        assertEquals(withTables(page), text, "the tables are generated: run bench/figures/measure --pages");
+    }
+
+    @Test
+    void shouldDrawTheChartFromTheMeasuredRun() throws IOException {
+        assertEquals(chart(), Files.readString(CHART), "the chart is generated: run bench/figures/measure --pages");
+    }
+
+    @Test
+    void shouldHaveMeasuredEverythingOnTheCommitThatThePageNames() throws IOException {
+        final List<String> commits = runs.sources.values().stream().map(MeasuredRuns.Source::commit).distinct().toList();
+        assertEquals(1, commits.size(), "measure all benchmarks on one commit: " + runs.sources);
+        assertTrue(Files.readString(ROOT.resolve(BENCHMARKS)).contains(commits.get(0)), BENCHMARKS + " must name the commit " + commits.get(0));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', value = {
+        "achievedRate; 200 210 220; 100 105 110; 50 60 70; win, 2.00 ×",
+        "p99; 200 210 220; 100 105 110; 500 600 700; **loss**, 2.00 ×",
+        "achievedRate; 200 210 220; 100 105 110; 50 60 205; tie, though ahead by 2.00 ×",
+        "p99; 100 210 220; 100 105 110; 500 600 700; tie, but **behind** by 2.00 ×",
+        "p99; 102 102 102; 100 100 100; 500 600 700; tie",
+        "sizeBytes; 200; 100; 300; **behind** in one run, 2.00 ×"})
+    void shouldJudgeCairnAgainstEveryPeer(final String metric, final String cairn, final String first, final String second, final String verdict) {
+        final MeasuredRuns sample = new MeasuredRuns();
+        Map.of("cairn", cairn, "a", first, "b", second).forEach((product, values) ->
+            Arrays.stream(values.split(" ")).forEach(value -> sample.add("kv", "get", metric, product, Double.valueOf(value))));
+
+        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A | b=B", "  get | kv | get | " + metric)).get(0)
+            .render(sample, false);
+
+        assertTrue(table.endsWith(" | " + verdict + " |\n"), table);
+    }
+
+    private static String withTables(final String page) throws IOException {
+        return TABLE.matcher(Files.readString(ROOT.resolve(page))).replaceAll(match -> {
+            final FigureTable table = tables.stream().filter(one -> one.name().equals(match.group(2))).findFirst()
+                .orElseThrow(() -> new AssertionError("tables.txt does not define the table " + match.group(2) + " of " + page));
+            return Matcher.quoteReplacement(match.group(1) + '\n' + table.render(runs, BENCHMARKS.equals(page)) + '\n' + match.group(3));
+        });
+    }
+
+    private static Document document(final Path file) throws IOException {
+        return Document.fromJson(Json.read(Files.readString(file)));
+    }
+
+    private static String chart() throws IOException {
+        final Document document = document(CURVES);
+        final List<PercentileChart.Series> curves = new ArrayList<>();
+        document.results().forEach(result ->
+            curves.add(new PercentileChart.Series(result.label(), "c" + curves.size(), result.latency(), result.count())));
+        document.floors().forEach(floor ->
+            curves.add(new PercentileChart.Series(floor.label(), "floor", floor.latency(), ((Number) floor.more().get("count")).longValue())));
+        return new PercentileChart(curves).draw().replaceFirst("<svg ", "<svg xmlns=\"http://www.w3.org/2000/svg\" ")
+            .replaceFirst("\\R", '\n' + STYLE);
+    }
+}
