@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageArena;
@@ -46,6 +47,7 @@ final class WriteBuffer {
     private static final int KEY_BYTES_MAX = 128;
     private static final int PUT_BYTES_MAX = 4096;
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
+    private static final Outlined<WriteBuffer> FLUSH = WriteBuffer::flushFirst;
     private static final VarHandle COUNT;
     private static final VarHandle REUSED;
 
@@ -146,7 +148,10 @@ final class WriteBuffer {
      * unpublished.
      */
     void flush() {
-        final int flushed = count;
+        Outlined.call(FLUSH, this, count);
+    }
+
+    private long flushFirst(final int flushed) {
         if (flushed > 1) {
             for (int i = 0; i < flushed; i++) {
                 lookups.addPut(slots[i].tree, buffer, slots[i].offset, slots[i].keyLength, StoredValue.PLAIN_HEADER + slots[i].valueLength);
@@ -159,6 +164,7 @@ final class WriteBuffer {
             versions.publish(versions.published() + 1);
         }
         COUNT.setRelease(this, 0);
+        return 0;
     }
 
     /**

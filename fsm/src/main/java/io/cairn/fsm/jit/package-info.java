@@ -1,2 +1,2 @@
-/** The internal stack space probe, which depends on JIT compiler behaviour. */
+/** Internal utilities that depend on JIT compiler behaviour: an inlining barrier and a stack space probe. */
 package io.cairn.fsm.jit;

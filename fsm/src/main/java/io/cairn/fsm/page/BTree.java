@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -26,6 +27,9 @@ public final class BTree {
      * incrementally.
      */
     private static final int DROP_STEPS = 64;
+    private static final Outlined<BTree> PUT = (tree, unused) -> tree.putLoaded() ? 1 : 0;
+    private static final Outlined<BTree> DESCEND = (tree, routed) -> tree.descend(routed != 0);
+    private static final Outlined<BTree> REINSERT = BTree::reinsert;
 
     /** The lock-free reader of this tree, or null if no other thread reads it. */
     OptimisticTree optimistic;
@@ -92,7 +96,7 @@ public final class BTree {
         pending.wrap(valueBuffer, valueOffset, valueLength);
         final int guard = arena.enter();
         try {
-            return putLoaded();
+            return Outlined.call(PUT, this, 0) != 0;
         } finally {
             pending.release();
             arena.exit(guard);
@@ -109,7 +113,7 @@ public final class BTree {
             root.pageId = path.makeCurrent();
         }
         if (index < 0 || !overwrite(index)) {
-            reinsert(index);
+            Outlined.call(REINSERT, this, index);
         }
         changed(index < 0 ? size + 1 : size);
         return index < 0;
@@ -142,7 +146,7 @@ public final class BTree {
             }
             final int index = SlottedPage.count(path.pages[path.leafDepth]);
             pending.wrap(valueBuffer, valueOffset, valueLength);
-            reinsert(~index);
+            Outlined.call(REINSERT, this, ~index);
             changed(size + 1);
             if (isObserved()) {
                 catalog.listener.onPut(catalog.name(tableId), keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
@@ -319,7 +323,7 @@ public final class BTree {
      *
      * @param found the result of {@link SlottedPage#search} for the key.
      */
-    private void reinsert(final int found) {
+    private long reinsert(final int found) {
         final long leaf = path.pages[path.leafDepth];
         final int index = found < 0 ? ~found : found;
         final int old = found < 0 ? 0 : SlottedPage.value(SlottedPage.slot(leaf, index));
@@ -344,6 +348,7 @@ public final class BTree {
                 mergeIfSparse(leaf);
             }
         }
+        return 0;
     }
 
     /** Merges the leaf with a sibling if an overwrite has left it sparse. Returns true if {@code path} may no longer lead to the leaf. */
@@ -443,7 +448,7 @@ public final class BTree {
             leaf = path.pages[path.leafDepth];
             slot = overwriteIndex + 1;
         }
-        return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : descend(leaf != 0 && isRouted);
+        return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, leaf != 0 && isRouted ? 1 : 0);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
@@ -30,6 +31,8 @@ public final class LookupBatch {
     private static final int LINE_LENGTH = 64;
     /** The number of bytes prefetched per leaf entry, enough for the tail of a typical key and a typical value. */
     private static final int ENTRY_LENGTH = 2 * LINE_LENGTH;
+    private static final Outlined<LookupBatch> DESCEND = LookupBatch::descend;
+    private static final Outlined<LookupBatch> TOUCH = (batch, unused) -> batch.touch();
 
     private final PageArena arena;
     private final int pageSize;
@@ -117,18 +120,18 @@ public final class LookupBatch {
             roots[count] = root;
         }
         if (count == CAPACITY) {
-            descend(CAPACITY);
+            Outlined.call(DESCEND, this, CAPACITY);
         } else if (++count == CAPACITY) {
-            descend(0);
+            Outlined.call(DESCEND, this, 0);
         }
     }
 
     /** Prefetches the leaves and entries of the keys added since the previous call, and starts a new batch. */
     public void load() {
         if (count < CAPACITY) {
-            descend(0);
+            Outlined.call(DESCEND, this, 0);
         }
-        touch();
+        Outlined.call(TOUCH, this, 0);
         nextRoute = 0;
         routeCount = count;
         count = 0;
@@ -170,7 +173,7 @@ public final class LookupBatch {
      * Finds the leaves for all keys in the batch, or for the single extra key if {@code from} is {@link #CAPACITY}. Starts asynchronous reads of the
      * leaves that are not in memory.
      */
-    private void descend(final int from) {
+    private long descend(final int from) {
         final int to = from == CAPACITY ? CAPACITY + 1 : count;
         final int guard = arena.enter();
         try {
@@ -197,9 +200,10 @@ public final class LookupBatch {
         } finally {
             arena.exit(guard);
         }
+        return 0;
     }
 
-    private void touch() {
+    private long touch() {
         final int guard = arena.enter();
         try {
             touchLeaves();
@@ -207,6 +211,7 @@ public final class LookupBatch {
         } finally {
             arena.exit(guard);
         }
+        return 0;
     }
 
     private void chooseChildren(final int from, final int to, final int level) {

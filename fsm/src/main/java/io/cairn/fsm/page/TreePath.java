@@ -1,9 +1,13 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
+
 /** A path from a tree's root, at depth 0, to a leaf: the page and the slot index taken at each level. Owned by one tree or cursor. */
 final class TreePath {
     /** An upper bound on a tree's height, well above what 2^31 pages of the smallest size can produce. */
     static final int DEPTH_MAX = 40;
+
+    private static final Outlined<TreePath> COPY = (path, unused) -> path.copyOldPages();
 
     final int[] pageIds = new int[DEPTH_MAX];
     final long[] pages = new long[DEPTH_MAX];
@@ -147,13 +151,13 @@ final class TreePath {
      */
     int makeCurrent() {
         if (!arena.isCurrent(pages[leafDepth])) {
-            copyOldPages();
+            Outlined.call(COPY, this, 0);
         }
         arena.beforeChange(pageIds[leafDepth]);
         return pageIds[0];
     }
 
-    private void copyOldPages() {
+    private long copyOldPages() {
         for (int depth = 0; depth <= leafDepth; depth++) {
             if (!arena.isCurrent(pages[depth])) {
                 final int copyId = arena.copy(pageIds[depth]);
@@ -165,6 +169,7 @@ final class TreePath {
                 }
             }
         }
+        return 0;
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.jit.Outlined;
+
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_BRANCH;
@@ -15,6 +17,8 @@ final class TreeShape {
      * would waste too much space.
      */
     private static final int SHIFT_READ_ENTRIES_MAX = 3;
+    private static final Outlined<TreeShape> MAKE_ROOM = (shape, index) -> shape.makeRoomAndInsert(index) ? 1 : 0;
+    private static final Outlined<TreeShape> SHRINK = (shape, unused) -> shape.shrinkPath();
 
     private final PageArena arena;
     private final PageEditor editor;
@@ -26,6 +30,8 @@ final class TreeShape {
     private final int mergedLengthMax;
     private final KeyBuffer leftKey;
     private final KeyBuffer rightKey;
+    private KeyBuffer insertedKey;
+    private PendingValue insertedValue;
     private KeyBuffer separator;
     private KeyBuffer risingKey;
 
@@ -64,11 +70,15 @@ final class TreeShape {
             value.fill(editor.place(leaf, index, key, value.field, value.inlineLength));
             return true;
         }
-        return makeRoomAndInsert(index, key, value);
+        insertedKey = key;
+        insertedValue = value;
+        return Outlined.call(MAKE_ROOM, this, index) != 0;
     }
 
-    private boolean makeRoomAndInsert(final int index, final KeyBuffer key, final PendingValue value) {
+    private boolean makeRoomAndInsert(final int index) {
         final long leaf = path.pages[path.leafDepth];
+        final KeyBuffer key = insertedKey;
+        final PendingValue value = insertedValue;
         if (editor.adoptPrefix(leaf, key) && editor.prepare(leaf, key, value.inlineLength)) {
             value.fill(editor.place(leaf, index, key, value.field, value.inlineLength));
             return true;
@@ -82,6 +92,10 @@ final class TreeShape {
 
     /** Rebalances the tree after the path's last page has shrunk: retires empty pages, merges sparse ones, and reduces the tree's height. */
     void shrink() {
+        Outlined.call(SHRINK, this, 0);
+    }
+
+    private long shrinkPath() {
         int depth = path.leafDepth;
         while (depth > 0) {
             final long page = path.pages[depth];
@@ -96,6 +110,7 @@ final class TreeShape {
             depth--;
         }
         shorten();
+        return 0;
     }
 
     /** Removes a range of children and their separators from a branch on the path. The caller must retire the children's pages. */

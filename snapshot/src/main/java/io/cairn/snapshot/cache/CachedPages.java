@@ -1,5 +1,6 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
@@ -65,6 +66,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     private static final int MISS_STACK_FRAMES = 5;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
     private static final long ENTRIES_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
+    private static final Outlined<CachedPages> REFERENCE = CachedPages::reference;
 
     /** The guard value returned inside a batch, followed by the indexes into {@link #batch}, which is padded against false sharing. */
     private static final int BATCH_GUARD = -1;
@@ -164,7 +166,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public long address(final int pageId) {
         final long entry = entry(pageId);
-        return (entry & REFERENCED) != 0 ? entry & ADDRESS : reference(pageId);
+        return (entry & REFERENCED) != 0 ? entry & ADDRESS : Outlined.call(REFERENCE, this, pageId);
     }
 
     private long reference(final int pageId) {

@@ -8,6 +8,7 @@ import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -30,6 +31,7 @@ import java.util.concurrent.locks.LockSupport;
  * <p>An allocation failure fails only the call that it occurs in, so a full heap neither loses calls nor stops an engine thread.
  */
 final class CallWindow implements ReplyHandler {
+
     private static final int POLL_LIMIT = 256;
     private static final byte[] EMPTY = new byte[0];
     private static final int ATTEMPTS_MAX = 16;
@@ -40,6 +42,7 @@ final class CallWindow implements ReplyHandler {
         NONE, OPENING, OPEN
     }
 
+    private final Outlined<Call<?>> encoder = (call, direct) -> encode(call, direct != 0);
     private final EmbeddedClient client;
     private final Call<?>[] inFlight;
     private final KeyValueReplies replies = new KeyValueReplies();
@@ -143,7 +146,7 @@ final class CallWindow implements ReplyHandler {
     private boolean send(final Call<?> call, final boolean isDirect) {
         final long correlationId;
         try {
-            correlationId = encode(call, isDirect);
+            correlationId = Outlined.call(encoder, call, isDirect ? 1 : 0);
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             call.fail(ex);
             wakeLater(call);

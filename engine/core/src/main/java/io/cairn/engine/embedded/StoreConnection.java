@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.BlockedCallers;
 import io.cairn.engine.pipeline.link.StackGuard;
+import io.cairn.fsm.jit.Outlined;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -28,6 +29,9 @@ final class StoreConnection {
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
+    private final Outlined<Call<?>> submission = (call, unused) -> admit(call);
+    private final Outlined<Call<?>> rounds = (own, unused) -> run(own);
+    private final Outlined<Call<?>> idling = this::idle;
     private final EmbeddedClient client;
     private final CallWindow window;
     /** Null unless callers run the fsync on their own threads. */
@@ -98,7 +102,7 @@ final class StoreConnection {
      */
     boolean submit(final Call<?> call) {
         try {
-            admit(call);
+            Outlined.call(submission, call, 0);
             return await(call);
         } finally {
             if (!call.isDone && (call.isBlocking() || !call.isSent)) {
@@ -107,13 +111,14 @@ final class StoreConnection {
         }
     }
 
-    private void admit(final Call<?> call) {
+    private long admit(final Call<?> call) {
         if (round.compareAndSet(IDLE, RUNNING)) {
-            run(call);
+            Outlined.call(rounds, call, 0);
         } else {
             enqueue(call);
             combine();
         }
+        return 0;
     }
 
     /** Queues the calling thread's own call, or fails it if the heap is full. */
@@ -128,12 +133,12 @@ final class StoreConnection {
     private void combine() {
         if (round.getAndSet(RUN_AGAIN) == IDLE) {
             round.set(RUNNING);
-            run(null);
+            Outlined.call(rounds, null, 0);
         }
     }
 
     /** Runs rounds until no more are requested. Waiters are unparked only after a round has ended, because they may preempt this thread. */
-    private void run(final Call<?> own) {
+    private long run(final Call<?> own) {
         Call<?> unqueued = own;
         boolean isAgain;
         do {
@@ -149,6 +154,7 @@ final class StoreConnection {
                 LockSupport.unpark(call.waiter);
             }
         } while (isAgain && round.compareAndSet(IDLE, RUNNING));
+        return 0;
     }
 
     private void step(final Call<?> own) {
@@ -231,7 +237,7 @@ final class StoreConnection {
                 if (call.isSent && (isInterrupted || !call.isBlocking())) {
                     break;
                 }
-                idleCount = idle(call, idleCount);
+                idleCount = (int)Outlined.call(idling, call, idleCount);
             }
             return !isInterrupted;
         } finally {

@@ -29,6 +29,7 @@ import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.PageStateException;
@@ -57,6 +58,15 @@ public final class ApplierAgent implements Agent {
     private static final int TICK_BURST_MAX = 16;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
+    private static final Outlined<ApplierAgent> SERVE = (applier, unused) -> applier.serve();
+    private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
+    /**
+     * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
+     * need disk reads.
+     */
+    private static final Outlined<ApplierAgent> RECLAIM =
+        (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().tidy();
+    private static final Outlined<ApplierAgent> APPLY = (applier, unused) -> applier.applyNext() ? 1 : 0;
 
     private final NodeStorage storage;
     private final InstallHandover installs;
@@ -173,7 +183,7 @@ public final class ApplierAgent implements Agent {
         final PageMemory used = memory;
         used.beginBatch();
         try {
-            return used.isDamaged() ? awaitOtherState() : serve();
+            return used.isDamaged() ? awaitOtherState() : (int)Outlined.call(SERVE, this, 0);
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
             return 1;
@@ -220,13 +230,10 @@ public final class ApplierAgent implements Agent {
                 flush();
             }
             throttle.endBatch(appliedBytes);
-            // Free retired pages, and thus their files, even if the load allocates no pages. Dropped pages may need reads, and wait for idle time.
-            if (!tables.arena().hasDroppedPages()) {
-                tables.arena().tidy();
-            }
+            Outlined.call(RECLAIM, this, 0);
         } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
             cursor.releaseIfDone();
-            work += flush() + tidy();
+            work += (int)Outlined.call(TIDY, this, 0);
         }
         if (isCatchingUp()) {
             return work + serveWhileCatchingUp();
@@ -379,7 +386,7 @@ public final class ApplierAgent implements Agent {
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && !pending.isDirect(limit);
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
-            if (!applyNext() || throttle.isBatchFull(appliedBytes)) {
+            if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull(appliedBytes)) {
                 break;
             }
         }

@@ -27,6 +27,7 @@ import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.jit.Outlined;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.Agent;
@@ -53,6 +54,9 @@ public final class SequencerAgent implements Agent {
     private static final int STANDING_MASK = 15;
     private static final long PARK_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
+    private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.ingress.controlledRead(sequencer.requests, limit);
+    private static final Outlined<SequencerAgent> LOOK = (sequencer, unused) -> sequencer.look();
 
     private final RaftCore core;
     private final boolean isMember;
@@ -158,6 +162,10 @@ public final class SequencerAgent implements Agent {
 
     @Override
     public int doWork() {
+        return (int)Outlined.call(CYCLE, this, 0);
+    }
+
+    private int cycle() {
         int work = peers.install();
         if (work > 0) {
             onInstalled(peers.takeInstalled(committed));
@@ -166,12 +174,12 @@ public final class SequencerAgent implements Agent {
             return work + peers.runNetwork();
         }
         if (isMember ? isTimeToLook() : isNewMillisecond()) {
-            work += look();
+            work += (int)Outlined.call(LOOK, this, 0);
         }
         work += peers.receive();
         // A direct command never overtakes one that waits in the ring.
         final boolean isDirect = requests.hasDirect() && ingress.producerPosition() == taken;
-        work += isDirect ? requests.takeDirect() : ingress.controlledRead(requests, INGRESS_LIMIT);
+        work += isDirect ? requests.takeDirect() : (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
         if (remoteClients != null) {
             work += remoteClients.doWork(requests);
         }
