@@ -107,29 +107,30 @@ final class AllocationGateTest {
         }
     }
 
-    /** Least of some rounds, for each thread: a compiler that takes code back in one of them may put an object on the heap once. */
+    /**
+     * Returns the fewest bytes that each thread allocated in one round, because the JVM may allocate once when it links or recompiles code. Sampling
+     * allocates nothing, so no correction is subtracted.
+     */
     private long[] leastOfRounds(final AsyncKeyValue client, final List<Thread> measured) {
         final long[] least = new long[measured.size()];
+        final long[] before = new long[measured.size()];
+        final long[] after = new long[measured.size()];
         Arrays.fill(least, Long.MAX_VALUE);
         for (int round = 0; round < ROUNDS && Arrays.stream(least).anyMatch(bytes -> bytes > 0); round++) {
-            final long[] empty = allocated(measured);
-            final long[] before = allocated(measured);
+            sample(measured, before);
             run(client, MEASURED);
-            final long[] after = allocated(measured);
+            sample(measured, after);
             for (int i = 0; i < least.length; i++) {
-                final long sampling = measured.get(i) == Thread.currentThread() ? before[i] - empty[i] : 0;
-                least[i] = Math.min(least[i], after[i] - before[i] - sampling);
+                least[i] = Math.min(least[i], after[i] - before[i]);
             }
         }
         return least;
     }
 
-    private long[] allocated(final List<Thread> measured) {
-        final long[] bytes = new long[measured.size()];
+    private void sample(final List<Thread> measured, final long[] bytes) {
         for (int i = 0; i < bytes.length; i++) {
             bytes[i] = threads.getThreadAllocatedBytes(measured.get(i).getId());
         }
-        return bytes;
     }
 
     private void run(final AsyncKeyValue client, final int operations) {

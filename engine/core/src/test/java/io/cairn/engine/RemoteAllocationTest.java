@@ -80,18 +80,16 @@ final class RemoteAllocationTest {
                 long leastOfMember = Long.MAX_VALUE;
                 long leastOfClient = Long.MAX_VALUE;
                 for (int round = 0; round < ROUNDS && (leastOfMember > 0 || leastOfClient > 0); round++) {
-                    final long empty = allocated(Thread.currentThread());
                     final long before = allocated(Thread.currentThread());
                     final long memberBefore = allocated(member);
                     run(async);
                     final long memberAfter = allocated(member);
                     final long after = allocated(Thread.currentThread());
                     leastOfMember = Math.min(leastOfMember, memberAfter - memberBefore);
-                    // Looking at the counter of a thread may take an object itself.
-                    leastOfClient = Math.min(leastOfClient, after - before - 3 * (before - empty));
+                    leastOfClient = Math.min(leastOfClient, after - before);
                 }
                 assertEquals(0, leastOfMember, "the member allocated in every round of " + 2 * OPERATIONS + " operations");
-                assertEquals(0, Math.max(0, leastOfClient), "the client allocated in every round of " + 2 * OPERATIONS + " operations");
+                assertEquals(0, leastOfClient, "the client allocated in every round of " + 2 * OPERATIONS + " operations");
             }
         }
         assertEquals(0, failures);
