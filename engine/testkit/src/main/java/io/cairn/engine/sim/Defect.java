@@ -223,7 +223,9 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() > Timeline.MS).startingAt(192_065),
             new Defect("read-on-in-a-log-that-began-afresh", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
                 "nextIndex <= last && nextIndex < cursor.discardedBelow()", "false", 400,
-                mix -> isDeposingLeaders(mix) && mix.trailingEntries() == 0 && mix.snapshotEntries() < 25).startingAt(4_706_005),
+                // A deposed leader must receive a snapshot while its log still ends in uncommitted commands.
+                mix -> isCalm(mix) && mix.members() == 3 && mix.clients() >= 6 && mix.features().isMixedWrites() && mix.trailingEntries() == 0 &&
+                    mix.partitionMeanNs() > 0 && mix.partitionMeanNs() < 400 * Timeline.MS).startingAt(6_892_837),
             new Defect("truncate-instead-of-repair", "wal:io/cairn/wal/MemberRecovery.java",
                 "final long promised = Math.max(evidence.floor(), mark);", "final long promised = 0;", 400,
                 // The data loss is detectable only if a disk's first corruption is one flipped bit, after its member has acknowledged entries.
