@@ -18,7 +18,7 @@ public final class ReplyStatus {
     public static final int NOT_LEADER = -66;
     /** The command exceeds the maximum size of a log record. */
     public static final int TOO_LARGE = -67;
-    /** The log's disk is full. Commands are rejected until space is freed; reads continue. */
+    /** The disk is full, or no file descriptor is left for the next log segment. Commands are rejected until that ends; reads continue. */
     public static final int NO_SPACE = -68;
     /** The command took effect, but its result did not fit in the client's reply ring. A retry within the session returns the result. */
     public static final int RESULT_DROPPED = -69;
@@ -66,7 +66,7 @@ public final class ReplyStatus {
             case NOT_LEADER -> "this member does not lead; ask another, or again";
             case TOO_LARGE -> "the command is larger than a log record may be; split it or raise wal.record.max" +
                 " (remote clients: also bufferLength, or kv --large-values)";
-            case NO_SPACE -> "the disk is full; delete data or free space; reads continue";
+            case NO_SPACE -> "the disk is full; delete data or free space; reads continue (if it has room, the node's log names the cause)";
             case RESULT_DROPPED -> "the command took effect, its result did not fit the reply ring; raise reply.ring.size";
             case UNKNOWN -> "the outcome is unknown; retry with the same session and serial to find out";
             case UNAVAILABLE -> "no member that leads could be reached in time, nothing was done; look at the members, then try again";

@@ -13,7 +13,7 @@ public enum MemberCondition {
         "snapshots; this member leads only if no other can"),
     LOG_STALLED("the disk of the log has stalled, an fsync or write has been pending for seconds: check the device; this member leads only if no " +
         "other can"),
-    LOG_FULL("the disk of the log is full: free some space; this member leads only if no other can"),
+    LOG_FULL("the disk of the log is full: free some space; this member leads only if no other can (if the disk has room, see the error log)"),
     SNAPSHOTS_FAILING("snapshots cannot be written: free some space on their disk, or see the error log; this member leads only if no other can"),
     UNRESPONSIVE("the thread that runs Raft has been blocked for seconds: check the disks and the state machine");
 
