@@ -9,8 +9,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The in-memory list of a store's published snapshots. Derives their chains, which ones to retain, and how far the log may be compacted. Does no I/O,
@@ -123,6 +125,11 @@ final class SnapshotCatalog {
             chain.add(element);
         }
         return Collections.unmodifiableList(chain);
+    }
+
+    /** Returns the names of a snapshot and of all its bases that still exist, newest first. The list is empty if {@code top} is null. */
+    List<String> namesDownFrom(final SnapshotManifest top) {
+        return Stream.iterate(top, Objects::nonNull, each -> each.isIncremental() ? base(each) : null).map(SnapshotManifest::name).toList();
     }
 
     /** Returns the name of the first missing base in the chain of an unrestorable snapshot. */

@@ -25,11 +25,11 @@ final class SnapshotShelf {
     final List<String> leased = new ArrayList<>();
     /** Received bases of a snapshot that has not arrived yet. Retention does not delete them, even if they are older than the newest snapshot. */
     final List<String> arriving = new ArrayList<>();
+    /** Received snapshots that have not been restored yet. The sender still has them, so they can always be quarantined if damaged. */
+    final List<String> received = new ArrayList<>();
     long arrivingIndex;
     /** Damaged snapshots that have been removed from the catalog but not yet renamed on disk. */
     private final List<String> rejected = new ArrayList<>();
-    /** Received snapshots that have not been restored yet. The sender still has them, so they can always be quarantined if damaged. */
-    private final List<String> received = new ArrayList<>();
     private final long trailingEntries;
     private final SnapshotContext context;
     private SnapshotManifest lineage;

@@ -399,16 +399,26 @@ public final class SnapshotUpkeep {
 
     /** Prepares to receive one snapshot of a chain. Deletes the bases left by earlier, unfinished transfers that this chain does not use. */
     void onArriving(final SnapshotManifest manifest, final SnapshotManifest base, final long topIndex, final boolean isTop) {
-        final Set<SnapshotManifest> continued = new HashSet<>();
-        for (SnapshotManifest element = base; element != null; element = element.isIncremental() ? shelf.catalog.base(element) : null) {
-            continued.add(element);
-        }
-        shelf.catalog.earlyParts().stream().filter(part -> !continued.contains(part)).forEach(part -> remove(part.name()));
+        final List<String> continued = shelf.catalog.namesDownFrom(base);
+        shelf.catalog.earlyParts().stream().filter(part -> !continued.contains(part.name())).forEach(part -> remove(part.name()));
         shelf.arriving.clear();
         shelf.arrivingIndex = topIndex;
         if (!isTop) {
             shelf.arriving.add(manifest.name());
-            continued.forEach(element -> shelf.arriving.add(element.name()));
+            shelf.arriving.addAll(continued);
+        }
+    }
+
+    /**
+     * Frees space for an incoming snapshot that builds on {@code base}, by deleting received snapshots that were never restored. Retention alone
+     * would keep one of their chains as the fallback. The newest chain stays, because this node's own snapshots may have expired in its favour.
+     */
+    void removeUnrestored(final SnapshotManifest base) {
+        final List<String> held = Stream.concat(shelf.leased.stream(), shelf.catalog.namesDownFrom(base).stream()).toList();
+        for (final SnapshotManifest expendable : shelf.catalog.expendable(1, false, held)) {
+            if (shelf.received.contains(expendable.name()) && !givenUp.contains(expendable.name())) {
+                remove(expendable.name());
+            }
         }
     }
 

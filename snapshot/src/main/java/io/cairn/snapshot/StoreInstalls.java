@@ -44,7 +44,15 @@ final class StoreInstalls {
         final boolean isPart = !isTop && shelf.catalog.chain(manifest) == null;
         final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, pace, done -> onInstalled(done, isPart));
         installer = begun;
-        begun.open();
+        try {
+            begun.open();
+        } catch (final SnapshotException e) {
+            if (e.getCause() instanceof StorageException cause && cause.kind() == StorageException.Kind.NO_SPACE) {
+                // Files are freed in the background, so only the sender's next attempt can use the space.
+                upkeep.removeUnrestored(base);
+            }
+            throw e;
+        }
         return begun;
     }
 

@@ -10,8 +10,10 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
 import static io.cairn.snapshot.StoreFixture.context;
@@ -193,6 +195,34 @@ final class SnapshotInstallerTest {
         try (SnapshotStore store = new SnapshotStore(context(receiver).clusterId(1).conclude())) {
             assertThrows(SnapshotException.class, () -> store.install(file(full, "MANIFEST")));
         }
+    }
+
+    @Test
+    void shouldMakeRoomByDeletingWhatWasReceivedButNeverRestored() {
+        final List<SnapshotManifest> sent = new ArrayList<>();
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(sender).conclude())) {
+            state.change(random, 2000, 600);
+            LongStream.of(30, 40, 50).forEach(index -> sent.add(take(store, state, index, false)));
+        }
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(receiver).conclude())) {
+            final SnapshotManifest own = take(store, state, 5, false);
+            receive(store, sent.get(0));
+            receive(store, sent.get(1));
+            receiver.capacityBytes(store.allBytes() + sent.get(2).lengthBytes() / 2);
+
+            assertThrows(SnapshotException.class, () -> receive(store, sent.get(2)));
+            assertEquals(List.of(own.name(), sent.get(1).name()), receiver.list(DIR));
+
+            receive(store, sent.get(2));
+            assertEquals(50, store.newestIndex());
+            verifyAll(receiver);
+        }
+    }
+
+    private void receive(final SnapshotStore store, final SnapshotManifest manifest) {
+        final SnapshotInstaller installer = store.install(file(manifest, "MANIFEST"));
+        sendAll(installer, manifest);
+        installer.complete();
     }
 
     @Test
