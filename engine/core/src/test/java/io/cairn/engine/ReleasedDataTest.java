@@ -69,14 +69,15 @@ final class ReleasedDataTest {
     @ParameterizedTest
     @CsvSource({
         "199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed",
-        "c1a055e0, node", "c1a055e0, killed", "ac0424c9, killed", "ac0424c9, chain", "ac0424c9, compacted"})
+        "c1a055e0, node", "c1a055e0, killed", "ac0424c9, killed", "ac0424c9, chain", "ac0424c9, compacted",
+        "a68ef3c3, killed", "a68ef3c3, chain", "a68ef3c3, compacted"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException {
         unpack(release);
         checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9"})
+    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3"})
     @Tag("full")
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
@@ -100,7 +101,9 @@ final class ReleasedDataTest {
 
     /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
     @ParameterizedTest
-    @CsvSource({"7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome"})
+    @CsvSource({
+        "7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome",
+        "a68ef3c3, node, 42, Rome"})
     @Tag("full")
     void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
@@ -119,7 +122,8 @@ final class ReleasedDataTest {
     /** The keys of the release are never written again, so their pages must be carried over from its files. */
     @Tag("full")
     @ParameterizedTest
-    @CsvSource({"199df4d, node", "7fa6afe, killed", "cbeed25c, node", "c1a055e0, killed", "ac0424c9, chain", "ac0424c9, compacted"})
+    @CsvSource({
+        "199df4d, node", "7fa6afe, killed", "cbeed25c, node", "c1a055e0, killed", "ac0424c9, chain", "ac0424c9, compacted", "a68ef3c3, chain"})
     void shouldReplaceTheFilesOfAReleaseWhileItWrites(final String release, final String name) throws IOException {
         unpack(release);
         final Path directory = dir.resolve(name);
@@ -167,7 +171,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9"})
+    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3"})
     @Tag("full")
     void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
@@ -179,7 +183,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster"})
+    @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster", "a68ef3c3, cluster"})
     @Tag("full")
     void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
         unpack(release);
