@@ -86,6 +86,20 @@ final class RunCommandTest {
         assertEquals("os", document.durability());
     }
 
+    @Test
+    void shouldMeasureTheBareLoopWithoutAVerdictAndPassItOverUnderFsync() throws IOException {
+        Files.writeString(directory.resolve("w"), "keys = 300\nmix = get 40%, put 50%, scan 10%\nthreads = 2\nduration = 20ms\n");
+        final String line = "DIR/w --profile small --peers bare --runs 1 --no-timeline --json DIR/out.json --durability ";
+
+        assertEquals(0, run(line + "os"), err.toString());
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(4, document.results().stream().filter(result -> "bare".equals(result.more().get(Result.VARIANT))).count());
+        assertEquals(List.of(), document.more().get("comparisons"));
+
+        assertEquals(0, run(line + "group"), err.toString());
+        assertTrue(out.toString().contains("bare was passed over: the bare loop never waits for an fsync"), out.toString());
+    }
+
     /** The user's tables hold the very keys that the workload writes. */
     @Test
     @Timeout(240)

@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A store under test that many threads share through blocking calls on byte arrays. Reads copy their results to the heap. One thread opens and closes
@@ -33,6 +34,16 @@ public interface SharedStore {
 
     /** Returns the product's version and settings on one line. */
     String configuration();
+
+    /** Returns true for a baseline. It is not compared like a product, and it is not reopened after the load, because it keeps no data. */
+    default boolean isBaseline() {
+        return false;
+    }
+
+    /** Returns the reason why the store cannot run the workload, if there is one. */
+    default Optional<String> unsupported(final Workload workload) {
+        return Optional.empty();
+    }
 
     /** Opens or creates the store. If {@code isSynced} is true, a write returns only after an fsync. */
     void open(Path directory, boolean isSynced) throws Exception;

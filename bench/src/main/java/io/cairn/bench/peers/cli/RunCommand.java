@@ -171,7 +171,7 @@ final class RunCommand implements Callable<Integer> {
             run.run(peers, List.of(workload.isSynced()));
             progress.done();
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
-                final Document document = new RunReport(workload, peers, run)
+                final Document document = new RunReport(workload, peers, run, selection.skipped())
                     .document(selection.profileName(workload), selection.warnings(), directory, floors.results());
                 final List<String> findings =
                     Stream.concat(document.findings().stream(), turns.stream().flatMap(peer -> peer.findings().stream())).toList();

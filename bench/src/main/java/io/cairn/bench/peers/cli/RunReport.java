@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Builds the report of {@code cairn-bench run} from its measurements. */
-record RunReport(Workload workload, List<Peer> peers, PeersRun run) {
+record RunReport(Workload workload, List<Peer> peers, PeersRun run, Map<String, String> skipped) {
     /** Builds the report. {@code profile} is the profile of the first embedded Cairn, or null for a remote cluster. */
     Document document(final String profile, final List<String> warnings, final DataDirectory directory, final List<Floor> floors) {
         final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList());
@@ -42,10 +42,13 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run) {
             findings.add("the data directory is in memory: fsync reaches no disk, so give one on a disk to --data-dir");
         }
         run.passedOver().forEach((peer, reason) -> findings.add(peer + " failed: " + reason));
+        skipped.forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
+        final Map<String, String> passedOver = new LinkedHashMap<>(skipped);
+        passedOver.putAll(run.passedOver());
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("findings", findings);
         more.put("comparisons", comparison.toJson());
-        more.put("passedOver", run.passedOver());
+        more.put("passedOver", passedOver);
         return new Document("run", profile, profile == null ? null : durability.toString(), configuration, MachineFacts.of(directory.path()),
             medians, floors, run.runs(), more);
     }

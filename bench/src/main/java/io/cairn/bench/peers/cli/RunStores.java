@@ -38,7 +38,8 @@ final class RunStores {
     /** The allowed syntax of {@code --variant}. It is restrictive because the text is also used as a directory name. */
     private static final Pattern VARIANT = Pattern.compile("[\\w.-]+=[\\w.%-]+(,[\\w.-]+=[\\w.%-]+)*");
 
-    @Option(names = "--peers", paramLabel = "NAME", split = ",", description = "Products that take turns with Cairn: rocksdb, lmdb (default: none).")
+    @Option(names = "--peers", paramLabel = "NAME", split = ",",
+        description = "Stores that take turns with Cairn: rocksdb, lmdb, and the baseline bare (default: none).")
     private List<String> products = new ArrayList<>();
 
     @Option(names = "--profile", paramLabel = "NAME", description = "Cairn's profile: balanced (default), low-latency, throughput, durable, small.")
@@ -66,6 +67,7 @@ final class RunStores {
     private TlsOptions tls;
 
     private final List<String> warnings = new ArrayList<>();
+    private final Map<String, String> skipped = new LinkedHashMap<>();
 
     private boolean isRemote() {
         return cluster != null;
@@ -147,8 +149,16 @@ final class RunStores {
         if (products.contains("rocksdb")) {
             PeersCommand.requireLibrary();
         }
-        products.forEach(product -> stores.put(product, WorkloadPeer.product(product, workload)));
+        for (final String product : products) {
+            final SharedStore store = WorkloadPeer.product(product, workload);
+            store.unsupported(workload).ifPresentOrElse(reason -> skipped.put(product, reason), () -> stores.put(product, store));
+        }
         return stores;
+    }
+
+    /** Returns the selected peers that cannot run the workload, each with the reason. */
+    Map<String, String> skipped() {
+        return skipped;
     }
 
     /** Returns warnings about the settings of the {@link #stores}. */

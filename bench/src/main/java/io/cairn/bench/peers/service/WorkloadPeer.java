@@ -24,8 +24,8 @@ import java.util.function.BiConsumer;
  * Runs a workload file on one store. An embedded store is reloaded for each turn, so that runs are independent. A remote cluster is loaded only once.
  */
 public final class WorkloadPeer implements Peer {
-    /** The products other than Cairn that can run a workload file. */
-    public static final List<String> PRODUCTS = List.of("rocksdb", "lmdb");
+    /** The stores other than Cairn that can run a workload file: two products and a baseline. */
+    public static final List<String> PRODUCTS = List.of("rocksdb", "lmdb", "bare");
 
     private static final long WARM_UP_ROUND_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
@@ -52,7 +52,11 @@ public final class WorkloadPeer implements Peer {
 
     /** Creates the store for one of {@link #PRODUCTS}, sized for the workload. Only that product's library must be on the class path. */
     public static SharedStore product(final String name, final Workload workload) {
-        return "lmdb".equals(name) ? new SharedLmdb(workload.stateBytes(), workload.valueSizes()) : new SharedRocks(workload.stateBytes());
+        return switch (name) {
+            case "lmdb" -> new SharedLmdb(workload.stateBytes(), workload.valueSizes());
+            case "bare" -> new BareLoop();
+            default -> new SharedRocks(workload.stateBytes());
+        };
     }
 
     @Override
@@ -72,7 +76,7 @@ public final class WorkloadPeer implements Peer {
 
     @Override
     public String shape() {
-        return isRemote ? "remote" : Peer.super.shape();
+        return isRemote ? "remote" : store.isBaseline() ? "baseline" : Peer.super.shape();
     }
 
     private Workload workload(final Turn turn) {
@@ -85,7 +89,7 @@ public final class WorkloadPeer implements Peer {
         final Workload sized = workload(turn);
         store.open(turn.directory(), false);
         WorkloadLoader.load(store, sized, turn.plan().seed());
-        if (!isRemote) {
+        if (!isRemote && !store.isBaseline()) {
             store.close();
             store.open(turn.directory(), turn.isForced());
         }
