@@ -100,7 +100,7 @@ public final class CairnCli {
             .setUsageHelpAutoWidth(false)
             .setUsageHelpWidth(120)
             .setParameterExceptionHandler((ex, args) -> refuse(console, ex))
-            .setExecutionExceptionHandler((ex, command, result) -> fail(console, ex));
+            .setExecutionExceptionHandler((ex, command, result) -> fail(console, ConfigurationOptions.explain(ex, command)));
     }
 
     private static Path path(final String word) {

@@ -3,9 +3,11 @@ package io.cairn.engine.cli;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
+import java.io.File;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,6 +26,17 @@ final class ConfigurationOptions {
     /** Returns the name of the first of these options that was given, or null if none was. */
     String firstGiven() {
         return profile != null ? "--profile" : file != null ? "--config" : values.isEmpty() ? null : "--set";
+    }
+
+    /** Returns the failure of a command, or a better explanation if the command was given a file as its profile. */
+    static Exception explain(final Exception failure, final CommandLine command) {
+        for (CommandLine level = command; level != null; level = level.getParent()) {
+            final String name = level.getParseResult().matchedOptionValue("--profile", "");
+            if (Explanation.of(failure).contains("unknown profile '" + name + "'") && new File(name).isFile()) {
+                return new CliFailure("--profile takes a name, and " + name + " is a file: use --config " + name);
+            }
+        }
+        return failure;
     }
 
     EngineContext context(final Path dataDirectory) {

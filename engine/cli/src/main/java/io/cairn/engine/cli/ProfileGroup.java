@@ -7,6 +7,7 @@ import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.Profile;
 import io.cairn.engine.config.ThreadChoice;
+import io.cairn.engine.config.ValueType;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -30,6 +31,8 @@ import java.util.Properties;
     description = "Shows the configuration profiles, and where each value in effect comes from.",
     synopsisSubcommandLabel = "COMMAND")
 final class ProfileGroup {
+    private static final String AUTO = "auto";
+
     @Spec
     private CommandSpec spec;
 
@@ -60,7 +63,23 @@ final class ProfileGroup {
             root.console().answer(json.endObject().endObject().toString());
         } else {
             root.console().out().println("# " + name + ": " + Profile.named(name).description());
-            ConfigKeys.all().forEach(key -> root.console().out().println(key.name() + "=" + configuration.text(key)));
+            for (final ConfigKey key : ConfigKeys.all()) {
+                final boolean isAuto = !Profile.named(name).values().containsKey(key.name()) && acceptsAuto(key);
+                root.console().out().println(key.name() + "=" + (isAuto ? AUTO : configuration.text(key)));
+            }
+        }
+    }
+
+    /** Returns true for a number or boolean whose default is auto. Writing out its value would stop it following the machine and other keys. */
+    private static boolean acceptsAuto(final ConfigKey key) {
+        if (key.type() == ValueType.TEXT || key.type() == ValueType.CHOICE) {
+            return false;
+        }
+        try {
+            EffectiveConfiguration.builder().systemProperties(new Properties()).set(key.name(), AUTO).conclude();
+            return true;
+        } catch (final ConfigException ex) {
+            return false;
         }
     }
 

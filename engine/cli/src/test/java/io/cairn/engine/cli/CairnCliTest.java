@@ -99,6 +99,26 @@ class CairnCliTest {
     }
 
     @Test
+    void shouldKeepAutoInAShownProfile() throws IOException {
+        final String shown = CliRun.success("profile", "show").out;
+        final Path file = Files.writeString(dir.resolve("shown"), shown);
+
+        assertTrue(shown.contains("\nstate.cache.size=auto\n"), shown);
+        assertEquals("0", EffectiveConfiguration.builder().file(file).set("snapshot.trigger.ratio", "0").conclude()
+            .text(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY));
+    }
+
+    @Test
+    void shouldPointToConfigWhenTheProfileIsAFile() throws IOException {
+        final String file = Files.writeString(dir.resolve("tuned.properties"), "durability=os\n").toString();
+        final String data = dir.resolve("data").toString();
+        final String expected = "cairn: --profile takes a name, and " + file + " is a file: use --config " + file;
+
+        assertEquals(expected, CliRun.refusal(1, "kv", "--data-dir", data, "--profile", file, "put", "a", "b"));
+        assertEquals(expected, CliRun.refusal(1, "kv", "put", "a", "b", "--data-dir", data, "--profile", file));
+    }
+
+    @Test
     void shouldExplainValueAndOriginWhenKeysAreNamed() throws IOException {
         final Path file = Files.writeString(dir.resolve("f"), "snapshot.retain=5");
         final String text = CliRun.success("profile", "explain", "small", "durability", "snapshot.retain", "wal.segment.size",
