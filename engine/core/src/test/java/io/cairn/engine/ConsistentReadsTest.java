@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 
 import static io.cairn.engine.StoreRig.bytes;
 import static io.cairn.engine.StoreRig.number;
+import static io.cairn.engine.embedded.EmbeddedKeyValueStore.asAnotherCaller;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -90,7 +91,7 @@ final class ConsistentReadsTest {
     }
 
     private static void incrementBoth(final KeyValueStore store) {
-        store.write(new WriteBatch().increment(A, 1).increment(B, 1));
+        asAnotherCaller(() -> store.write(new WriteBatch().increment(A, 1).increment(B, 1)));
     }
 
     private static void checkReadOnly(final StoreRig rig, final KeyValueStore store) {
@@ -107,7 +108,7 @@ final class ConsistentReadsTest {
         assertEquals(0, (int)store.transaction(tx -> {
             attempts.incrementAndGet();
             final int first = number(tx.get(A));
-            store.put(bytes("unrelated"), A);
+            asAnotherCaller(() -> store.put(bytes("unrelated"), A));
             return first - number(tx.get(B));
         }));
         assertEquals(1, attempts.get(), "keys that are unchanged need no second attempt");
@@ -162,7 +163,7 @@ final class ConsistentReadsTest {
         }
         assertEquals(keys.size(), (int)store.transaction(tx -> {
             final byte[] first = tx.table(table).get(keys.get(0));
-            changeBothEnds.run();
+            asAnotherCaller(changeBothEnds);
             final var rows = tx.table(table).scan(KeyRange.all());
             assertArrayEquals(first, rows.get(599).value());
             return rows.size();

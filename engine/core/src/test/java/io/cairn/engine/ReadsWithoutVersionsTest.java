@@ -22,6 +22,7 @@ import java.util.stream.IntStream;
 
 import static io.cairn.engine.StoreRig.bytes;
 import static io.cairn.engine.StoreRig.number;
+import static io.cairn.engine.embedded.EmbeddedKeyValueStore.asAnotherCaller;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -77,7 +78,8 @@ final class ReadsWithoutVersionsTest {
         assertEquals(0, (int)store.transaction(tx -> {
             final int first = number(tx.scan(KeyRange.prefix(A)).get(0).value());
             final int attempt = attempts.incrementAndGet();
-            store.write(attempt < 3 ? new WriteBatch().put(A, bytes(attempt)).put(B, bytes(attempt)) : new WriteBatch().put(bytes("other"), A));
+            asAnotherCaller(() -> store.write(
+                attempt < 3 ? new WriteBatch().put(A, bytes(attempt)).put(B, bytes(attempt)) : new WriteBatch().put(bytes("other"), A)));
             return first - number(tx.get(B));
         }));
         assertEquals(3, attempts.getAndSet(0));
@@ -85,7 +87,8 @@ final class ReadsWithoutVersionsTest {
         assertEquals("difference 0", assertThrows(ArithmeticException.class, () -> store.transaction(tx -> {
             final int first = number(tx.scan(KeyRange.prefix(A)).get(0).value());
             final int attempt = attempts.incrementAndGet();
-            store.write(attempt < 3 ? new WriteBatch().put(A, bytes(-attempt)).put(B, bytes(-attempt)) : new WriteBatch().put(bytes("other"), A));
+            asAnotherCaller(() -> store.write(
+                attempt < 3 ? new WriteBatch().put(A, bytes(-attempt)).put(B, bytes(-attempt)) : new WriteBatch().put(bytes("other"), A)));
             throw new ArithmeticException("difference " + (first - number(tx.get(B))));
         })).getMessage());
     }

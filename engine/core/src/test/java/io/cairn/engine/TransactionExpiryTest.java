@@ -17,6 +17,7 @@ import java.util.function.LongFunction;
 
 import static io.cairn.engine.StoreRig.bytes;
 import static io.cairn.engine.StoreRig.number;
+import static io.cairn.engine.embedded.EmbeddedKeyValueStore.asAnotherCaller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -55,7 +56,7 @@ final class TransactionExpiryTest {
         final long expiryMs = store.transaction(tx -> {
             tx.putKeepingExpiry(KEY, bytes(number(tx.get(KEY)) + 1));
             if (attempts.incrementAndGet() == 1) {
-                store.put(KEY, bytes(1), Duration.ofHours(2));
+                asAnotherCaller(() -> store.put(KEY, bytes(1), Duration.ofHours(2)));
             }
             return tx.getRow(KEY).expiryMs();
         });

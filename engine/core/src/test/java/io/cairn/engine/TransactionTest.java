@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
+import static io.cairn.engine.embedded.EmbeddedKeyValueStore.asAnotherCaller;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -150,7 +151,7 @@ final class TransactionTest {
             final Exception thrown = assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> {
                 final int first = number(tx.get(bytes("a")));
                 if (escaped.getAndSet(tx) == null) {
-                    store.write(new WriteBatch().put(bytes("a"), bytes(1)).put(bytes("b"), bytes(1)));
+                    asAnotherCaller(() -> store.write(new WriteBatch().put(bytes("a"), bytes(1)).put(bytes("b"), bytes(1))));
                 }
                 tx.put(bytes("c"), bytes(1));
                 throw new IllegalArgumentException(first + " " + number(tx.get(bytes("b"))));
@@ -167,7 +168,8 @@ final class TransactionTest {
         try (StorageEngine engine = launch(); KeyValueStore store = engine.keyValueStore()) {
             assertEquals(ApplyStatus.NOT_MATCHED, assertThrows(KeyValueException.class, () -> store.transaction(tx -> {
                 tx.put(bytes("copy"), bytes(number(tx.get(bytes("a")))));
-                return store.increment(bytes("a"), 1);
+                asAnotherCaller(() -> store.increment(bytes("a"), 1));
+                return null;
             })).status());
             assertEquals(64, number(store.get(bytes("a"))));
             assertEquals(ApplyStatus.BATCH_TOO_LARGE, assertThrows(KeyValueException.class, () -> store.transaction(tx -> {

@@ -239,6 +239,16 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         return TransactionRunner.run(this, defaultTable, body);
     }
 
+    /** Runs calls from inside a transaction's body as if another thread made them. For simulations, which cause conflicts on a single thread. */
+    public static void asAnotherCaller(final Runnable task) {
+        final OptimisticTransaction attempt = OptimisticTransaction.suspend();
+        try {
+            task.run();
+        } finally {
+            OptimisticTransaction.resume(attempt);
+        }
+    }
+
     @Override
     public long sync() {
         return calls.sync();

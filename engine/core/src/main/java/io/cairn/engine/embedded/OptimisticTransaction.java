@@ -36,6 +36,8 @@ final class OptimisticTransaction {
     private final Map<String, EmbeddedTable> tablesByName = new HashMap<>();
     /** The enclosing attempt on this thread, or null. */
     private final OptimisticTransaction outer = CURRENT.get();
+    /** Null until the body writes past its transaction. */
+    private OutsideWrites outsideWrites;
     private boolean hasContradictoryReads;
     private boolean isOver;
 
@@ -55,18 +57,43 @@ final class OptimisticTransaction {
         }
     }
 
+    /** Tells the attempts whose bodies are running on this thread about a write. Every command of a store must pass here, on its caller's thread. */
+    static void onCommand(final StoreGroup group) {
+        for (OptimisticTransaction attempt = CURRENT.get(); attempt != null; attempt = attempt.outer) {
+            if (attempt.outsideWrites == null) {
+                attempt.outsideWrites = new OutsideWrites();
+            }
+            attempt.outsideWrites.add(group);
+        }
+    }
+
+    /** Describes the body's first write to the same engine or cluster that bypassed the transaction. Returns null if there was none. */
+    String outsideWrite() {
+        return outsideWrites == null ? null : outsideWrites.firstTo(defaultTable.group());
+    }
+
     /**
      * Runs a callback outside the current transaction. In invoker mode, callbacks run on the thread of a waiting transaction body, but are not part
      * of that transaction and may start their own.
      */
     static void runOutside(final Callback callback) {
-        final OptimisticTransaction waiting = CURRENT.get();
+        final OptimisticTransaction waiting = suspend();
         try {
-            CURRENT.set(null);
             callback.run();
         } finally {
-            CURRENT.set(waiting);
+            resume(waiting);
         }
+    }
+
+    /** Detaches this thread from its attempt. Returns the attempt, or null, for {@link #resume}. */
+    static OptimisticTransaction suspend() {
+        final OptimisticTransaction attempt = CURRENT.get();
+        CURRENT.set(null);
+        return attempt;
+    }
+
+    static void resume(final OptimisticTransaction attempt) {
+        CURRENT.set(attempt);
     }
 
     <T> T run(final Function<Transaction, T> body) {

@@ -54,6 +54,7 @@ final class StoreCalls {
     }
 
     <T> CompletableFuture<T> command(final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
+        OptimisticTransaction.onCommand(group);
         return submit(commands, Call.Kind.COMMAND, isBlocking, request, decoder);
     }
 

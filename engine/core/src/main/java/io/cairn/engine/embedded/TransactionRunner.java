@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.fsm.ApplyStatus;
 
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import java.util.function.Function;
  * nothing, waits for the keys and runs again. The body itself never waits for another transaction.</li>
  * <li>An attempt that is read-only or throws logs nothing. Its outcome stands if all its reads saw one version. Otherwise the next attempt reads a
  * pinned version. If none can be pinned, as with members in invoker mode, later attempts validate their reads by logging them as conditions.</li>
+ * <li>An attempt whose body wrote past the transaction is the last one, because another would repeat that write.</li>
  * </ul>
  */
 final class TransactionRunner {
@@ -64,11 +66,25 @@ final class TransactionRunner {
                 result = attempt.run(body);
                 batch = attempt.toBatch();
             } catch (final Throwable thrown) {
+                if (attempt.outsideWrite() != null) {
+                    ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
+                    if (thrown instanceof Exception && !isOutage(thrown) && !finishLast(attempt, null)) {
+                        throw cannotRepeat(attempt, thrown);
+                    }
+                    throw thrown;
+                }
                 if (!hasLostVersion(attempt) && !mayStemFromMixedReads(attempt, thrown)) {
                     throw thrown;
                 }
                 next = Next.PINNED;
                 continue;
+            }
+            if (attempt.outsideWrite() != null) {
+                ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
+                if (!finishLast(attempt, batch)) {
+                    throw cannotRepeat(attempt, null);
+                }
+                return result;
             }
             if (hasLostVersion(attempt)) {
                 next = Next.PINNED;
@@ -83,6 +99,28 @@ final class TransactionRunner {
         }
         throw new KeyValueException(ApplyStatus.NOT_MATCHED,
             "the transaction conflicted with other writes " + ATTEMPTS_MAX + " times and changed nothing; read fewer keys in it, or try again");
+    }
+
+    /**
+     * Commits an attempt that cannot be repeated, or validates its reads if the batch is null. Returns false on a conflict. It does not queue for its
+     * keys: the queues only prevent conflicts, and the batch's conditions alone make it serializable.
+     */
+    private boolean finishLast(final OptimisticTransaction attempt, final WriteBatch batch) {
+        if (attempt.versionLoss() != null || attempt.hasContradictoryReads()) {
+            return false;
+        }
+        try {
+            return batch == null ? attempt.hasConsistentReads() || readsHoldInLog(attempt) : store.write(batch).isApplied();
+        } catch (final KeyValueException ex) {
+            final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
+            throw new KeyValueException(status,
+                attempt.outsideWrite() + " wrote past the transaction and is not undone; for the transaction, " + ReplyStatus.explain(status));
+        }
+    }
+
+    private static IllegalStateException cannotRepeat(final OptimisticTransaction attempt, final Throwable cause) {
+        return new IllegalStateException("the transaction conflicted and did not commit, but " + attempt.outsideWrite() +
+            " wrote past it and is not undone, so the body was not run again; write through table.in(tx) or tx.table(table)", cause);
     }
 
     /** Pins a version. Returns null if that is not possible, in which case the attempt reads the live state again. */
@@ -135,7 +173,7 @@ final class TransactionRunner {
     }
 
     private boolean mayStemFromMixedReads(final OptimisticTransaction attempt, final Throwable thrown) {
-        if (thrown instanceof KeyValueException failed && isOutage(failed.status())) {
+        if (isOutage(thrown)) {
             return false;
         }
         try {
@@ -184,6 +222,10 @@ final class TransactionRunner {
         if (conflicts % 2 == 0) {
             LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(BACKOFF_FIRST_NS << Math.min(conflicts, BACKOFF_DOUBLINGS_MAX)));
         }
+    }
+
+    private static boolean isOutage(final Throwable thrown) {
+        return thrown instanceof KeyValueException failed && isOutage(failed.status());
     }
 
     private static boolean isOutage(final int status) {

@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -77,7 +78,8 @@ final class Accounts {
     private void interfere(final KeyValueStore store) {
         if (random.nextInt(3) == 0) {
             final long amount = 1 + random.nextInt(9);
-            store.write(new WriteBatch().increment(key(random.nextInt(COUNT)), -amount).increment(key(random.nextInt(COUNT)), amount));
+            final WriteBatch batch = new WriteBatch().increment(key(random.nextInt(COUNT)), -amount).increment(key(random.nextInt(COUNT)), amount);
+            EmbeddedKeyValueStore.asAnotherCaller(() -> store.write(batch));
         }
     }
 
