@@ -34,6 +34,7 @@ public final class PeersRun {
     private final Map<String, Map<String, Long>> facts = new LinkedHashMap<>();
     private final Map<String, String> passedOver = new LinkedHashMap<>();
     private final Set<Peer> resting = new HashSet<>();
+    private Consumer<List<Result>> afterRound = results -> { };
 
     /**
      * Prepares a run.
@@ -50,6 +51,11 @@ public final class PeersRun {
         for (int i = 0; i < plan.runs(); i++) {
             runs.add(new ArrayList<>());
         }
+    }
+
+    /** Sets what measures the baselines that depend on a recorded round. It receives that round's results, while all peers are idle. */
+    public void afterRound(final Consumer<List<Result>> baselines) {
+        afterRound = baselines;
     }
 
     /**
@@ -90,7 +96,10 @@ public final class PeersRun {
             progress.accept(title + ": baselines");
             settleDisk();
             beforeRound.run();
+            final int before = runs.get(run).size();
             round(peers, isForced, runs.get(run), title);
+            settleDisk();
+            afterRound.accept(runs.get(run).subList(before, runs.get(run).size()));
         }
     }
 

@@ -44,7 +44,7 @@ public final class SnapshotPause {
     /**
      * Returns a report line for each series that was measured during a snapshot.
      *
-     * @param results the median results of all peers.
+     * @param results the results of all peers, each of all runs together.
      */
     public static List<String> findings(final List<Result> results) {
         return results.stream().filter(SnapshotPause::isIn).map(SnapshotPause::finding).toList();
@@ -53,8 +53,9 @@ public final class SnapshotPause {
     private static String finding(final Result result) {
         final List<Long> latencies = result.latency().figures();
         return result.more().get(Result.VARIANT) + ": puts waited for at most " + Figures.nanos(latencies.get(LONGEST)) + " (99.9 %: "
-            + Figures.nanos(latencies.get(MOST)) + ") while every member wrote a snapshot of " + Figures.bytes(number(result, STATE)) + ", for "
-            + Figures.nanos(number(result, DURATION)) + "; longest jitter meanwhile: " + Figures.nanos(number(result, JITTER));
+            + Figures.nanos(latencies.get(MOST)) + ") while every member wrote a snapshot of " + Figures.bytes(number(result, STATE))
+            + ", for a median of " + Figures.nanos(number(result, DURATION)) + "; longest jitter meanwhile: "
+            + Figures.nanos(number(result, JITTER));
     }
 
     private static double number(final Result result, final String field) {

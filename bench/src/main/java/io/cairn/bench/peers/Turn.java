@@ -189,6 +189,7 @@ public final class Turn {
         final Map<String, Object> more) {
         outcome.requireSuccess(named(name) + ' ' + mode);
         more.put("backPressured", outcome.tally().backPressured());
+        more.put(Result.COMPILER_CORES, (double) outcome.compilerNs() / Math.max(1, outcome.tally().elapsedNs()));
         final long bytes = outcome.allocatedBytes().values().stream().mapToLong(Long::longValue).sum();
         final long completed = outcome.tally().completed();
         return new Result(named(name), mode, rate, outcome.tally().achievedRate(), completed, Latency.of(outcome.histogram(operation)),

@@ -51,7 +51,6 @@ final class PeersCommandTest {
         "--only oracle --list|there are cairn, rocksdb, lmdb, mvstore",
         "--forced-rate 20k|is more than --rate 10000",
         "--suite cluster --snapshot-size 2g|is more than 1g",
-        "--hgrm a.hgrm|--json has the curves",
         "--suite service --rows gets|there are get, scan",
         "--suite log --threads 2|only for --suite service",
         "--threads 0|is not between 1 and",
@@ -108,7 +107,7 @@ final class PeersCommandTest {
 
     private void assertMeasures(final String suite, final String series) {
         assertEquals(0, run("--suite " + suite + " --keys 2k --duration 5ms --runs 1"), err.toString());
-        assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +" + series + " +rocksdb .*/s\\) +longest: .*")), out.toString());
+        assertTrue(out.toString().matches("(?s).*\n +" + series + " +rocksdb +ops/s [^\n]*\n +max .*"), out.toString());
     }
 
     @Test

@@ -100,6 +100,18 @@ final class RunCommandTest {
         assertTrue(out.toString().contains("bare was passed over: the bare loop never waits for an fsync"), out.toString());
     }
 
+    @Test
+    void shouldReportThatTheConfigurationFileChanged() throws IOException {
+        for (final String rate : List.of("32m", "48m")) {
+            Files.writeString(directory.resolve("c"), "profile=small\nsnapshot.rate=" + rate);
+            assertEquals(0, run("get --keys 10 --threads 1 --duration 1ms --runs 1 --no-timeline --config DIR/c --json DIR/" + rate), err.toString());
+        }
+
+        CommandLines.create().setOut(new PrintWriter(out, true)).execute("report", directory + "/32m", directory + "/48m");
+
+        assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +snapshot.rate +32m +48m")), out.toString());
+    }
+
     /** The user's tables hold the very keys that the workload writes. */
     @Test
     @Timeout(240)

@@ -2,6 +2,7 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.embedded.EmbeddedTarget;
+import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.floor.JitterMeter;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.KeyChooser;
@@ -160,6 +161,7 @@ final class Bench implements AutoCloseable {
         final List<String> noted = new ArrayList<>(findings);
         ThreadChoice.of(engine.engine().configuration(), false, true).warning().ifPresent(warning -> noted.add(0, warning));
         more.put("findings", noted);
+        more.put(Document.ENGINE_SETTINGS, Map.of("cairn", EngineSettings.valuesInEffect(engine.engine().configuration())));
         more.put("warnings", engine.engine().warnings());
         final List<Floor> machine = new ArrayList<>(floors);
         if (jitter != null) {
@@ -168,12 +170,6 @@ final class Bench implements AutoCloseable {
         return new Document(
             command, engine.profile(), engine.durability().name().toLowerCase(Locale.ROOT), all, MachineFacts.of(directory.path()),
             series.stream().map(Series::result).toList(), machine, runs, more);
-    }
-
-    static Map<String, Histogram> histograms(final List<Series> series) {
-        final Map<String, Histogram> histograms = new LinkedHashMap<>();
-        series.forEach(one -> histograms.put(one.name(), one.histogram()));
-        return histograms;
     }
 
     /** Returns exit code 0 if every operation succeeded, and otherwise throws a {@link BenchException} that describes the failure. */

@@ -12,6 +12,7 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Floor;
@@ -157,7 +158,7 @@ final class ClusterCommand implements Callable<Integer> {
         final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
             configuration, MachineFacts.of(directory.path()), measurement.results(), floors, List.of(measurement.results()), more);
         progress.done();
-        output.write(spec.commandLine().getOut(), document, Map.of());
+        output.write(spec.commandLine().getOut(), document);
         return 0;
     }
 
@@ -172,11 +173,13 @@ final class ClusterCommand implements Callable<Integer> {
             cluster.durability == Durability.GROUP ? (int) cluster.members : 1)) {
             rig.wake();
             load(session, target);
-            warmUp(session);
+            WarmUp.untilCompiled(() -> warmUp(session));
             for (int run = 1; run <= runs; run++) {
                 progress.say("run " + run + " of " + runs + ": baselines");
                 rig.rest();
                 meter.measureSlice();
+                series.stream().map(Series::result).filter(result -> result.waitsForFsync(TuneReport.word(cluster.durability)))
+                    .map(Result::rate).distinct().forEach(perSecond -> meter.measureGroupCommit(perSecond, durationNs));
                 measureAeron(aeronRoundTrips);
                 rig.wake();
                 byRun.add(run(run, session, series));
@@ -191,7 +194,7 @@ final class ClusterCommand implements Callable<Integer> {
         final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
             configuration(), MachineFacts.of(directory.path()), series.stream().map(Series::result).toList(), floors, byRun, more);
         progress.done();
-        output.write(spec.commandLine().getOut(), document, Bench.histograms(series));
+        output.write(spec.commandLine().getOut(), document);
         return Bench.exitCode(series, target);
     }
 

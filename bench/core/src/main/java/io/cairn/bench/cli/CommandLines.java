@@ -1,5 +1,6 @@
 package io.cairn.bench.cli;
 
+import io.cairn.engine.config.Profile;
 import io.cairn.engine.sim.SimulateCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -7,6 +8,7 @@ import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
 
+import java.io.File;
 import java.util.List;
 
 /** Builds the {@code cairn-bench} command line. Every failure is reported as one line on standard error, without a stack trace. */
@@ -97,6 +99,19 @@ public final class CommandLines {
         }
     }
 
+    private static int execute(final CommandLine.ParseResult parsed) {
+        for (final CommandLine command : parsed.asCommandLineList()) {
+            final String name = command.getParseResult().matchedOptionValue("--profile", "");
+            if (!Profile.names().contains(name) && new File(name).isFile()) {
+                final String remedy = command.getCommandSpec().findOption("--config") == null ? "; only commands with --config take one" :
+                    ": use --config " + name;
+                throw new CommandLine.ExecutionException(
+                    command, name, new BenchException("--profile takes a name, and " + name + " is a file" + remedy));
+            }
+        }
+        return new CommandLine.RunLast().execute(parsed);
+    }
+
     /** Creates a command line with all subcommands and error handlers installed. */
     public static CommandLine create() {
         final IParameterExceptionHandler onUsage = (ex, args) -> {
@@ -119,6 +134,7 @@ public final class CommandLines {
             subcommand.getCommandSpec().mixinStandardHelpOptions(!(subcommand.getCommand() instanceof HelpCommand));
         }
         return commandLine
+            .setExecutionStrategy(CommandLines::execute)
             .setParameterExceptionHandler(onUsage)
             .setExecutionExceptionHandler(onFailure)
             .setCaseInsensitiveEnumValuesAllowed(true)

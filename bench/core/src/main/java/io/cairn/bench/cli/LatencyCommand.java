@@ -7,12 +7,14 @@ import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
-import io.cairn.engine.config.Durability;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -78,7 +80,7 @@ final class LatencyCommand implements Callable<Integer> {
     private long durationNs;
 
     @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "2s", converter = Converters.DurationNs.class,
-        description = "Time of each phase before the first run, not recorded (default: ${DEFAULT-VALUE}).")
+        description = "Unrecorded time of each phase, repeated until compilation has settled (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 
     @Option(names = "--in-flight", paramLabel = "N", defaultValue = "1", converter = Converters.Count.class,
@@ -106,19 +108,21 @@ final class LatencyCommand implements Callable<Integer> {
         final Bench bench = setup.bench();
         final List<Phase> phases = rows.stream().map(row -> phase(bench, row)).toList();
         try (Floors meter = new Floors(setup.directory().path(), bench.recordBytes())) {
-            if (setup.engine().durability() == Durability.GROUP && rows.contains(Row.PUT_OPEN)) {
-                meter.prepareGroupCommit(rate, durationNs);
-            }
+            final String durability = TuneReport.word(setup.engine().durability());
+            final List<Result> synced = LoadRunner.series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
+            synced.forEach(put -> meter.prepareGroupCommit(put.rate(), durationNs));
             warmUp(bench.session());
             final List<List<Result>> byRun = runner.repeat(bench, phases, () -> {
                 meter.measureSlice();
                 meter.measureRate(rate);
-                meter.measureGroupCommit();
+                synced.forEach(put -> meter.measureGroupCommit(put.rate(), durationNs));
             });
             final List<Floor> floors = meter.results();
             final List<String> findings = new ArrayList<>();
-            if (!meter.groupCommitRuns().isEmpty()) {
-                findings.addAll(againstGroupCommit(byRun.stream().map(results -> results.get(0)).toList(), meter.groupCommitRuns()));
+            for (int i = 0; i < synced.size(); i++) {
+                final int row = i;
+                findings.addAll(againstGroupCommit(
+                    byRun.stream().map(results -> results.get(row)).toList(), Floor.groupCommitRuns(floors, synced.get(i), durability)));
             }
             findings.addAll(findings(setup.engine(), setup.directory(), LoadRunner.series(phases), floors));
             return new Measured(phases, byRun, configuration(), floors, findings);
@@ -137,18 +141,21 @@ final class LatencyCommand implements Callable<Integer> {
     private void warmUp(final LoadSession session) {
         for (final int operation : rows.stream().map(row -> row.operation).distinct().toList()) {
             runner.progress.say("warming up: " + LoadOperation.name(operation));
-            session.closed(OperationMix.only(operation), runner.data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
-            session.open(OperationMix.only(operation), runner.data.chooser(), rate, Math.max(1, warmUpNs / 4));
+            WarmUp.untilCompiled(() -> {
+                session.closed(OperationMix.only(operation), runner.data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
+                session.open(OperationMix.only(operation), runner.data.chooser(), rate, warmUpNs);
+            });
         }
     }
 
     private static List<String> againstGroupCommit(final List<Result> puts, final List<Latency> floorRuns) {
         final List<String> findings = new ArrayList<>();
-        for (final String key : List.of("p50", "p90", "p99")) {
+        for (final String key : floorRuns.isEmpty() ? List.<String>of() : List.of("p50", "p90", "p99")) {
             final Spread own = Spread.of(puts, key);
             final Spread floor = Spread.of(floorRuns.stream().mapToDouble(run -> run.figure(key)));
             findings.add(puts.get(0).label() + ": " + key + " is " + Figures.ratio(own.median() / floor.median()) + " that of a plain group commit ("
-                + Figures.nanos(own.median()) + " to " + Figures.nanos(floor.median()) + "); ranges " + own.rangesAgainst(floor, Figures::nanos));
+                + Figures.nanos(own.median()) + " to " + Figures.nanos(floor.median()) + ", medians of the runs); ranges "
+                + MetricComparison.inTurns(key, own, floor).ranges());
         }
         return findings;
     }
@@ -193,7 +200,7 @@ final class LatencyCommand implements Callable<Integer> {
             }
         }
         if (directory.isInMemory()) {
-            findings.add("the data directory is in memory: fsync reaches no disk, group durability means nothing here");
+            findings.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, group durability means nothing here");
         }
         return findings;
     }

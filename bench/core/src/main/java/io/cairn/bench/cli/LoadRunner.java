@@ -93,7 +93,7 @@ final class LoadRunner {
                     final Document document = timelines.addTo(bench.document(
                         command.name(), directory, measured.configuration(), series, measured.floors(), measured.byRun(), measured.findings()));
                     progress.done();
-                    output.write(command.commandLine().getOut(), document, Bench.histograms(series));
+                    output.write(command.commandLine().getOut(), document);
                     return Bench.exitCode(series, bench.target());
                 }
             }
@@ -126,8 +126,7 @@ final class LoadRunner {
                 progress.say("run " + run + " of " + runs + ": " + phase.name());
                 final PhaseOutcome outcome = phase.load().apply(keys);
                 final Histogram jitter = beforeRun == null ? null : bench.takeJitter();
-                timelines.add(phase.name() + ", run " + run, bench.isSynced() && phase.series().stream().anyMatch(Series::isPut),
-                    List.of(bench.session().trace()));
+                timelines.add(phase.name() + ", run " + run, bench.isSynced(), true, List.of(bench.session().trace()));
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
             byRun.add(results);

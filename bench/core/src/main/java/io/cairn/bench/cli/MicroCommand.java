@@ -115,7 +115,7 @@ final class MicroCommand implements Callable<Integer> {
         configuration.put("iterationMs", TimeUnit.NANOSECONDS.toMillis(timeNs));
         final Document document = new Document(
             "micro", null, null, configuration, MachineFacts.of(null), results, List.of(), List.of(results), Map.of());
-        output.write(out, document, Map.of());
+        output.write(out, document);
         return 0;
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.report.Document;
-import io.cairn.bench.report.HgrmFiles;
+import io.cairn.bench.report.HistogramFiles;
 import io.cairn.bench.report.HtmlReport;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
@@ -26,8 +26,11 @@ public final class OutputOptions {
     Path html;
 
     @Option(names = "--hgrm", paramLabel = "FILE",
-        description = "Write the distributions in HdrHistogram's format: the first series to FILE, every other one beside it.")
-    public Path hgrm;
+        description = "Write HdrHistogram's percentile distributions: the first series to FILE, every other one beside it.")
+    Path hgrm;
+
+    @Option(names = "--hlog", paramLabel = "FILE", description = "Write an HdrHistogram log, with a tag for each series and all runs together.")
+    Path hlog;
 
     private String busyBefore;
 
@@ -37,6 +40,7 @@ public final class OutputOptions {
         check("--json", json);
         check("--html", html);
         check("--hgrm", hgrm);
+        check("--hlog", hlog);
     }
 
     /** Throws if the file is not writable. A null file is ignored. */
@@ -57,17 +61,29 @@ public final class OutputOptions {
     }
 
     /** Prints the text report and writes the requested files. */
-    public void write(final PrintWriter out, final Document measured, final Map<String, Histogram> histograms) {
-        final Document document = busyBefore == null ? measured : measured.found(busyBefore);
+    public void write(final PrintWriter out, final Document measured) {
+        final Document document = busyBefore == null ? measured : measured.warned(busyBefore);
         out.print(TextReport.render(document));
-        if (json != null || html != null || hgrm != null) {
+        if (json != null || html != null || hgrm != null || hlog != null) {
             out.println();
         }
         write(out, json, () -> Json.write(document.toJson()));
         write(out, html, () -> HtmlReport.render(List.of(document), List.of("")));
+        if (hgrm != null || hlog != null) {
+            writeHistograms(out, HistogramFiles.of(document));
+        }
+        out.flush();
+    }
+
+    private void writeHistograms(final PrintWriter out, final Map<String, Histogram> histograms) {
+        if (histograms.isEmpty()) {
+            out.println("no histograms were written, because this command records none");
+            return;
+        }
+        write(out, hlog, () -> HistogramFiles.log(histograms));
         try {
             if (hgrm != null) {
-                HgrmFiles.write(hgrm, histograms).forEach(path -> out.println("written: " + path));
+                HistogramFiles.writePercentiles(hgrm, histograms).forEach(path -> out.println("written: " + path));
             }
         } catch (final IOException ex) {
             throw new BenchException(hgrm + " cannot be written: " + Failures.reason(ex), ex);

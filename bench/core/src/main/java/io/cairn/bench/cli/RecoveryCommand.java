@@ -90,7 +90,7 @@ final class RecoveryCommand implements Callable<Integer> {
             final Document document = new Document("recovery", profile, durability, configuration, MachineFacts.of(directory.path()), results,
                 List.of(), byRun, Map.of("findings", findings));
             runner.progress.done();
-            runner.output.write(spec.commandLine().getOut(), document, Map.of());
+            runner.output.write(spec.commandLine().getOut(), document);
             return 0;
         } catch (final IOException ex) {
             throw new BenchException("recovery cannot be measured: " + Failures.reason(ex), ex);

@@ -2,12 +2,13 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.report.Differences;
 import io.cairn.bench.report.Differences.Pair;
-import io.cairn.bench.report.Differences.Verdict;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.HtmlReport;
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.TextReport;
 import io.cairn.bench.report.Timeline;
+import io.cairn.bench.report.Verdict;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -40,7 +41,7 @@ final class ReportCommand implements Callable<Integer> {
 
     @Option(names = "--fail-on-regression",
         description = "Exit with 1 if a figure is worse than in the first file, or a series is missing or has a single run. Overlapping ranges "
-            + "are a tie.")
+            + "are undecided, and pass.")
     private boolean isFailingOnRegression;
 
     @Option(names = "--tolerance", paramLabel = "PERCENT", defaultValue = "" + Differences.TOLERANCE_PERCENT,
@@ -78,7 +79,7 @@ final class ReportCommand implements Callable<Integer> {
         if (pairs.isEmpty()) {
             throw new BenchException(files.get(0) + " has no series" + (series == null ? "" : " whose name contains '" + series + "'") + " to judge");
         }
-        final List<String> regressions = pairs.stream().flatMap(pair -> pair.ratios().stream().filter(ratio -> ratio.verdict() == Verdict.WORSE)
+        final List<String> regressions = pairs.stream().flatMap(pair -> pair.metrics().stream().filter(ratio -> ratio.verdict() == Verdict.WORSE)
             .map(ratio -> pair.name() + ", " + pair.series() + ": " + ratio.describe())).toList();
         if (!regressions.isEmpty()) {
             throw new BenchException("regression in " + regressions.get(0) + (regressions.size() > 1 ? ", and " + (regressions.size() - 1)
@@ -89,7 +90,7 @@ final class ReportCommand implements Callable<Integer> {
             if (pair.obstacle() != null) {
                 throw new BenchException(subject + pair.obstacle() + "; measure it the same way, or select others with --series");
             }
-            if (pair.ratios().get(0).verdict() == Verdict.SINGLE_RUN) {
+            if (pair.metrics().get(0).verdict() == Verdict.SINGLE_RUN) {
                 throw new BenchException(subject + "a single run has no range; measure both files with --runs 5");
             }
         }
@@ -98,8 +99,9 @@ final class ReportCommand implements Callable<Integer> {
     private static Document read(final Path file) {
         try {
             final Document document = Document.fromJson(Json.read(Files.readString(file)));
-            // Parse the timelines now, so that a parse error names the file.
+            // Parse these now, so that a parse error names the file.
             Timeline.of(document);
+            SeriesComparison.of(document);
             return document;
         } catch (final IOException ex) {
             throw new BenchException(file + " cannot be read: " + Failures.reason(ex), ex);

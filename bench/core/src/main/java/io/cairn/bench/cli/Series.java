@@ -1,7 +1,6 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.load.LatencyRecorder;
-import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
@@ -30,6 +29,7 @@ final class Series {
     private long sendDelayNsMax;
     private long elapsedNs;
     private long allCompleted;
+    private long compilerNs;
 
     Series(final String operation, final int operationId, final String mode, final Long rate, final Map<String, Object> more) {
         this.operation = operation;
@@ -62,6 +62,7 @@ final class Series {
         completed += histogram.getTotalCount();
         allCompleted += outcome.tally().completed();
         failed += outcome.failed();
+        compilerNs += outcome.compilerNs();
         unanswered += outcome.tally().unanswered();
         backPressured += outcome.tally().backPressured();
         sendDelayNsMax = Math.max(sendDelayNsMax, outcome.tally().sendDelayNsMax());
@@ -76,6 +77,7 @@ final class Series {
         fields.put("failed", failed);
         fields.put("unanswered", unanswered);
         fields.put("sendDelayNsMax", sendDelayNsMax);
+        fields.put(Result.COMPILER_CORES, (double) compilerNs / Math.max(1, elapsedNs));
         final Map<String, Object> byThread = new LinkedHashMap<>();
         long bytes = 0;
         for (final Map.Entry<String, Long> entry : allocatedBytes.entrySet()) {
@@ -94,16 +96,8 @@ final class Series {
         return allCompleted == 0 ? 0 : (double) bytes / allCompleted;
     }
 
-    boolean isPut() {
-        return operationId == LoadOperation.PUT;
-    }
-
     String name() {
         return result().label();
-    }
-
-    Histogram histogram() {
-        return total;
     }
 
     /** Returns a one-line description of failed or unanswered operations, or null if there were none. */

@@ -7,7 +7,9 @@ import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
 import io.cairn.bench.report.Summary;
@@ -81,7 +83,7 @@ final class SnapshotCommand implements Callable<Integer> {
     private Measured measure(final DataDirectory directory, final EmbeddedEngine engine, final Bench bench) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
         runner.progress.say("warming up");
-        bench.session().open(mix, runner.data.chooser(), rate, warmUpNs);
+        WarmUp.untilCompiled(() -> bench.session().open(mix, runner.data.chooser(), rate, warmUpNs));
         final SnapshotLoop snapshots = new SnapshotLoop(engine);
         runner.progress.say("first snapshot");
         whileRunning(bench, snapshots, runner.data.chooser());
@@ -164,7 +166,7 @@ final class SnapshotCommand implements Callable<Integer> {
                 final Spread during = summaries.get(i).spread(key);
                 findings.add(key + " " + phase.name() + " is " + Figures.ratio(during.median() / Math.max(1, without.median())) + " that without ("
                     + Figures.nanos(during.median()) + " to " + Figures.nanos(without.median()) + ", medians of the runs); ranges "
-                    + during.rangesAgainst(without, Figures::nanos));
+                    + MetricComparison.inTurns(key, during, without).ranges());
             }
             findings.add(loop.count() + (i == 1 ? " snapshots of " : " backups of ") + Figures.bytes(loop.bytesMean()) + " in "
                 + Figures.nanos(loop.durationMsMean() * 1e6) + " each, on average");

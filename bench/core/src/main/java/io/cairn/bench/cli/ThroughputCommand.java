@@ -4,6 +4,7 @@ import io.cairn.bench.cli.LoadRunner.Measured;
 import io.cairn.bench.cli.LoadRunner.Phase;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OperationMix;
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Result;
 import picocli.CommandLine.Command;
@@ -54,7 +55,7 @@ final class ThroughputCommand implements Callable<Integer> {
     private long durationNs;
 
     @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "3s", converter = Converters.DurationNs.class,
-        description = "Time of each operation before the first run, not recorded (default: ${DEFAULT-VALUE}).")
+        description = "Unrecorded time of each operation, repeated until compilation has settled (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 
     @Override
@@ -81,7 +82,7 @@ final class ThroughputCommand implements Callable<Integer> {
             }
             runner.progress.say("warming up: " + name);
             final int window = inFlight.get(inFlight.size() - 1).intValue();
-            bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax);
+            WarmUp.untilCompiled(() -> bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax));
         }
         final List<List<Result>> byRun = runner.repeat(bench, phases, null);
         return new Measured(phases, byRun, configuration(), List.of(), findings(LoadRunner.series(phases)));

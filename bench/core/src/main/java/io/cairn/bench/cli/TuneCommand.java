@@ -6,6 +6,7 @@ import io.cairn.bench.tune.Question;
 import io.cairn.bench.tune.Questions;
 import io.cairn.bench.tune.TunePlan;
 import io.cairn.bench.tune.TuneRun;
+import io.cairn.bench.tune.TunedFile;
 import io.cairn.bench.tune.WorkloadTurns;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
@@ -25,7 +26,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
     description = {
         "Tries the settings that matter on this machine and disk, and writes a configuration file with the evidence beside each line: puts at a "
             + "fixed rate, or the calls of a workload file, on an embedded engine, timed from when each was due, the values of a setting in turns.",
-        "A setting is changed only if the gain exceeds the variation between runs of the same value. Takes a few minutes; with a "
+        "A setting is changed only if every turn of the new value is faster than every turn of the old. Takes a few minutes; with a "
             + "workload, its duration for each turn of each value."
     })
 final class TuneCommand implements Callable<Integer> {
@@ -135,7 +135,6 @@ final class TuneCommand implements Callable<Integer> {
         DataOptions.require(spec.commandLine(), keyCount <= 100_000_000, "--keys " + keyCount + " is more than 100,000,000");
         DataOptions.require(spec.commandLine(), valueBytes >= 8 && valueBytes <= 64 << 10,
             "--value-size " + valueBytes + " is not between 8 and " + (64 << 10));
-        DataOptions.require(spec.commandLine(), output.hgrm == null, "--hgrm: this command keeps no distributions, --json has the curves");
         final long compileNs = isQuick ? COMPILE_NS / QUICK_SHARE : COMPILE_NS;
         return new TunePlan(rate, (int) turns, turnNs, Math.max(1, turnNs / WARM_UP_SHARE), Math.min(compileNs, 10 * turnNs), (int) keyCount,
             (int) valueBytes);
@@ -223,14 +222,15 @@ final class TuneCommand implements Callable<Integer> {
             questions, () -> !isQuick || System.nanoTime() - startNs < QUICK_NS);
         progress.done();
         final String command = "cairn-bench " + String.join(" ", spec.commandLine().getParseResult().originalArgs());
-        final String text = report.file(command, decisions);
-        output.write(spec.commandLine().getOut(), report.document(decisions), Map.of());
+        final String text = report.file(command, file, decisions);
+        output.write(spec.commandLine().getOut(), report.document(decisions));
         try {
             Files.writeString(file, text);
         } catch (final IOException ex) {
             throw new BenchException("--out " + file + " cannot be written any more: " + Failures.reason(ex), ex);
         }
-        spec.commandLine().getOut().println("\nwritten: " + file + " (use it with --config " + file + ')');
+        spec.commandLine().getOut().println("\nwritten: " + file + "\nTo use it:");
+        TunedFile.usage(file.toString()).forEach(line -> spec.commandLine().getOut().println("  " + line));
         spec.commandLine().getOut().flush();
         return 0;
     }

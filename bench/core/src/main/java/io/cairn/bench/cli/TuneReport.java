@@ -20,6 +20,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -100,10 +101,11 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     }
 
     /** Returns the text of the tuned configuration file. */
-    String file(final String command, final List<Decision> decisions) throws IOException {
+    String file(final String command, final Path file, final List<Decision> decisions) throws IOException {
         final Map<String, Object> machine = MachineFacts.of(directory.path());
         final List<String> head = new ArrayList<>();
-        head.add("Written by cairn-bench tune, for --config and EngineContext.configurationFile");
+        head.add("Written by cairn-bench tune. To use it:");
+        TunedFile.usage(file.toString()).forEach(line -> head.add("  " + line));
         head.add("machine:    " + machine.get("cores") + " cores, " + machine.get("processor") + ", " + machine.get("memory") + ", "
             + machine.get("system"));
         head.add("disk:       " + Files.getFileStore(directory.path()).name() + ", " + machine.get("fileSystem"));
@@ -130,7 +132,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
             doubts.add("only a first look (--quick): run it without before you rely on the outcome");
         }
         if (directory.isInMemory()) {
-            doubts.add("the data directory is in memory: fsync reaches no disk, so give one on a disk to --data-dir");
+            doubts.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, so give one on a disk to --data-dir");
         }
         final List<String> late = results().stream().filter(result -> result.achievedRate() < ENOUGH * plan.rate())
             .map(result -> String.valueOf(result.more().get(Result.VARIANT))).toList();

@@ -102,7 +102,7 @@ final class WalCommand implements Callable<Integer> {
                 .get((byRun.size() - 1) / 2));
         }
         final List<String> findings = List.of(
-            "burst: " + Figures.count(medians.get(0).achievedRate()) + " records/s",
+            "burst: " + Figures.count(medians.get(0).achievedRate()) + " records/s; each row is the median run of " + runs,
             "sustained: " + Figures.bytes(rate(medians.get(1))) + "/s, " + Figures.ratio(rate(medians.get(1)) / rate(medians.get(2)))
                 + " the disk's own sequential write (" + Figures.bytes(rate(medians.get(2))) + "/s)");
         final Map<String, Object> configuration = new LinkedHashMap<>();
@@ -117,7 +117,7 @@ final class WalCommand implements Callable<Integer> {
         final Document document = new Document(
             "wal", null, "os", configuration, MachineFacts.of(directory.path()), medians, List.of(), byRun, more);
         progress.done();
-        output.write(spec.commandLine().getOut(), document, Map.of());
+        output.write(spec.commandLine().getOut(), document);
         return 0;
     }
 

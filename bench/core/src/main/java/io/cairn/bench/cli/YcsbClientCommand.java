@@ -65,13 +65,13 @@ final class YcsbClientCommand implements Callable<Integer> {
         DataOptions.require(commandLine, letters.matches("[A-F]+"), "--workloads " + workloads + ": give letters of ABCDEF");
         DataOptions.require(commandLine, threads <= Math.min(keys, operations), "--threads " + threads + " is more than --keys or --operations");
         DataOptions.require(commandLine, Math.max(keys, operations) <= COUNT_MAX, "--keys and --operations are limited to " + COUNT_MAX);
-        DataOptions.require(commandLine, output.hgrm == null, "--hgrm: YCSB reports only percentiles; use --json");
+        DataOptions.require(commandLine, output.hgrm == null && output.hlog == null, "--hgrm, --hlog: YCSB reports only percentiles; use --json");
         engineOptions.check();
         output.check();
         try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
             final Document document = measure(directory.path(), letters);
             progress.done();
-            output.write(commandLine.getOut(), document, Map.of());
+            output.write(commandLine.getOut(), document);
             return 0;
         } catch (final IOException | IllegalStateException ex) {
             throw new BenchException(Failures.reason(ex), ex);

@@ -5,6 +5,7 @@ import io.cairn.bench.cli.LoadRunner.Phase;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OperationMix;
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Result;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -93,7 +94,7 @@ final class YcsbCommand implements Callable<Integer> {
             final OperationMix mix = OperationMix.weighted(weights, runner.data.seed);
             final Phase phase = closed.phase(bench, "mix " + letter, series, mix, inFlight, durationNs);
             runner.progress.say("warming up: " + phase.name());
-            phase.load().apply(runner.data.chooser());
+            WarmUp.untilCompiled(() -> phase.load().apply(runner.data.chooser()));
             phases.add(phase);
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();

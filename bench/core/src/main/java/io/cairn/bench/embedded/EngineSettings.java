@@ -3,6 +3,7 @@ package io.cairn.bench.embedded;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
+import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadingMode;
 
 import java.nio.file.Path;
@@ -28,6 +29,13 @@ public record EngineSettings(String profile, Durability durability, ThreadingMod
         final EngineContext context = new EngineContext().dataDirectory(directory).configurationFile(file).profile(profile);
         values().forEach(context::set);
         return context;
+    }
+
+    /** Returns the value of every key, from whichever layer it came. */
+    public static Map<String, String> valuesInEffect(final EffectiveConfiguration configuration) {
+        final Map<String, String> values = new LinkedHashMap<>();
+        ConfigKeys.all().forEach(key -> values.put(key.name(), configuration.text(key)));
+        return values;
     }
 
     /** Returns the profile and settings as a mutable list of {@code cairn node} arguments. */

@@ -14,16 +14,20 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Baseline for durable writes at a fixed rate: a minimal group commit. One thread writes all due records with one write and one fdatasync, into a
- * prewritten file. Each record's latency counts from its scheduled time. Not thread-safe.
+ * prewritten file. Each record's latency counts from its scheduled time. Without a rate, it writes one record after the other.
+ * Not thread-safe.
  */
 public final class GroupCommitFloor implements AutoCloseable {
     private static final int PAGE_BYTES = 4_096;
     private static final int GROUP_BYTES_MAX = 4 << 20;
     private static final long FILE_BYTES_MAX = 256L << 20;
+    /** Sizes the file of a closed loop. A faster disk starts again at its beginning. */
+    private static final double CLOSED_LOOP_INTERVAL_NS = 100_000;
     private static final long DRAIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final int recordBytes;
     private final double intervalNs;
+    private final long durationNs;
     private final long records;
     private final long fileBytes;
     private final ByteBuffer buffer;
@@ -32,12 +36,14 @@ public final class GroupCommitFloor implements AutoCloseable {
     /**
      * Creates and prewrites a temporary file.
      *
+     * @param rate records per second, or 0 for a closed loop.
      * @throws IOException if the file cannot be written.
      */
     public GroupCommitFloor(final Path directory, final int recordBytes, final long rate, final long durationNs) throws IOException {
         this.recordBytes = recordBytes;
-        intervalNs = 1e9 / rate;
-        records = Math.max(1, (long) (durationNs / intervalNs));
+        this.durationNs = durationNs;
+        intervalNs = rate == 0 ? 0 : 1e9 / rate;
+        records = Math.max(1, (long) (durationNs / (rate == 0 ? CLOSED_LOOP_INTERVAL_NS : intervalNs)));
         fileBytes = Math.min(FILE_BYTES_MAX, records * recordBytes);
         final byte[] noise = new byte[Math.max(GROUP_BYTES_MAX, recordBytes)];
         new SplittableRandom(1).nextBytes(noise);
@@ -62,6 +68,24 @@ public final class GroupCommitFloor implements AutoCloseable {
      * @throws IOException if a write fails.
      */
     public Histogram measure() throws IOException {
+        return intervalNs == 0 ? measureClosedLoop() : measureAtRate();
+    }
+
+    private Histogram measureClosedLoop() throws IOException {
+        final Histogram latencies = LatencyRecorder.newHistogram();
+        final long startNs = System.nanoTime();
+        long nowNs = startNs;
+        for (long done = 0; done == 0 || nowNs - startNs < durationNs; done++) {
+            final long beforeNs = nowNs;
+            write(done % Math.max(1, fileBytes / recordBytes) * recordBytes, recordBytes);
+            channel.force(false);
+            nowNs = System.nanoTime();
+            latencies.recordValue(Math.min(LatencyRecorder.HIGHEST_NS, nowNs - beforeNs));
+        }
+        return latencies;
+    }
+
+    private Histogram measureAtRate() throws IOException {
         final Histogram latencies = LatencyRecorder.newHistogram();
         final long startNs = System.nanoTime();
         long position = 0;

@@ -1,6 +1,8 @@
 package io.cairn.bench.load;
 
+import io.cairn.bench.report.Latency;
 import io.cairn.bench.timeline.LatencyTrace;
+import io.cairn.bench.timeline.TracedOperation;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -12,27 +14,27 @@ import org.HdrHistogram.Histogram;
 public final class LatencyRecorder {
     /** The highest trackable latency: ten minutes. */
     public static final long HIGHEST_NS = 600_000_000_000L;
-    /** The precision of the histograms, in significant decimal digits. */
-    public static final int DIGITS = 3;
 
     private final Histogram[] histograms = new Histogram[LoadOperation.COUNT];
+    private final TracedOperation[] traced = new TracedOperation[LoadOperation.COUNT];
     private final LatencyTrace trace = new LatencyTrace();
     private long failed;
 
     public LatencyRecorder() {
         for (int i = 0; i < histograms.length; i++) {
             histograms[i] = newHistogram();
+            traced[i] = new TracedOperation(LoadOperation.name(i), i == LoadOperation.PUT || i == LoadOperation.INSERT);
         }
     }
 
     /** Creates a fixed-size histogram with the range and precision that all benchmarks use: 1 ns to 10 minutes, three digits. */
     public static Histogram newHistogram() {
-        return new Histogram(1, HIGHEST_NS, DIGITS);
+        return new Histogram(1, HIGHEST_NS, Latency.DIGITS);
     }
 
     void record(final int operation, final long startNs, final long endNs) {
         histograms[operation].recordValue(Math.max(0, Math.min(endNs - startNs, HIGHEST_NS)));
-        trace.record(startNs, endNs);
+        trace.record(traced[operation], startNs, endNs);
     }
 
     LatencyTrace trace() {

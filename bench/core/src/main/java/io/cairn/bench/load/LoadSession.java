@@ -27,6 +27,8 @@ public final class LoadSession {
     private final NanoClock clock = SystemNanoClock.INSTANCE;
     private final LatencyRecorder recorder = new LatencyRecorder();
     private final AllocationMeter allocation = new AllocationMeter();
+    private final CompilerTime compilers = new CompilerTime();
+    private long compilerBeforeNs;
 
     /**
      * Creates a session that busy-spins while idle and does not measure jitter.
@@ -130,6 +132,7 @@ public final class LoadSession {
     }
 
     private void prepare() {
+        compilerBeforeNs = compilers.totalNs();
         System.gc();
         recorder.reset();
         allocation.begin();
@@ -141,6 +144,6 @@ public final class LoadSession {
         for (int operation = 0; operation < LoadOperation.COUNT; operation++) {
             histograms.add(recorder.histogram(operation).copy());
         }
-        return new PhaseOutcome(histograms, recorder.failedCount(), tally, allocated);
+        return new PhaseOutcome(histograms, recorder.failedCount(), tally, allocated, compilers.totalNs() - compilerBeforeNs);
     }
 }

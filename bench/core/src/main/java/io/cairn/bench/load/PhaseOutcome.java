@@ -11,8 +11,9 @@ import java.util.Map;
  * @param histograms copies of the latency histograms in nanoseconds, indexed by {@link LoadOperation}.
  * @param failed the number of operations that returned an error.
  * @param allocatedBytes heap bytes allocated during the phase, by thread name.
+ * @param compilerNs the time of JIT compilation during the phase; see {@link CompilerTime}.
  */
-public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally tally, Map<String, Long> allocatedBytes) {
+public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally tally, Map<String, Long> allocatedBytes, long compilerNs) {
     /** Returns the latencies of one {@link LoadOperation}. */
     public Histogram histogram(final int operation) {
         return histograms.get(operation);

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.DoubleFunction;
+import java.util.stream.Stream;
 
 /**
  * Compares benchmark results against the first one: lists the settings that differ, and gives a ratio and a verdict for each metric of each series.
@@ -14,7 +14,7 @@ import java.util.function.DoubleFunction;
  * @param tolerancePercent medians within this percentage of each other are a tie, even if their ranges do not overlap.
  */
 public record Differences(List<Document> documents, List<String> names, double tolerancePercent) {
-    /** The default of {@link #tolerancePercent}. */
+    /** The default of {@link #tolerancePercent}. It is wider than for runs in turns, because a machine drifts between commands. */
     public static final int TOLERANCE_PERCENT = 10;
 
     private static final List<String> PERCENTILES = List.of("p50", "p99", "p99.9");
@@ -22,60 +22,18 @@ public record Differences(List<Document> documents, List<String> names, double t
     private static final Set<String> MEASURED = Set.of(
         "loadRate", "snapshots", "snapshotBytesMean", "snapshotMsMean", "loadAverage", "loadAverageBefore", "finishedAt");
 
-    /** The outcome of comparing one metric between two documents. */
-    public enum Verdict {
-        BETTER("better"), WORSE("worse"), TIE("tie"), SINGLE_RUN("single run");
-
-        private final String text;
-
-        Verdict(final String text) {
-            this.text = text;
-        }
-
-        @Override
-        public String toString() {
-            return text;
-        }
-    }
-
-    /** Compares one metric of a series between the first document and another. */
-    public record Ratio(String figure, Spread base, Spread other, Verdict verdict) {
-        /** Returns the metric and its median ratio, such as {@code p99 2.10 ×}. */
-        public String describe() {
-            return name() + ' ' + median();
-        }
-
-        String name() {
-            return Summary.RATE.equals(figure) ? "ops/s" : figure;
-        }
-
-        DoubleFunction<String> unit() {
-            return Summary.RATE.equals(figure) ? Figures::count : Figures::nanos;
-        }
-
-        String median() {
-            return base.median() <= 0 ? "–" : Figures.ratio(other.median() / base.median());
-        }
-
-        /** Returns the lowest and highest ratio between any two runs, or an empty string if there is no such range. */
-        String range() {
-            return verdict == Verdict.SINGLE_RUN || base.min() <= 0 ? "" :
-                Figures.ratio(other.min() / base.max()).replace(" ×", "") + " – " + Figures.ratio(other.max() / base.min());
-        }
-    }
-
     /**
      * Compares one series of the first document with the same series of another document.
      *
      * @param name the label of the other document.
      * @param obstacle why the series cannot be compared, or null if they can.
      */
-    public record Pair(String series, String name, List<Ratio> ratios, String obstacle) {
+    public record Pair(String series, String name, List<MetricComparison> metrics, String obstacle) {
     }
 
     /** Returns the settings and machine facts that differ between the documents, each with its value in every document. */
     Map<String, List<String>> settings() {
-        final List<Map<String, Object>> all = documents.stream().map(Differences::settingsOf).toList();
+        final List<Map<String, Object>> all = documents.stream().map(this::settingsOf).toList();
         final Map<String, List<String>> differing = new LinkedHashMap<>();
         all.stream().flatMap(settings -> settings.keySet().stream()).distinct().forEach(key -> {
             final List<String> values = all.stream().map(settings -> HtmlReport.show(settings.get(key))).toList();
@@ -86,15 +44,48 @@ public record Differences(List<Document> documents, List<String> names, double t
         return differing;
     }
 
-    private static Map<String, Object> settingsOf(final Document document) {
+    private Map<String, Object> settingsOf(final Document document) {
         final Map<String, Object> settings = new LinkedHashMap<>();
         settings.put("command", document.command());
         settings.put("profile", document.profile());
         settings.put("durability", document.durability());
         settings.putAll(document.configuration());
+        if (documents.stream().allMatch(one -> one.more().containsKey(Document.ENGINE_SETTINGS))) {
+            engineSettings(document).forEach(settings::putIfAbsent);
+        }
         document.machine().forEach((key, value) -> settings.put(MEASURED.contains(key) ? key : "machine: " + key, value));
         settings.keySet().removeAll(MEASURED);
         return settings;
+    }
+
+    /** Returns the engine's values in effect. Those of a variant are listed only where they differ from the first store's, under its name. */
+    static Map<String, Object> engineSettings(final Document document) {
+        final Map<String, Object> settings = new LinkedHashMap<>();
+        if (document.more().get(Document.ENGINE_SETTINGS) instanceof final Map<?, ?> stores) {
+            stores.forEach((store, values) -> {
+                if (values instanceof final Map<?, ?> keys) {
+                    keys.forEach((key, value) -> {
+                        final Object first = settings.putIfAbsent(key.toString(), value);
+                        if (first != null && !first.equals(value)) {
+                            settings.put(store + ": " + key, value);
+                        }
+                    });
+                }
+            });
+        }
+        return settings;
+    }
+
+    /** Says that {@link #settings} is empty, and whether that covers the engine's. */
+    String sameSettings() {
+        return "settings and machine are the same" + (documents.stream().allMatch(one -> one.more().containsKey(Document.ENGINE_SETTINGS)) ? "" :
+            ", as far as the files record them");
+    }
+
+    /** Returns the series that can be compared, each with the first document as the other side. */
+    List<SeriesComparison> comparisons() {
+        return pairs().stream().filter(pair -> pair.obstacle() == null)
+            .map(pair -> new SeriesComparison(pair.series(), pair.name(), names.get(0), null, pair.metrics())).toList();
     }
 
     /** Compares every series of the first document with every other document. */
@@ -122,9 +113,11 @@ public record Differences(List<Document> documents, List<String> names, double t
             figures.addAll(PERCENTILES);
         }
         figures.add(Summary.RATE);
-        final boolean hasRanges = baseRuns.size() > 1 && otherRuns.size() > 1;
-        return new Pair(base.label(), name,
-            figures.stream().map(figure -> ratio(figure, Spread.of(baseRuns, figure), Spread.of(otherRuns, figure), hasRanges)).toList(), null);
+        final List<Latency> groupCommits = Stream.of(documents.get(0), document)
+            .flatMap(one -> Floor.groupCommitRuns(one.floors(), base, one.durability()).stream()).toList();
+        return new Pair(base.label(), name, figures.stream().map(figure ->
+            new MetricComparison(figure, Spread.of(otherRuns, figure), Spread.of(baseRuns, figure), null, tolerancePercent).beside(groupCommits))
+            .toList(), null);
     }
 
     /** Returns the per-run results of a series, or only the aggregate result if the document lists no runs. */
@@ -133,21 +126,14 @@ public record Differences(List<Document> documents, List<String> names, double t
         return runs.isEmpty() ? List.of(result) : runs;
     }
 
-    private Ratio ratio(final String figure, final Spread base, final Spread other, final boolean hasRanges) {
-        final Verdict verdict;
-        if (!hasRanges) {
-            verdict = Verdict.SINGLE_RUN;
-        } else if (base.overlaps(other) || Math.abs(other.median() - base.median()) * 100 <= tolerancePercent * base.median()) {
-            verdict = Verdict.TIE;
-        } else {
-            verdict = other.median() > base.median() == Summary.RATE.equals(figure) ? Verdict.BETTER : Verdict.WORSE;
-        }
-        return new Ratio(figure, base, other, verdict);
-    }
-
     /** Returns the legend that explains the ranges and when a comparison is a tie. */
     String rule() {
-        return "Medians of the runs, with the lowest and highest. A tie: the ranges overlap, or the medians are within "
-            + Figures.threeDigits(tolerancePercent).replaceFirst("\\.0+$", "") + " %.";
+        return rule(tolerancePercent);
+    }
+
+    static String rule(final double tolerancePercent) {
+        return "Medians of the runs, with the lowest and highest. A tie: the medians are within "
+            + Figures.threeDigits(tolerancePercent).replaceFirst("\\.0+$", "")
+            + " %. Undecided: the ranges overlap, or a plain group commit had as long a tail.";
     }
 }

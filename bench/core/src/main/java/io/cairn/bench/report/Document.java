@@ -32,6 +32,8 @@ public record Document(
 
     /** Version of the JSON schema. Increment it when a field changes its meaning. */
     public static final int SCHEMA_VERSION = 1;
+    /** The field of {@link #more} that holds, for each embedded Cairn by name, the value in effect of every configuration key. */
+    public static final String ENGINE_SETTINGS = "engineSettings";
 
     private static final List<String> OWN_FIELDS = List.of(
         "schemaVersion", "command", "profile", "durability", "configuration", "machine", "results", "floors", "runs", "summary");
@@ -59,6 +61,7 @@ public record Document(
         json.put("runs", runList);
         json.put("summary", Summary.of(runs).stream().map(Summary::toJson).toList());
         json.putAll(more);
+        json.put(Caveats.FIELD, Caveats.of(this));
         return json;
     }
 
@@ -112,6 +115,18 @@ public record Document(
         return with("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
     }
 
+    /** Returns a copy with a finding that is a reason not to rely on the figures. Reports show it above them. */
+    public Document warned(final String caveat) {
+        return found(caveat).with(Caveats.FIELD, Stream.concat(Stream.of(caveat), texts(Caveats.FIELD).stream()).toList());
+    }
+
+    /** Says how the results combine the runs. Files of {@code run} and {@code peers} without caveats are of releases that stored medians. */
+    String aggregation() {
+        final boolean hasMedians = more.containsKey(SeriesComparison.FIELD) && !more.containsKey(Caveats.FIELD)
+            && results.stream().allMatch(result -> result.latency() == null || result.latency().encoded() == null);
+        return runs.size() < 2 ? "" : (hasMedians ? "medians of " + runs.size() + " runs" : "all " + runs.size() + " runs together");
+    }
+
     /** Returns a copy with one field of {@link #more} added or replaced. */
     public Document with(final String field, final Object value) {
         final Map<String, Object> fields = new LinkedHashMap<>(more);
@@ -120,7 +135,11 @@ public record Document(
     }
 
     public List<String> findings() {
-        return more.get("findings") instanceof final List<?> findings ? findings.stream().map(String::valueOf).toList() : List.of();
+        return texts("findings");
+    }
+
+    List<String> texts(final String field) {
+        return more.get(field) instanceof final List<?> texts ? texts.stream().map(String::valueOf).toList() : List.of();
     }
 
     private static List<Result> results(final Object value) {

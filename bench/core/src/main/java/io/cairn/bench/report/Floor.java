@@ -1,7 +1,10 @@
 package io.cairn.bench.report;
 
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A baseline: the latency of a basic operation on this machine without Cairn, measured in the same run.
@@ -19,7 +22,7 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
     public static final String FORCE = "force";
     /** Time until a majority of several concurrent fsyncs has finished. */
     public static final String FORCES_TOGETHER = "forcesTogether";
-    /** Latency of a minimal group commit at a fixed rate. */
+    /** Latency of a minimal group commit at a fixed rate. The names of those at further rates, and of the closed loop, start with this one. */
     public static final String GROUP_COMMIT = "groupCommit";
     /** Stalls of an otherwise idle spinning thread. */
     public static final String JITTER = "jitter";
@@ -28,6 +31,9 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
 
     /** Returns the display name for tables and charts. */
     public String label() {
+        if (isGroupCommit() && !GROUP_COMMIT.equals(name)) {
+            return "plain group commit, " + (rate() == null ? "closed" : Figures.count(rate()) + "/s");
+        }
         return switch (name) {
             case RING_ROUND_TRIP -> "ring round trip";
             case RING_AT_RATE -> "ring at " + (more.get("rate") instanceof final Number rate ? Figures.count(rate.longValue()) + "/s" : "a rate");
@@ -39,6 +45,40 @@ public record Floor(String name, Latency latency, Map<String, Object> more) {
             case JITTER_UNDER_LOAD -> "jitter under the load";
             default -> name;
         };
+    }
+
+    boolean isGroupCommit() {
+        return name.startsWith(GROUP_COMMIT);
+    }
+
+    private Long rate() {
+        return more.get("rate") instanceof final Number rate ? Long.valueOf(rate.longValue()) : null;
+    }
+
+    /**
+     * Returns the plain group commit that belongs beside a series: the closed loop for a closed loop, and otherwise the one at the nearest rate.
+     *
+     * @param durability the durability of a series that does not name its own.
+     */
+    static Optional<Floor> groupCommit(final List<Floor> floors, final Result series, final String durability) {
+        return floors.stream()
+            .filter(floor -> floor.isGroupCommit() && series.waitsForFsync(durability) && (floor.rate() == null) == (series.rate() == null))
+            .min(Comparator.comparingLong(floor -> floor.rate() == null ? 0 : Math.abs(floor.rate() - series.rate())));
+    }
+
+    /** Returns each run of the series' {@link #groupCommit}, or none if it has no such baseline. */
+    public static List<Latency> groupCommitRuns(final List<Floor> floors, final Result series, final String durability) {
+        return groupCommit(floors, series, durability).map(Floor::runs).orElse(List.of());
+    }
+
+    /** Returns the spread of a percentile over the {@link #runs}, of which there must be some. */
+    Spread spread(final String figure) {
+        return Spread.of(runs().stream().mapToDouble(run -> run.figure(figure)));
+    }
+
+    List<Latency> runs() {
+        return !(more.get("runs") instanceof final List<?> runs) ? List.of() :
+            runs.stream().filter(Map.class::isInstance).map(run -> Latency.fromJson(Document.object((Map<?, ?>) run), null)).toList();
     }
 
     public Map<String, Object> toJson() {

@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import static io.cairn.bench.report.Html.escape;
@@ -16,9 +17,6 @@ import static io.cairn.bench.report.Html.escape;
  * script only adds a crosshair readout and toggles for the curves.
  */
 public final class HtmlReport {
-    /** In a comparison, colour identifies the series and line style identifies the document. */
-    private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
-
     private final Differences differences;
     private final List<Document> documents;
     private final List<String> names;
@@ -54,12 +52,18 @@ public final class HtmlReport {
                 .append(".</p>\n");
         }
         out.append("</header>\n");
-        cards(first);
+        out.append(HtmlOverview.trust(Caveats.of(differences)));
         if (documents.size() > 1) {
+            out.append(HtmlOverview.leaders(differences.comparisons()));
             settings();
-            ratios();
+            compared("Against " + names.get(0), differences.rule(), differences.comparisons());
+        } else if (SeriesComparison.of(first).isEmpty()) {
+            cards(first);
+        } else {
+            out.append(HtmlOverview.leaders(SeriesComparison.of(first)));
+            compared("Cairn against its peers", Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), SeriesComparison.of(first));
         }
-        chart();
+        out.append(new HtmlCharts(differences).render());
         table();
         timelines();
         claims();
@@ -69,7 +73,7 @@ public final class HtmlReport {
     }
 
     private String title() {
-        return "Cairn " + documents.get(0).command() + (documents.size() > 1 ? ", " + documents.size() + " runs compared" : "");
+        return "Cairn " + documents.get(0).command() + (documents.size() > 1 ? ", " + documents.size() + " files compared" : "");
     }
 
     private void chips(final Document document) {
@@ -100,7 +104,7 @@ public final class HtmlReport {
     /** Renders the headline latencies at the top of the page. */
     private void cards(final Document document) {
         final List<Result> measured = document.results().stream().filter(result -> result.latency() != null).limit(4).toList();
-        if (documents.size() > 1 || measured.isEmpty()) {
+        if (measured.isEmpty()) {
             return;
         }
         out.append("<section class=\"cards\">\n");
@@ -121,77 +125,15 @@ public final class HtmlReport {
     private void settings() {
         final StringBuilder rows = new StringBuilder();
         differences.settings().forEach((name, values) -> rows.append(Html.row(name, values)));
-        out.append(Html.panel("Settings that differ", rows.isEmpty() ? "<p class=\"note\">Settings and machine are the same.</p>\n" :
+        out.append(Html.panel("Settings that differ", rows.isEmpty() ? "<p class=\"note\">The " + differences.sameSettings() + ".</p>\n" :
             "<div class=\"settings\">" + Html.table(Stream.concat(Stream.of("setting"), names.stream()).toList(), rows) + "</div>\n"));
     }
 
-    private void ratios() {
-        final StringBuilder rows = new StringBuilder();
-        for (final Differences.Pair pair : differences.pairs()) {
-            rows.append("<tr><th>").append(escape(pair.series())).append("<span class=\"range\">").append(escape(pair.name())).append("</span></th>");
-            if (pair.obstacle() != null) {
-                rows.append("<td colspan=\"4\">").append(escape(pair.obstacle())).append("</td>");
-            } else if (pair.ratios().size() == 1) {
-                rows.append("<td colspan=\"3\"></td>");
-            }
-            pair.ratios().forEach(ratio -> rows.append(cell(ratio)));
-            rows.append("</tr>\n");
-        }
-        out.append(Html.panel("Against " + names.get(0), "<p class=\"note\">" + escape(differences.rule()) + "</p>\n"
-            + Html.table(List.of("series", "50 %", "99 %", "99.9 %", "ops/s"), rows)));
-    }
-
-    private static String cell(final Differences.Ratio ratio) {
-        return "<td><b class=\"" + ratio.verdict().name().toLowerCase(Locale.ROOT) + "\">" + escape(ratio.median() + ' ' + ratio.verdict())
-            + "</b><span class=\"range\">" + escape(ratio.range()) + "</span><span class=\"range\">" + ratio.unit().apply(ratio.base().median())
-            + " to " + ratio.unit().apply(ratio.other().median()) + "</span></td>";
-    }
-
-    /** Builds the chart's curves, giving a series the same colour in every document. */
-    private List<PercentileChart.Series> curves() {
-        final List<Result> distinct = new ArrayList<>();
-        documents.stream().flatMap(document -> document.results().stream()).filter(result -> result.latency() != null).forEach(result -> {
-            if (distinct.size() < Html.PALETTE * (documents.size() == 1 ? 2 : 1) && distinct.stream().noneMatch(result::isSameSeries)) {
-                distinct.add(result);
-            }
-        });
-        final List<PercentileChart.Series> series = new ArrayList<>();
-        for (int colour = 0; colour < distinct.size(); colour++) {
-            for (int i = 0; i < documents.size(); i++) {
-                final String style = " c" + colour % Html.PALETTE + LINE_STYLES.get((i + colour / Html.PALETTE) % LINE_STYLES.size());
-                for (final Result result : documents.get(i).results()) {
-                    if (result.latency() != null && result.isSameSeries(distinct.get(colour))) {
-                        series.add(new PercentileChart.Series(
-                            prefix(i) + result.label(), "s" + series.size() + style, result.latency(), result.count()));
-                    }
-                }
-            }
-        }
-        return series;
-    }
-
-    private void chart() {
-        final List<PercentileChart.Series> series = curves();
-        if (series.isEmpty()) {
-            return;
-        }
-        for (final Floor floor : documents.get(0).floors()) {
-            final long count = floor.more().get("count") instanceof final Number number ? number.longValue() : 10_000;
-            series.add(new PercentileChart.Series(floor.label(),
-                String.format(Locale.ROOT, "s%d floor f-%s", series.size(), floor.name().replaceAll("[^A-Za-z0-9]", "-")), floor.latency(), count));
-        }
-        out.append("<section class=\"panel\">\n<h2>Latency by percentile</h2>\n<p class=\"note\">Each step to the right is ten times rarer; the time "
-            + "axis is logarithmic. Dashed: baselines of the machine, measured in ")
-            .append(documents.size() > 1 ? escape(names.get(0)) + ". A series has the same colour in every file" : "the same run")
-            .append(".</p>\n<div class=\"legend\">");
-        for (int i = 0; i < series.size(); i++) {
-            out.append("<label><input type=\"checkbox\" checked data-series=\"s").append(i).append("\"><span class=\"key ")
-                .append(escape(series.get(i).styleClass())).append("\"></span>").append(escape(series.get(i).label()))
-                .append("<output></output></label>");
-        }
-        out.append("</div>\n<div class=\"scroll\">").append(new PercentileChart(series).draw()).append("</div>\n");
-        out.append("<script type=\"application/json\" id=\"curves\">")
-            .append(Json.writeCompact(series.stream().map(one -> one.latency().curve()).toList())).append("</script>\n</section>\n");
+    private void compared(final String title, final String rule, final List<SeriesComparison> comparisons) {
+        final List<String> obstacles = differences.pairs().stream().filter(pair -> pair.obstacle() != null)
+            .map(pair -> pair.name() + ", " + pair.series() + ": " + pair.obstacle()).toList();
+        out.append(Html.panel(title, "<p class=\"note\">" + escape(rule) + "</p>\n" + HtmlOverview.table(comparisons)
+            + (obstacles.isEmpty() ? "" : "<ul>" + Html.tags("li", obstacles) + "</ul>\n")));
     }
 
     private String prefix(final int document) {
@@ -214,8 +156,10 @@ public final class HtmlReport {
                 floorRows.append(Html.row(prefix(i) + floor.label(), cells(floor.latency(), "", "", "")).replace("<tr>", "<tr class=\"floor-row\">"));
             }
         }
+        final String aggregation =
+            documents.stream().map(Document::aggregation).filter(text -> !text.isEmpty()).distinct().collect(Collectors.joining("; "));
         out.append(isScored ? Html.panel("Scores", Html.table(List.of("benchmark", "each", "per second", "B/op"), rows)) :
-            Html.panel("Percentiles", Html.table(
+            Html.panel("Percentiles" + (aggregation.isEmpty() ? "" : ", " + aggregation), Html.table(
                 List.of("series", "50 %", "90 %", "99 %", "99.9 %", "99.99 %", "max", "ops/s", "count", "B/op"), rows.append(floorRows))));
     }
 
@@ -233,19 +177,20 @@ public final class HtmlReport {
                 final TimelineChart chart = new TimelineChart(timeline);
                 phases.append(timeline == worst ? "<details open>" : "<details>").append("<summary>").append(escape(prefix(i) + timeline.label()))
                     .append(" <span>max ").append(Figures.nanos(timeline.maxNs()))
-                    .append(timeline.spikes().isEmpty() ? "" : escape(": " + timeline.spikes().get(0).cause())).append(" · intervals of ")
+                    .append(timeline.spikes().isEmpty() ? "" : escape(": " + timeline.spikes().get(0).summary())).append(" · intervals of ")
                     .append(Figures.nanos(timeline.intervalNs())).append("</span></summary>\n<div class=\"scroll\">").append(chart.draw())
                     .append("</div>\n").append(chart.spikeTable()).append("</details>\n");
             }
         }
         if (!phases.isEmpty()) {
             out.append(Html.panel("Latency over time", "<p class=\"note\">The slowest operation (dark) and the mean (light) of each interval, at the "
-                + "time of the answer. Point at an event for its duration and detail.</p>\n" + phases));
+                + "time of the answer. Point at an event for its duration and detail. n/a: the store runs in another process or is "
+                + "another product, so these events are not recorded.</p>\n" + phases));
         }
     }
 
     private void claims() {
-        final List<String> findings = documents.stream().flatMap(document -> document.findings().stream()).toList();
+        final List<String> findings = documents.stream().flatMap(document -> Caveats.otherFindings(document).stream()).toList();
         if (!findings.isEmpty()) {
             out.append(Html.panel("Findings", "<ul>" + Html.tags("li", findings) + "</ul>\n"));
         }
@@ -269,6 +214,13 @@ public final class HtmlReport {
             rows.append(cell(summary.spread(Summary.RATE), Figures::count))
                 .append(hasCores ? cell(summary.spread(Summary.CORES), Figures::threeDigits) : "").append("</tr>\n");
         }
+        for (final Floor floor : documents.get(0).floors()) {
+            if (!floor.runs().isEmpty()) {
+                rows.append("<tr class=\"floor-row\"><th>").append(escape(floor.label())).append("</th>");
+                Stream.of("p50", "p99", "p99.9", "max").forEach(key -> rows.append(cell(floor.spread(key), Figures::nanos)));
+                rows.append("</tr>\n");
+            }
+        }
         out.append(Html.panel("Run by run", "<p class=\"note\">Median of " + runs.size() + " runs, with the lowest and the highest.</p>\n"
             + Html.table(columns, rows)));
     }
@@ -283,6 +235,12 @@ public final class HtmlReport {
             final String suffix = documents.size() > 1 ? " of " + names.get(i) : "";
             facts("Configuration" + suffix, documents.get(i).configuration());
             facts("Machine" + suffix, documents.get(i).machine());
+            final Map<String, Object> engine = Differences.engineSettings(documents.get(i));
+            if (!engine.isEmpty()) {
+                out.append("<details class=\"panel\">").append(Html.tags("summary", List.of("Engine settings in effect" + suffix)));
+                definitions(engine);
+                out.append("</details>\n");
+            }
         }
         out.append("</section>\n");
     }
@@ -291,9 +249,15 @@ public final class HtmlReport {
         if (facts.isEmpty()) {
             return;
         }
-        out.append("<div class=\"panel\"><h2>").append(escape(title)).append("</h2><dl>");
+        out.append("<div class=\"panel\"><h2>").append(escape(title)).append("</h2>");
+        definitions(facts);
+        out.append("</div>\n");
+    }
+
+    private void definitions(final Map<String, Object> facts) {
+        out.append("<dl>");
         facts.forEach((key, value) -> out.append("<dt>").append(escape(words(key))).append("</dt><dd>").append(escape(show(value))).append("</dd>"));
-        out.append("</dl></div>\n");
+        out.append("</dl>");
     }
 
     /** Converts camel case to lower-case words, such as "keyBytes" to "key bytes". */

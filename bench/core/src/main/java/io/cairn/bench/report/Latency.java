@@ -3,21 +3,34 @@ package io.cairn.bench.report;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.DataFormatException;
 
 /**
  * A latency distribution summarized for reports: six percentiles in nanoseconds, and a finer curve for charts.
  *
  * @param curve ascending pairs of percentile and nanoseconds; may be empty.
+ * @param encoded the compressed histogram, or null if only the percentiles are known. It is not part of the JSON.
  */
-public record Latency(long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve) {
+public record Latency(long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve, byte[] encoded) {
     /** The JSON names of the percentiles, in ascending order. */
     public static final List<String> KEYS = List.of("p50", "p90", "p99", "p99.9", "p99.99", "max");
+    /** The precision of all histograms of latencies, in significant decimal digits. */
+    public static final int DIGITS = 3;
 
     private static final int TICKS_PER_HALF_DISTANCE = 6;
+    private static final Histogram RESOLUTION = new Histogram(DIGITS);
+
+    /** Creates a summary of which only the percentiles are known. */
+    public Latency(
+        final long p50, final long p90, final long p99, final long p999, final long p9999, final long max, final List<List<Number>> curve) {
+        this(p50, p90, p99, p999, p9999, max, curve, null);
+    }
 
     /** Summarizes a histogram of nanoseconds. All percentiles are 0 if it is empty. */
     public static Latency of(final Histogram histogram) {
@@ -32,7 +45,35 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
             histogram.getValueAtPercentile(99.9),
             histogram.getValueAtPercentile(99.99),
             histogram.getMaxValue(),
-            curve);
+            curve,
+            encode(histogram));
+    }
+
+    /** Returns a latency as a histogram reports it, so that one operation has the same value everywhere in a report. */
+    public static long rounded(final long latencyNs) {
+        return RESOLUTION.highestEquivalentValue(latencyNs);
+    }
+
+    private static byte[] encode(final Histogram histogram) {
+        final ByteBuffer buffer = ByteBuffer.allocate(histogram.getNeededByteBufferCapacity());
+        return Arrays.copyOf(buffer.array(), histogram.encodeIntoCompressedByteBuffer(buffer));
+    }
+
+    /** Returns a copy of the histogram, which must be known. */
+    public Histogram histogram() {
+        try {
+            return Histogram.decodeFromCompressedByteBuffer(ByteBuffer.wrap(encoded), 0);
+        } catch (final DataFormatException ex) {
+            throw new IllegalStateException("a histogram cannot be decoded", ex);
+        }
+    }
+
+    /** Returns the distribution of all operations of the given runs, whose histograms must be known. */
+    public static Latency merge(final List<Latency> runs) {
+        final Histogram total = runs.get(0).histogram();
+        total.setAutoResize(true);
+        runs.stream().skip(1).forEach(run -> total.add(run.histogram()));
+        return of(total);
     }
 
     /** Returns the six percentiles in nanoseconds, in the order of {@link #KEYS}. */

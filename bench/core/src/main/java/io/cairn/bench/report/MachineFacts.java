@@ -16,6 +16,11 @@ import java.util.stream.Stream;
 
 /** Describes the machine on which a benchmark ran, so that readers can interpret the results. Omits anything that identifies a user or host. */
 public final class MachineFacts {
+    /** The start of the finding that fsyncs were not real. */
+    public static final String IN_MEMORY = "the data directory is in memory";
+    /** The start of the finding that other work competed with the benchmark. */
+    static final String BUSY = "the machine was busy";
+
     private static final double LOAD_AVERAGE_BEFORE = loadAverage();
 
     private MachineFacts() {
@@ -55,7 +60,7 @@ public final class MachineFacts {
     public static String busyBefore() {
         final int cores = Runtime.getRuntime().availableProcessors();
         return cores >= LOAD_AVERAGE_BEFORE ? null :
-            "the machine was busy before this run (load average " + LOAD_AVERAGE_BEFORE + " on " + cores + " cores): its figures are worth little";
+            BUSY + " before this run (load average " + LOAD_AVERAGE_BEFORE + " on " + cores + " cores): its figures are worth little";
     }
 
     /** Returns the total length of all files under the directory. */

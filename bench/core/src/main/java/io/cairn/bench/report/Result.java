@@ -4,7 +4,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
 
 /**
  * The measurements of one series, which is one operation under one load pattern.
@@ -29,9 +32,62 @@ public record Result(
 
     /** Field of {@link #more} that distinguishes series with the same operation and mode, with a value such as "during a snapshot". */
     public static final String VARIANT = "variant";
+    /** Field of {@link #more}: the time of JIT compilation during the recorded load, divided by its duration. */
+    public static final String COMPILER_CORES = "compilerCores";
+    /** Compilation has settled if it takes at most this share of one core. */
+    public static final double COMPILER_CORES_SETTLED = 0.05;
 
-    /** Returns the display name for tables and charts: operation, mode, rate or in-flight count, and variant. */
+    /** The fields of {@link #more} that count something, and so add up over runs. */
+    private static final Set<String> COUNTS = Set.of("unsent", "backPressured", "missed", "snapshots", "flushes", "compactions");
+    private static final Pattern READS = Pattern.compile("(get|scan|read|restart)\\b.*");
+
+    /**
+     * Combines the runs of one series. Latencies come from the merged histograms, and the rate is that of all runs together. Of the numbers in
+     * {@link #more}, counts are added, maxima and the use of cores cover all runs, and the others are medians.
+     */
+    public static Result merge(final List<Result> runs) {
+        final Result first = runs.get(0);
+        final long count = runs.stream().mapToLong(Result::count).sum();
+        final double rate = runs.stream().allMatch(run -> run.count > 0 && run.achievedRate > 0) ?
+            count / runs.stream().mapToDouble(run -> run.count / run.achievedRate).sum() :
+            runs.stream().mapToDouble(Result::achievedRate).sum() / runs.size();
+        final Latency latency = runs.stream().anyMatch(run -> run.latency == null) ? null :
+            Latency.merge(runs.stream().map(Result::latency).toList());
+        final Double allocated = runs.stream().anyMatch(run -> run.allocatedBytesPerOperation == null) ? null :
+            Double.valueOf(runs.stream().mapToDouble(run -> run.allocatedBytesPerOperation * run.count).sum() / Math.max(1, count));
+        final Map<String, Object> more = new LinkedHashMap<>(first.more);
+        more.replaceAll((name, value) -> {
+            if (!(value instanceof Long || value instanceof Double)) {
+                return value;
+            }
+            final double merged = merge(name, runs.stream().mapToDouble(run -> ((Number) run.more.getOrDefault(name, value)).doubleValue()));
+            return value instanceof Long ? (Object) Math.round(merged) : (Object) merged;
+        });
+        return new Result(first.operation, first.mode, first.rate, rate, count, latency, allocated, more);
+    }
+
+    private static double merge(final String field, final DoubleStream values) {
+        if (COUNTS.contains(field)) {
+            return values.sum();
+        }
+        if (field.endsWith("Max")) {
+            return values.max().orElseThrow();
+        }
+        return COMPILER_CORES.equals(field) || Summary.CORES.equals(field) ? values.average().orElseThrow() : Spread.of(values).median();
+    }
+
+    /** Returns true if the series writes and waits for an fsync. {@code otherwise} is the durability of a series that does not name its own. */
+    public boolean waitsForFsync(final String otherwise) {
+        return "group".equals(more.getOrDefault("durability", otherwise)) && !READS.matcher(operation).matches();
+    }
+
+    /** Returns the display name for tables and charts: the {@link #series} and the variant. */
     public String label() {
+        return more.get(VARIANT) instanceof final String variant ? series() + ", " + variant : series();
+    }
+
+    /** Returns the operation, the mode, and the rate or in-flight count. */
+    public String series() {
         final StringBuilder label = new StringBuilder(operation);
         if (rate != null) {
             label.append(", ").append(mode).append(' ').append(Figures.count(rate)).append("/s");
@@ -39,9 +95,6 @@ public record Result(
             label.append(", ").append(mode).append(' ').append(Figures.count(inFlight.longValue())).append(" in flight");
         } else if (!mode.isEmpty() && !isScored()) {
             label.append(", ").append(mode);
-        }
-        if (more.get(VARIANT) instanceof final String variant) {
-            label.append(", ").append(variant);
         }
         return label.toString();
     }

@@ -7,7 +7,7 @@ import java.util.function.DoubleFunction;
 import java.util.stream.DoubleStream;
 
 /** The median, minimum and maximum of one metric over several runs. */
-public record Spread(double median, double min, double max) {
+public record Spread(double median, double min, double max, int runs) {
     /**
      * Summarizes one metric over the runs of a series.
      *
@@ -21,7 +21,7 @@ public record Spread(double median, double min, double max) {
     /** Summarizes a stream with one value per run. */
     public static Spread of(final DoubleStream runs) {
         final double[] values = runs.sorted().toArray();
-        return new Spread((values[(values.length - 1) / 2] + values[values.length / 2]) / 2, values[0], values[values.length - 1]);
+        return new Spread((values[(values.length - 1) / 2] + values[values.length / 2]) / 2, values[0], values[values.length - 1], values.length);
     }
 
     private static double value(final Result run, final String figure) {
@@ -32,13 +32,8 @@ public record Spread(double median, double min, double max) {
     }
 
     /** Returns true if the two ranges overlap, in which case the runs show no significant difference. */
-    public boolean overlaps(final Spread other) {
+    boolean overlaps(final Spread other) {
         return min <= other.max && other.min <= max;
-    }
-
-    /** Formats both ranges in the given unit, and notes a tie if they overlap. */
-    public String rangesAgainst(final Spread other, final DoubleFunction<String> unit) {
-        return range(unit) + " against " + other.range(unit) + (overlaps(other) ? ": a tie, runs overlap" : "");
     }
 
     String range(final DoubleFunction<String> unit) {
@@ -47,5 +42,13 @@ public record Spread(double median, double min, double max) {
 
     public Map<String, Object> toJson() {
         return new TreeMap<>(Map.of("median", median, "min", min, "max", max));
+    }
+
+    static Spread fromJson(final Object value, final int runs) {
+        if (value instanceof final Map<?, ?> json && json.get("median") instanceof final Number median
+            && json.get("min") instanceof final Number min && json.get("max") instanceof final Number max) {
+            return new Spread(median.doubleValue(), min.doubleValue(), max.doubleValue(), runs);
+        }
+        throw new IllegalArgumentException("expected median, min and max, found " + value);
     }
 }

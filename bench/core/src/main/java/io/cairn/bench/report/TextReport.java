@@ -39,12 +39,13 @@ public final class TextReport {
 
     private String one(final Document document) {
         head(document);
+        warnings(Caveats.of(document));
         document.results().forEach(result -> widen(result.label()));
         document.floors().forEach(floor -> widen("  " + floor.label()));
         if (document.results().stream().allMatch(Result::isScored)) {
             scores(document.results());
         } else {
-            header();
+            header(document.aggregation());
             document.results().forEach(result -> row(result.label(), result));
         }
         if (!document.floors().isEmpty()) {
@@ -58,10 +59,20 @@ public final class TextReport {
         allocations(document);
         spread(document);
         spikes(Timeline.of(document));
-        if (!document.findings().isEmpty()) {
-            out.append('\n').append(String.join("\n", document.findings())).append('\n');
-        }
+        paragraph(ComparisonTable.lines(SeriesComparison.of(document)));
+        paragraph(Caveats.otherFindings(document));
         return out.toString();
+    }
+
+    private void paragraph(final List<String> lines) {
+        if (!lines.isEmpty()) {
+            out.append('\n').append(String.join("\n", lines)).append('\n');
+        }
+    }
+
+    private void warnings(final List<String> caveats) {
+        caveats.forEach(caveat -> out.append("warning: ").append(caveat).append('\n'));
+        out.append(caveats.isEmpty() ? "" : "\n");
     }
 
     private void scores(final List<Result> results) {
@@ -139,13 +150,14 @@ public final class TextReport {
             if (document.profile() != null) {
                 out.append(" · ").append(document.profile()).append(" · ").append(document.durability());
             }
-            out.append('\n');
+            out.append(document.aggregation().isEmpty() ? "" : " · " + document.aggregation()).append('\n');
             widen("    " + names.get(i));
         }
         documents.get(0).results().forEach(result -> widen(result.label()));
         settings(differences);
         out.append('\n');
-        header();
+        warnings(Caveats.of(differences));
+        header("");
         for (final Result result : documents.get(0).results()) {
             row(result.label(), result);
             for (int i = 1; i < documents.size(); i++) {
@@ -168,7 +180,7 @@ public final class TextReport {
     private void settings(final Differences differences) {
         final Map<String, List<String>> settings = differences.settings();
         if (settings.isEmpty()) {
-            out.append("\nsettings and machine are the same\n");
+            out.append('\n').append(differences.sameSettings()).append('\n');
             return;
         }
         final List<List<String>> rows = new ArrayList<>();
@@ -186,11 +198,12 @@ public final class TextReport {
         final List<List<String>> rows = new ArrayList<>();
         for (final Differences.Pair pair : differences.pairs()) {
             rows.add(List.of("  " + pair.series() + ": " + pair.name() + (pair.obstacle() == null ? "" : " (" + pair.obstacle() + ')')));
-            for (final Differences.Ratio ratio : pair.ratios()) {
-                final boolean hasRanges = ratio.verdict() != Differences.Verdict.SINGLE_RUN;
-                rows.add(List.of("    " + ratio.name(), withRange(ratio.base(), ratio.unit(), hasRanges),
-                    "to " + withRange(ratio.other(), ratio.unit(), hasRanges),
-                    ratio.median() + (ratio.range().isEmpty() ? "" : " (" + ratio.range() + ')'), ratio.verdict().toString()));
+            for (final MetricComparison metric : pair.metrics()) {
+                final boolean hasRanges = metric.verdict() != Verdict.SINGLE_RUN;
+                rows.add(List.of("    " + metric.name(), withRange(metric.other(), metric::format, hasRanges),
+                    "to " + withRange(metric.own(), metric::format, hasRanges),
+                    metric.ratio() + (metric.ratioRange().isEmpty() ? "" : " (" + metric.ratioRange() + ')'),
+                    metric.verdict() + (metric.baseline() == null ? "" : " (" + metric.baselineRange() + ')')));
             }
         }
         out.append("\nagainst ").append(differences.names().get(0)).append(". ").append(differences.rule()).append('\n');
@@ -214,11 +227,12 @@ public final class TextReport {
             return;
         }
         out.append('\n');
-        columns(Stream.concat(Stream.of(List.of("worst spikes", "at", "latency", "cause", "overlapped by")), rows.stream()).toList());
+        columns(Stream.concat(Stream.of(List.of("worst spikes", "operation", "at", "latency", "cause", "overlapped by")), rows.stream()).toList());
     }
 
     private static List<String> spikeRow(final String label, final Timeline.Spike spike) {
-        return List.of("  " + label, Figures.seconds(spike.startNs()), Figures.nanos(spike.latencyNs()), spike.cause(), spike.describeOverlaps());
+        return List.of("  " + label, spike.operation(), Figures.seconds(spike.startNs()), Figures.nanos(spike.latencyNs()), spike.cause(),
+            spike.describeOverlaps());
     }
 
     /** Appends rows as left-aligned columns. The last cell of a row does not affect column widths. */
@@ -237,8 +251,8 @@ public final class TextReport {
         }
     }
 
-    private void header() {
-        name("");
+    private void header(final String title) {
+        name(title);
         COLUMNS.forEach(column -> cell(column, FIGURE_WIDTH));
         cell("ops/s", RATE_WIDTH);
         cell("count", COUNT_WIDTH);
@@ -295,6 +309,13 @@ public final class TextReport {
                 out.append("  cores ").append(withRange(summary.spread(Summary.CORES), Figures::threeDigits, true));
             }
             out.append('\n');
+        }
+        for (final Floor floor : document.floors()) {
+            if (!floor.runs().isEmpty()) {
+                name("  " + floor.label());
+                Stream.of("p50", "p99", "p99.9").forEach(key -> range(key.substring(1) + '%', floor.spread(key)));
+                out.append('\n');
+            }
         }
     }
 

@@ -26,14 +26,16 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
      *
      * @param count the total number of these events in the phase.
      * @param events for each interval, the longest event that began in it.
+     * @param isMeasured false if such events cannot be recorded for this store, so that a count of 0 means nothing.
      */
-    public record Lane(String name, long count, List<Event> events) {
+    public record Lane(String name, long count, List<Event> events, boolean isMeasured) {
         Map<String, Object> toJson() {
-            return object("name", name, "count", count, "events", events.stream().map(Event::toJson).toList());
+            return object("name", name, "measured", isMeasured, "count", count, "events", events.stream().map(Event::toJson).toList());
         }
 
         static Lane fromJson(final Map<?, ?> json) {
-            return new Lane(text(json.get("name")), number(json.get("count")), list(json.get("events")).stream().map(Event::fromJson).toList());
+            return new Lane(text(json.get("name")), number(json.get("count")), list(json.get("events")).stream().map(Event::fromJson).toList(),
+                !Boolean.FALSE.equals(json.get("measured")));
         }
     }
 
@@ -55,21 +57,27 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
     /**
      * One slow operation and the events that overlapped it.
      *
+     * @param operation the name of the slow operation, or an empty string in files that do not record it.
      * @param cause the name of the lane that explains the latency, or {@link #UNEXPLAINED}.
      * @param overlaps the overlapping events by kind, with the cause first and background work last.
      */
-    public record Spike(long startNs, long latencyNs, String cause, List<Overlap> overlaps) {
+    public record Spike(String operation, long startNs, long latencyNs, String cause, List<Overlap> overlaps) {
+        String summary() {
+            return operation.isEmpty() ? cause : operation + ", " + cause;
+        }
+
         /** Returns a one-line description of the overlapping events. */
         String describeOverlaps() {
             return overlaps.isEmpty() ? "nothing" : overlaps.stream().map(Overlap::describe).collect(Collectors.joining("; "));
         }
 
         Map<String, Object> toJson() {
-            return object("startNs", startNs, "latencyNs", latencyNs, "cause", cause, "overlaps", overlaps.stream().map(Overlap::toJson).toList());
+            return object("operation", operation, "startNs", startNs, "latencyNs", latencyNs, "cause", cause,
+                "overlaps", overlaps.stream().map(Overlap::toJson).toList());
         }
 
         static Spike fromJson(final Map<?, ?> json) {
-            return new Spike(number(json.get("startNs")), number(json.get("latencyNs")), text(json.get("cause")),
+            return new Spike(text(json.get("operation")), number(json.get("startNs")), number(json.get("latencyNs")), text(json.get("cause")),
                 objects(json.get("overlaps")).stream().map(Overlap::fromJson).toList());
         }
     }

@@ -92,7 +92,8 @@ final class TimelineChart {
         final int top = LANES_TOP + index * LANE_HEIGHT;
         print("<g class=\"%s\"><text class=\"%s\" text-anchor=\"end\" x=\"%d\" y=\"%d\">%s</text>",
             colour(lane.name()), lane.count() == 0 ? "tick" : "name", LEFT - 8, top + 12, Html.escape(lane.name()));
-        print("<text class=\"tick\" text-anchor=\"end\" x=\"%d\" y=\"%d\">%s</text>", WIDTH - 2, top + 12, Figures.count(lane.count()));
+        print("<text class=\"tick\" text-anchor=\"end\" x=\"%d\" y=\"%d\">%s</text>", WIDTH - 2, top + 12,
+            lane.isMeasured() ? Figures.count(lane.count()) : "n/a");
         for (final Timeline.Event event : lane.events()) {
             drawSpan("event", event.startNs(), event.durationNs(), top + 2, LANE_HEIGHT - 4,
                 (Figures.nanos(event.durationNs()) + ' ' + event.detail()).strip());
@@ -113,7 +114,7 @@ final class TimelineChart {
             final double x = x((double) spike.startNs() + spike.latencyNs());
             final double y = y(spike.latencyNs());
             print("<g class=\"spike %s\"><title>%s</title><circle cx=\"%.1f\" cy=\"%.1f\" r=\"8\"/><text x=\"%.1f\" y=\"%.1f\">%d</text></g>",
-                colour(spike.cause()), Html.escape(Figures.nanos(spike.latencyNs()) + ": " + spike.cause()), x, y - 9, x, y - 5.5, i + 1);
+                colour(spike.cause()), Html.escape(Figures.nanos(spike.latencyNs()) + ": " + spike.summary()), x, y - 9, x, y - 5.5, i + 1);
         }
     }
 
@@ -125,11 +126,12 @@ final class TimelineChart {
         final List<String> rows = new ArrayList<>();
         for (final Timeline.Spike spike : timeline.spikes()) {
             rows.add("<tr><th>" + (rows.size() + 1) + "</th>"
-                + Html.tags("td", List.of(Figures.seconds(spike.startNs()), Figures.nanos(spike.latencyNs())))
+                + Html.tags("td", List.of(spike.operation(), Figures.seconds(spike.startNs()), Figures.nanos(spike.latencyNs())))
                 + "<td class=\"cause " + colour(spike.cause()) + "\">" + Html.escape(spike.cause()) + "</td>"
                 + Html.tags("td", List.of(spike.describeOverlaps())) + "</tr>\n");
         }
-        return "<div class=\"spikes\">" + Html.table(List.of("spike", "at", "latency", "cause", "overlapped by"), String.join("", rows)) + "</div>\n";
+        final List<String> columns = List.of("spike", "operation", "at", "latency", "cause", "overlapped by");
+        return "<div class=\"spikes\">" + Html.table(columns, String.join("", rows)) + "</div>\n";
     }
 
     private String colour(final String laneName) {

@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Timeline;
 import io.cairn.bench.timeline.EventKind.Effect;
 
@@ -24,27 +25,44 @@ final class Attribution {
      */
     private static final int MINOR_FACTOR = 4;
 
+    /** Name prefixes of the engine's background threads, whose I/O never blocks an operation. */
+    private static final List<String> BACKGROUND_THREADS = List.of("cairn-snapshot", "cairn-backup", "cairn-digest", "segment-allocator");
+
+    private final TracedOperation operation;
+    private final long threadId;
     private final long startNs;
     private final long endNs;
     private final List<Span> blocking = new ArrayList<>();
     private final List<Span> background = new ArrayList<>();
 
-    Attribution(final long startNs, final long endNs) {
+    Attribution(final TracedOperation operation, final long threadId, final long startNs, final long endNs) {
+        this.operation = operation;
+        this.threadId = threadId;
         this.startNs = startNs;
         this.endNs = endNs;
     }
 
-    /** Considers an event as a possible cause. {@code isOnPath} is false for I/O that this phase's operations never wait for. */
-    void add(final Span span, final boolean isOnPath) {
+    /** Considers an event as a possible cause. {@code isSynced} is true if a write is acknowledged only after an fsync. */
+    void add(final Span span, final boolean isSynced) {
         if (span.overlaps(startNs, endNs)) {
             final boolean canBlock = switch (span.kind().effect) {
-                case PAUSE, STALL -> true;
+                case PAUSE -> true;
+                case STALL -> operation.isWrite() || span.kind() != EventKind.WRITE_STALL;
                 // An operation that completed before the I/O ended cannot have waited for it.
-                case IO -> isOnPath && span.endNs() <= endNs + SLACK_NS;
+                case IO -> isOnPath(span, isSynced) && span.endNs() <= endNs + SLACK_NS;
                 case BACKGROUND -> false;
             };
             (canBlock ? blocking : background).add(span.clip(startNs, endNs));
         }
+    }
+
+    /** Returns true if the operation can wait for this I/O. Only a write waits for an fsync that its own thread does not make. */
+    private boolean isOnPath(final Span io, final boolean isSynced) {
+        if (io.threadId() == threadId) {
+            return true;
+        }
+        return (io.kind() != EventKind.FSYNC || isSynced && operation.isWrite())
+            && BACKGROUND_THREADS.stream().noneMatch(io.threadName()::startsWith);
     }
 
     Timeline.Spike toSpike(final long originNs) {
@@ -55,7 +73,8 @@ final class Attribution {
         final Map<EventKind, List<Span>> byKind = byKind(blocking);
         ranked.forEach(kind -> overlaps.add(overlap(byKind.get(kind), false)));
         byKind(background).values().forEach(spans -> overlaps.add(overlap(spans, true)));
-        return new Timeline.Spike(startNs - originNs, endNs - startNs, isExplained ? ranked.get(0).label : Timeline.UNEXPLAINED, overlaps);
+        return new Timeline.Spike(operation.name(), startNs - originNs, Latency.rounded(endNs - startNs),
+            isExplained ? ranked.get(0).label : Timeline.UNEXPLAINED, overlaps);
     }
 
     /** Returns the time charged to each kind of event, excluding time already charged to a kind with higher priority. */

@@ -39,4 +39,9 @@ enum EventKind {
         this.eventName = eventName;
         this.effect = effect;
     }
+
+    /** Returns true if only a Cairn engine in this process emits such events. */
+    boolean isFromEngine() {
+        return eventName != null && eventName.startsWith("io.cairn.");
+    }
 }

@@ -18,6 +18,8 @@ public final class LatencyTrace {
     private final long[] totalNs = new long[INTERVALS_MAX];
     private final long[] worstNs = new long[INTERVALS_MAX];
     private final long[] worstEndNs = new long[INTERVALS_MAX];
+    private final TracedOperation[] worstOperations = new TracedOperation[INTERVALS_MAX];
+    private final long[] worstThreadIds = new long[INTERVALS_MAX];
     private int shift = SHIFT_MIN;
     private int length;
     private long firstNs;
@@ -29,13 +31,16 @@ public final class LatencyTrace {
      * @param startNs the scheduled time in an open loop, or the send time in a closed loop.
      * @param endNs the time at which the reply arrived.
      */
-    public void record(final long startNs, final long endNs) {
+    public void record(final TracedOperation operation, final long startNs, final long endNs) {
         if (length == 0) {
             firstNs = startNs;
             threadId = Thread.currentThread().getId();
         }
         final long latencyNs = Math.max(0, endNs - startNs);
-        add(fit(endNs), 1, latencyNs, latencyNs, endNs);
+        final int index = fit(endNs);
+        if (add(index, 1, latencyNs, latencyNs)) {
+            setWorst(index, endNs, operation, threadId);
+        }
     }
 
     /** Discards all recorded operations, for example after a warm-up. */
@@ -55,7 +60,7 @@ public final class LatencyTrace {
         for (final LatencyTrace trace : used) {
             for (int i = 0; i < trace.length; i++) {
                 if (trace.counts[i] > 0) {
-                    merged.add(merged.fit(trace.worstEndNs[i]), trace.counts[i], trace.totalNs[i], trace.worstNs[i], trace.worstEndNs[i]);
+                    merged.addInterval(merged.fit(trace.worstEndNs[i]), trace.counts[i], trace.totalNs[i], trace, i);
                 }
             }
         }
@@ -80,20 +85,34 @@ public final class LatencyTrace {
             counts[i] = 0;
             totalNs[i] = 0;
             if (count > 0) {
-                add((i + odd) >> 1, count, total, worstNs[i], worstEndNs[i]);
+                addInterval((i + odd) >> 1, count, total, this, i);
             }
         }
         shift++;
     }
 
-    private void add(final int index, final long count, final long total, final long worst, final long worstEnd) {
-        if (counts[index] == 0 || worst > worstNs[index]) {
+    private void addInterval(final int index, final long count, final long total, final LatencyTrace source, final int from) {
+        if (add(index, count, total, source.worstNs[from])) {
+            setWorst(index, source.worstEndNs[from], source.worstOperations[from], source.worstThreadIds[from]);
+        }
+    }
+
+    private void setWorst(final int index, final long endNs, final TracedOperation operation, final long callerId) {
+        worstEndNs[index] = endNs;
+        worstOperations[index] = operation;
+        worstThreadIds[index] = callerId;
+    }
+
+    /** Returns true if the interval has a new slowest operation. */
+    private boolean add(final int index, final long count, final long total, final long worst) {
+        final boolean isWorst = counts[index] == 0 || worst > worstNs[index];
+        if (isWorst) {
             worstNs[index] = worst;
-            worstEndNs[index] = worstEnd;
         }
         counts[index] += count;
         totalNs[index] += total;
         length = Math.max(length, index + 1);
+        return isWorst;
     }
 
     /** Returns the number of intervals up to and including the last non-empty one. */
@@ -110,9 +129,13 @@ public final class LatencyTrace {
         return firstNs >> shift << shift;
     }
 
-    /** Returns the id of the thread that recorded this trace. */
-    long threadId() {
-        return threadId;
+    /** Returns the id of the thread that made the interval's slowest operation. */
+    long worstThreadId(final int index) {
+        return worstThreadIds[index];
+    }
+
+    TracedOperation worstOperation(final int index) {
+        return worstOperations[index];
     }
 
     long count(final int index) {

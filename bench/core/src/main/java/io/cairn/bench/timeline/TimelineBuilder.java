@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Timeline;
 
 import java.util.ArrayList;
@@ -9,8 +10,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -20,22 +19,20 @@ import java.util.stream.IntStream;
 final class TimelineBuilder {
     static final int SPIKES_MAX = 10;
 
-    /** Name prefixes of the engine's background threads, whose I/O never blocks an operation. */
-    private static final List<String> BACKGROUND_THREADS = List.of("cairn-snapshot", "cairn-backup", "cairn-digest", "segment-allocator");
 
     private final String label;
-    private final boolean waitsForFsync;
+    private final boolean isSynced;
+    private final boolean hasEngineEvents;
     private final LatencyTrace trace;
-    private final Set<Long> loadThreadIds;
     private final List<Attribution> spikes = new ArrayList<>();
     private final Map<EventKind, Span[]> longestByInterval = new EnumMap<>(EventKind.class);
     private final long[] counts = new long[EventKind.values().length];
 
-    TimelineBuilder(final String label, final boolean waitsForFsync, final List<LatencyTrace> traces) {
+    TimelineBuilder(final String label, final boolean isSynced, final boolean hasEngineEvents, final List<LatencyTrace> traces) {
         this.label = label;
-        this.waitsForFsync = waitsForFsync;
+        this.isSynced = isSynced;
+        this.hasEngineEvents = hasEngineEvents;
         trace = LatencyTrace.merge(traces);
-        loadThreadIds = traces.stream().map(LatencyTrace::threadId).collect(Collectors.toSet());
         pickSpikes();
     }
 
@@ -48,7 +45,7 @@ final class TimelineBuilder {
             final long endNs = trace.worstEndNs(slow.get(rank));
             if (!isBacklog(slow.get(rank))
                 && slow.subList(0, rank).stream().noneMatch(slower -> worstStartNs(slower) < endNs && startNs < trace.worstEndNs(slower))) {
-                spikes.add(new Attribution(startNs, endNs));
+                spikes.add(new Attribution(trace.worstOperation(slow.get(rank)), trace.worstThreadId(slow.get(rank)), startNs, endNs));
             }
         }
     }
@@ -75,7 +72,7 @@ final class TimelineBuilder {
     }
 
     void add(final Span span) {
-        if (!span.overlaps(trace.originNs(), trace.originNs() + trace.length() * trace.intervalNs())) {
+        if (!isMeasured(span.kind()) || !span.overlaps(trace.originNs(), trace.originNs() + trace.length() * trace.intervalNs())) {
             return;
         }
         counts[span.kind().ordinal()]++;
@@ -84,19 +81,23 @@ final class TimelineBuilder {
         if (longest[interval] == null || span.durationNs() > longest[interval].durationNs()) {
             longest[interval] = span;
         }
-        final boolean isOnPath = loadThreadIds.contains(span.threadId())
-            || (waitsForFsync || span.kind() != EventKind.FSYNC) && BACKGROUND_THREADS.stream().noneMatch(span.threadName()::startsWith);
-        spikes.forEach(spike -> spike.add(span, isOnPath));
+        spikes.forEach(spike -> spike.add(span, isSynced));
+    }
+
+    private boolean isMeasured(final EventKind kind) {
+        return hasEngineEvents || !kind.isFromEngine();
     }
 
     Timeline build() {
         return new Timeline(label, trace.intervalNs(),
-            IntStream.range(0, trace.length()).mapToObj(trace::worstNs).toList(), IntStream.range(0, trace.length()).mapToObj(trace::meanNs).toList(),
+            IntStream.range(0, trace.length()).mapToObj(i -> Latency.rounded(trace.worstNs(i))).toList(),
+            IntStream.range(0, trace.length()).mapToObj(trace::meanNs).toList(),
             Arrays.stream(EventKind.values()).map(this::lane).toList(), spikes.stream().map(spike -> spike.toSpike(trace.originNs())).toList());
     }
 
     private Timeline.Lane lane(final EventKind kind) {
         return new Timeline.Lane(kind.label, counts[kind.ordinal()], Arrays.stream(longestByInterval.getOrDefault(kind, new Span[0]))
-            .filter(Objects::nonNull).map(span -> new Timeline.Event(span.startNs() - trace.originNs(), span.durationNs(), span.detail())).toList());
+            .filter(Objects::nonNull).map(span -> new Timeline.Event(span.startNs() - trace.originNs(), span.durationNs(), span.detail())).toList(),
+            isMeasured(kind));
     }
 }

@@ -54,15 +54,15 @@ public final class TimelineRecorder implements AutoCloseable {
     /**
      * Adds a completed phase.
      *
-     * @param waitsForFsync true if the phase's operations are acknowledged only after an fsync. Otherwise, an fsync on another thread counts as
-     *     background work.
+     * @param isSynced true if writes are acknowledged only after an fsync. Otherwise, an fsync on another thread counts as background work.
+     * @param hasEngineEvents true if the store is a Cairn engine in this process.
      * @param traces one trace per load thread. They are copied, so the caller may reset them afterwards.
      */
-    public void add(final String label, final boolean waitsForFsync, final List<LatencyTrace> traces) {
+    public void add(final String label, final boolean isSynced, final boolean hasEngineEvents, final List<LatencyTrace> traces) {
         if (recording == null) {
             return;
         }
-        final TimelineBuilder builder = new TimelineBuilder(label, waitsForFsync, traces);
+        final TimelineBuilder builder = new TimelineBuilder(label, isSynced, hasEngineEvents, traces);
         if (!builder.isEmpty()) {
             builders.add(builder);
             phaseCount++;

@@ -38,9 +38,9 @@ public record Decision(Question question, String value, List<Evidence> evidence)
     public String reason() {
         final String remark = question.remark().isEmpty() ? "" : "; " + question.remark();
         if (isChanged()) {
-            return "changed from " + question.present() + " to " + value + ", faster by more than the turns of one value differ" + remark;
+            return "changed from " + question.present() + " to " + value + ", faster in every turn" + remark;
         }
         return "stays " + value + (evidence.isEmpty() ?
-            ", nothing else was tried" : ", nothing was faster by more than the turns of one value differ") + remark;
+            ", nothing else was tried" : ", nothing was faster beyond doubt") + remark;
     }
 }

@@ -14,6 +14,15 @@ public final class TunedFile {
     private TunedFile() {
     }
 
+    /** Returns one line for each way to apply the file. */
+    public static List<String> usage(final String file) {
+        final String word = file.matches("[\\w./=+-]+") ? file : "'" + file.replace("'", "'\\''") + "'";
+        return List.of(
+            "a node:       cairn node --data-dir DIR --config " + word,
+            "in Java:      new EngineContext().configurationFile(Path.of(\"" + file.replaceAll("[\\\\\"]", "\\\\$0") + "\"))",
+            "to measure:   cairn-bench run WORKLOAD --config " + word);
+    }
+
     /**
      * Returns the text of the file.
      *

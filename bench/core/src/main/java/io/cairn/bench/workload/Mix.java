@@ -1,5 +1,7 @@
 package io.cairn.bench.workload;
 
+import io.cairn.bench.timeline.TracedOperation;
+
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -9,7 +11,13 @@ import java.util.stream.Stream;
 public final class Mix {
     /** The type of a call to the store. */
     public enum Operation {
-        GET, SCAN, PUT
+        GET(false), SCAN(false), PUT(true);
+
+        final TracedOperation traced;
+
+        Operation(final boolean isWrite) {
+            traced = new TracedOperation(Notation.word(this), isWrite);
+        }
     }
 
     private static final Operation[] OPERATIONS = Operation.values();

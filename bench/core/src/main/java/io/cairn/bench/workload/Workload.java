@@ -200,6 +200,11 @@ public final class Workload {
         return rate;
     }
 
+    /** Returns how many of the calls per second of the {@link #rate} are writes. */
+    public long writeRate() {
+        return (long) Math.ceil(rate * mix.share(Mix.Operation.PUT));
+    }
+
     public long durationNs() {
         return durationNs;
     }

@@ -25,6 +25,7 @@ public final class WorkloadOutcome {
     final List<LatencyTrace> traces = new ArrayList<>();
     long allocatedBytes;
     long processorNs;
+    long compilerNs;
     long elapsedNs;
 
     private final Workload workload;
@@ -45,6 +46,7 @@ public final class WorkloadOutcome {
         timerDelays.add(other.timerDelays);
         allocatedBytes += other.allocatedBytes;
         processorNs += other.processorNs;
+        compilerNs += other.compilerNs;
         elapsedNs += other.elapsedNs;
         durationNs += other.durationNs;
         return this;
@@ -93,6 +95,7 @@ public final class WorkloadOutcome {
         final Map<String, Object> more = new LinkedHashMap<>(fields);
         more.put("threads", threads);
         more.put(Summary.CORES, cores());
+        more.put(Result.COMPILER_CORES, (double) compilerNs / Math.max(1, elapsedNs));
         if (isPaced) {
             more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));
             more.put(UNSENT, tally.unsent);

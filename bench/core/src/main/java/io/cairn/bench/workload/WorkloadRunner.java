@@ -2,6 +2,7 @@ package io.cairn.bench.workload;
 
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.ThreadMXBean;
+import io.cairn.bench.load.CompilerTime;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.timeline.LatencyTrace;
@@ -59,6 +60,7 @@ public final class WorkloadRunner {
     /** Written by caller thread 0 after its warm-up, and read after that thread has been joined. */
     private long sampledNs;
     private long processorBeforeNs;
+    private long compilerBeforeNs;
 
     WorkloadRunner(final SharedStore store, final Workload workload, final int threads, final NanoClock clock, final LongConsumer sleep) {
         this.store = store;
@@ -85,6 +87,8 @@ public final class WorkloadRunner {
     WorkloadOutcome run(final SplittableRandom seeds) throws InterruptedException {
         final Caller[] callers = new Caller[threads + workload.writers()];
         final List<Thread> running = new ArrayList<>();
+        final CompilerTime compilers = new CompilerTime();
+        final long childrenBeforeNs = compilers.childrenNs();
         try {
             for (int i = 0; i < callers.length; i++) {
                 final int index = i;
@@ -116,6 +120,9 @@ public final class WorkloadRunner {
         final long elapsedNs = clock.nanoTime() - sampledNs;
         final WorkloadOutcome outcome = new WorkloadOutcome(workload, threads);
         outcome.processorNs = processorNs;
+        // The compilers of member processes are read only before and after the load, so their time includes the warm-up.
+        final double recordedShare = (double) elapsedNs / Math.max(1, elapsedNs + workload.warmUpNs());
+        outcome.compilerNs = CompilerTime.ownNs() - compilerBeforeNs + (long) (recordedShare * (compilers.childrenNs() - childrenBeforeNs));
         outcome.elapsedNs = elapsedNs;
         Stream.of(callers).forEach(caller -> caller.addTo(outcome));
         return outcome;
@@ -153,6 +160,7 @@ public final class WorkloadRunner {
 
     private void sampleProcessor() {
         processorBeforeNs = SYSTEM.getProcessCpuTime();
+        compilerBeforeNs = CompilerTime.ownNs();
         sampledNs = clock.nanoTime();
     }
 
@@ -296,7 +304,7 @@ public final class WorkloadRunner {
 
         private void record(final long fromNs, final long toNs) {
             tallies[operation.ordinal()].record(toNs - fromNs, toNs - endNs < 0);
-            trace.record(fromNs, toNs);
+            trace.record(operation.traced, fromNs, toNs);
         }
 
         void addTo(final WorkloadOutcome outcome) {

@@ -1,10 +1,9 @@
-(function () {
+document.querySelectorAll('.percentiles').forEach(function (chart) {
   'use strict';
-  var svg = document.querySelector('svg.chart');
-  var data = document.getElementById('curves');
-  if (!svg || !data) { return; }
+  var svg = chart.querySelector('svg.chart');
+  var data = chart.querySelector('script');
   var curves = JSON.parse(data.textContent);
-  var boxes = Array.prototype.slice.call(document.querySelectorAll('.legend input'));
+  var boxes = Array.prototype.slice.call(chart.querySelectorAll('.legend input'));
   var cross = svg.querySelector('.cross');
   var left = +svg.dataset.left, right = +svg.dataset.right, nines = +svg.dataset.nines;
   function time(ns) {
@@ -40,4 +39,4 @@
     cross.classList.add('off');
     boxes.forEach(function (box) { box.parentNode.querySelector('output').textContent = ''; });
   });
-}());
+});

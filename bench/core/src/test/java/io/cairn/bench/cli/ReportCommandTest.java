@@ -59,7 +59,8 @@ final class ReportCommandTest {
 
         assertTrue(output.contains("p99 110 µs (100 µs – 120 µs) to 220 µs (200 µs – 240 µs) 2.00 × (1.67 – 2.40 ×) worse"), output);
         final String page = Files.readString(html);
-        for (final String expected : List.of("<td>100</td><td>4,096</td>", "2.00 × worse", "\"curve s0 c0\"", "\"curve s1 c0 dotted\"")) {
+        for (final String expected : List.of("<td>100</td><td>4,096</td>", "p99: 2.00 × slower", "a is ahead of b in 1 of 4",
+            "\"curve s0 c0\"", "\"curve s1 c0 dotted\"")) {
             assertTrue(page.contains(expected), expected);
         }
         assertFalse(page.contains("<b>value bytes</b>"), "the head shows only what all files share");
@@ -68,7 +69,7 @@ final class ReportCommandTest {
     @Test
     void shouldFailOnlyWhenRangesAreApartAndBeyondTheTolerance() throws IOException {
         assertReport(1, "regression in b, put, closed: p99 2.00 ×", GATE, base(), file("b", "put", 100, 1_000, 200, 220, 240));
-        assertReport(0, "(1.00 – 2.40 ×) tie", GATE, base(), file("b", "put", 100, 1_000, 120, 220, 240));
+        assertReport(0, "(1.00 – 2.40 ×) undecided", GATE, base(), file("b", "put", 100, 1_000, 120, 220, 240));
         assertReport(0, "better", GATE, base(), file("b", "put", 100, 2_000, 50, 55, 60));
         assertReport(0, "settings and machine are the same", GATE, base(), file("b", "put", 100, 950, 100, 110, 120));
         assertReport(1, "ops/s 0.95 ×", GATE, "--tolerance", "2", base(), file("b", "put", 100, 950, 100, 110, 120));

@@ -77,6 +77,10 @@ final class TuneCommandTest {
             store.put(new byte[] {1}, new byte[] {2});
             assertArrayEquals(new byte[] {2}, store.get(new byte[] {1}));
         }
+        assertTrue(out.toString().contains("--config " + file) && text.contains("configurationFile(Path.of(\"" + file), out.toString());
+        assertEquals(FAILURE, run("latency --profile DIR/tuned.properties"));
+        assertTrue(err.toString().strip().endsWith("is a file: use --config " + file), err.toString());
+
         assertEquals(0, run("latency --config DIR/tuned.properties --keys 100 --rate 1000 --duration 20ms --warm-up 10ms --runs 1"), err.toString());
         assertTrue(out.toString().contains("cairn-bench latency · profile small · durability os"), out.toString());
     }

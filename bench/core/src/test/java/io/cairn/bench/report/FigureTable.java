@@ -10,8 +10,7 @@ import java.util.stream.Collectors;
 
 /** A Markdown table of measured figures, as {@code bench/figures/tables.txt} defines it. */
 record FigureTable(String name, String heading, List<Column> columns, List<Row> rows) {
-    private static final double TOLERANCE = 1.03;
-    /** A tie whose medians are further apart than this says so. */
+    /** An undecided row whose medians are further apart than this says so. */
     private static final double NOTABLE = 1.5;
 
     /** The first column is judged against the others, except those whose title starts with "Cairn". */
@@ -19,9 +18,6 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
     }
 
     record Row(String label, MeasuredRuns.Figure figure) {
-    }
-
-    private record Cell(Spread spread, boolean isSingleRun) {
     }
 
     static List<FigureTable> parse(final List<String> lines) {
@@ -54,13 +50,12 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             final Map<String, List<Double>> products = runs.of(row.figure);
             out.append("| ").append(row.label);
             for (final Column column : columns) {
-                final Cell cell = cell(products, column);
+                final Spread cell = cell(products, column);
                 out.append(cell == null ? " |" : " | " + text(cell, row.figure.metric(), isDetailed));
             }
             if (hasPeers) {
-                final List<Cell> peers = columns.stream().skip(1).filter(FigureTable::isPeer).map(column -> cell(products, column))
-                    .filter(Objects::nonNull).toList();
-                out.append(peers.isEmpty() ? " |" : " | " + verdict(cell(products, columns.get(0)), peers, Summary.RATE.equals(row.figure.metric())));
+                final String verdict = verdict(products, row.figure.metric());
+                out.append(verdict.isEmpty() ? " |" : " | " + verdict);
             }
             out.append(" |\n");
         }
@@ -71,33 +66,39 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
         return !column.title.startsWith("Cairn");
     }
 
-    private static Cell cell(final Map<String, List<Double>> products, final Column column) {
+    private static Spread cell(final Map<String, List<Double>> products, final Column column) {
         return products.keySet().stream().filter(product -> product.matches(column.productPattern)).findFirst().map(products::get)
-            .map(values -> new Cell(Spread.of(values.stream().mapToDouble(Double::doubleValue)), values.size() == 1)).orElse(null);
+            .map(values -> Spread.of(values.stream().mapToDouble(Double::doubleValue))).orElse(null);
     }
 
     /** A loss against any peer is a loss, and a win must hold against all. The factor is that of the peer with the best median. */
-    private static String verdict(final Cell cairn, final List<Cell> peers, final boolean isMoreBetter) {
-        final Cell best = peers.stream().min(Comparator.comparingDouble(peer -> advantage(cairn, peer, isMoreBetter))).orElseThrow();
-        final double advantage = advantage(cairn, best, isMoreBetter);
-        final String factor = Figures.ratio(Math.max(advantage, 1 / advantage));
-        final List<Cell> apart = peers.stream().filter(peer -> !cairn.spread.overlaps(peer.spread)).toList();
-        if (advantage > TOLERANCE && apart.size() == peers.size()) {
-            return cairn.isSingleRun ? "ahead in one run, " + factor : "win, " + factor;
+    private String verdict(final Map<String, List<Double>> products, final String metric) {
+        final Spread cairn = cell(products, columns.get(0));
+        final List<MetricComparison> peers = columns.stream().skip(1).filter(FigureTable::isPeer).map(column -> cell(products, column))
+            .filter(Objects::nonNull).map(peer -> MetricComparison.inTurns(metric, cairn, peer)).toList();
+        if (peers.isEmpty()) {
+            return "";
         }
-        if (apart.stream().anyMatch(peer -> advantage(cairn, peer, isMoreBetter) < 1 / TOLERANCE)) {
-            return cairn.isSingleRun ? "**behind** in one run, " + factor : "**loss**, " + factor;
+        final MetricComparison best = peers.stream().min(Comparator.comparingDouble(MetricComparison::advantage)).orElseThrow();
+        final String factor = Figures.ratio(best.factor());
+        if (peers.stream().allMatch(peer -> peer.verdict() == Verdict.BETTER)) {
+            return "win, " + factor;
         }
-        return advantage < 1 / NOTABLE ? "tie, but **behind** by " + factor : advantage > NOTABLE ? "tie, though ahead by " + factor : "tie";
-    }
-
-    private static double advantage(final Cell cairn, final Cell peer, final boolean isMoreBetter) {
-        return isMoreBetter ? cairn.spread.median() / peer.spread.median() : peer.spread.median() / cairn.spread.median();
+        if (peers.stream().anyMatch(peer -> peer.verdict() == Verdict.WORSE)) {
+            return "**loss**, " + factor;
+        }
+        if (best.isClose()) {
+            return "tie";
+        }
+        if (best.verdict() == Verdict.SINGLE_RUN) {
+            return (best.advantage() > 1 ? "ahead" : "**behind**") + " in one run, " + factor;
+        }
+        return "undecided" + (best.factor() <= NOTABLE ? "" : (best.advantage() > 1 ? ", ahead by " : ", **behind** by ") + factor);
     }
 
     /** Formats a cell with the unit that suits its median, such as {@code 1.70 ms (1.30–39.0)}. */
-    private static String text(final Cell cell, final String metric, final boolean hasRange) {
-        final double median = cell.spread.median();
+    private static String text(final Spread cell, final String metric, final boolean hasRange) {
+        final double median = cell.median();
         final double scale;
         final String unit;
         if (Summary.RATE.equals(metric)) {
@@ -113,7 +114,7 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             scale = 1;
             unit = "";
         }
-        final String range = " (" + Figures.threeDigits(cell.spread.min() / scale) + '–' + Figures.threeDigits(cell.spread.max() / scale) + ')';
-        return Figures.threeDigits(median / scale) + unit + (hasRange && !cell.isSingleRun ? range : "");
+        final String range = " (" + Figures.threeDigits(cell.min() / scale) + '–' + Figures.threeDigits(cell.max() / scale) + ')';
+        return Figures.threeDigits(median / scale) + unit + (hasRange && cell.runs() > 1 ? range : "");
     }
 }

@@ -25,10 +25,13 @@ final class HtmlEscapingTest {
         final List<Floor> floors = Stream.of(name, Floor.FORCE, Floor.AERON_ROUND_TRIP, Floor.FORCES_TOGETHER, Floor.RING_AT_RATE)
             .map(floor -> new Floor(floor, latency, facts)).toList();
         final Timeline timeline = new Timeline(name, 10, List.of(5L), List.of(3L),
-            List.of(new Timeline.Lane(name, 1, List.of(new Timeline.Event(1, 2, name)))),
-            List.of(new Timeline.Spike(1, 5, name, List.of(new Timeline.Overlap(name, 1, 2, name, false)))));
+            List.of(new Timeline.Lane(name, 1, List.of(new Timeline.Event(1, 2, name)), true)),
+            List.of(new Timeline.Spike(name, 1, 5, name, List.of(new Timeline.Overlap(name, 1, 2, name, false)))));
         final Document document = new Document(name, name, name, facts, facts, results, floors, List.of(results, results), facts)
-            .with(Timeline.FIELD, List.of(timeline.toJson()));
+            .with(Timeline.FIELD, List.of(timeline.toJson())).warned(name)
+            .with(Document.ENGINE_SETTINGS, Map.of(name, Map.of(name, name)))
+            .with(SeriesComparison.FIELD, List.of(new SeriesComparison(name, name, name, name,
+                List.of(MetricComparison.inTurns(name, new Spread(1, 1, 1, 3), new Spread(2, 2, 2, 3)))).toJson()));
         return Document.fromJson(Json.read(Json.write(document.toJson())));
     }
 

@@ -1,10 +1,13 @@
 package io.cairn.bench.report;
 
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramLogReader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -140,9 +143,10 @@ final class ReportTest {
 
     @Test
     void shouldWarnEverywhereThatTheMachineWasBusy() {
-        final Document busy = document.found("the machine was busy");
-        assertTrue(TextReport.render(busy).contains("\nthe machine was busy\nput, closed"));
-        assertTrue(HtmlReport.render(List.of(busy), List.of("")).contains("<li>the machine was busy</li>"));
+        final Document busy = document.warned("the machine was busy");
+        assertTrue(TextReport.render(busy).contains("\nwarning: the machine was busy\n\nall 3 runs together"));
+        final String page = HtmlReport.render(List.of(busy), List.of(""));
+        assertTrue(page.substring(0, page.indexOf("class=\"big\"")).contains("<li>the machine was busy</li>"));
         assertEquals("the machine was busy", ((List<?>)((Map<?, ?>)Json.read(Json.write(busy.toJson()))).get("findings")).get(0));
     }
 
@@ -166,13 +170,32 @@ final class ReportTest {
         final Map<String, Histogram> histograms = new LinkedHashMap<>();
         histograms.put("put, open 20,000/s", Samples.histogram(1, 1_000, 0.2));
         histograms.put("get, closed", Samples.histogram(2, 1_000, 0.2));
-        final List<Path> written = HgrmFiles.write(directory.resolve("out.hgrm"), histograms);
+        final List<Path> written = HistogramFiles.writePercentiles(directory.resolve("out.hgrm"), histograms);
 
         assertEquals(List.of(directory.resolve("out.hgrm"), directory.resolve("out.get-closed.hgrm")), written);
         for (final Path path : written) {
             final String text = Files.readString(path);
             assertTrue(text.contains("TotalCount") && text.contains("#[Mean"));
         }
+    }
+
+    @Test
+    void shouldWriteALogThatHdrHistogramReads() {
+        final byte[] log = HistogramFiles.log(HistogramFiles.of(document)).getBytes(StandardCharsets.UTF_8);
+
+        try (HistogramLogReader reader = new HistogramLogReader(new ByteArrayInputStream(log))) {
+            final Histogram first = (Histogram) reader.nextIntervalHistogram();
+            assertEquals("put-open-20-000-s", first.getTag());
+            assertEquals(document.results().get(0).latency().figures(), Latency.of(first).figures());
+        }
+    }
+
+    @Test
+    void shouldWarnIfTheCompilerWasBusyDuringTheMeasurement() {
+        final Result result = Samples.result("put", "open", 20_000L, 100, 0.2, 1);
+
+        assertEquals(List.of(), Caveats.of(with(result.withMore(Map.of(Result.COMPILER_CORES, 0.01)))));
+        assertTrue(Caveats.of(with(result.withMore(Map.of(Result.COMPILER_CORES, 0.4)))).get(0).contains("not settled: it took 40 % of a core"));
     }
 
     @Test

@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class DriftTest {
+    private static final TracedOperation PUT = new TracedOperation("put", true);
     private static final long SECOND_NS = 1L << 30;
 
     @Test
@@ -22,7 +23,7 @@ final class DriftTest {
         final List<Drift.Sample> samples = new ArrayList<>();
         for (int second = 0; second < 600; second++) {
             final long timeNs = (1_000 + second) * SECOND_NS;
-            trace.record(timeNs, timeNs + (second < 500 ? 100_000 : 900_000));
+            trace.record(PUT, timeNs, timeNs + (second < 500 ? 100_000 : 900_000));
             samples.add(new Drift.Sample(timeNs, 64 << 20, 10 + second, 8 << 20));
         }
 

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class LatencyTraceTest {
+    private static final TracedOperation PUT = new TracedOperation("put", true);
     private static final int OPERATIONS = 3_000;
 
     @ParameterizedTest
@@ -26,7 +27,7 @@ final class LatencyTraceTest {
             endsNs[i] = (i == 0 ? firstNs : endsNs[i - 1]) + random.nextLong(40_000_000);
             latenciesNs[i] = 1 + random.nextLong(5_000_000);
             // The second thread stops early, so its intervals stay shorter. The third records nothing.
-            traces.get(i < 500 ? i % 2 : 0).record(endsNs[i] - latenciesNs[i], endsNs[i]);
+            traces.get(i < 500 ? i % 2 : 0).record(PUT, endsNs[i] - latenciesNs[i], endsNs[i]);
         }
 
         final LatencyTrace merged = LatencyTrace.merge(traces);
@@ -48,9 +49,9 @@ final class LatencyTraceTest {
     @Test
     void shouldForgetTheWarmUpWhenReset() {
         final LatencyTrace trace = new LatencyTrace();
-        trace.record(0, 60_000_000_000L);
+        trace.record(PUT, 0, 60_000_000_000L);
         trace.reset();
-        trace.record(1L << 40, (1L << 40) + 7);
+        trace.record(PUT, 1L << 40, (1L << 40) + 7);
 
         assertEquals(List.of(1L, 1L, 7L, 1L << 20), List.of((long) trace.length(), trace.count(0), trace.worstNs(0), trace.intervalNs()));
     }
@@ -61,7 +62,7 @@ final class LatencyTraceTest {
         final LatencyTrace trace = new LatencyTrace();
         final long before = threads.getCurrentThreadAllocatedBytes();
         for (long i = 0; i < 20_000; i++) {
-            trace.record(i << 22, (i << 22) + 1_000);
+            trace.record(PUT, i << 22, (i << 22) + 1_000);
         }
         assertTrue(threads.getCurrentThreadAllocatedBytes() - before < 4_096);
     }

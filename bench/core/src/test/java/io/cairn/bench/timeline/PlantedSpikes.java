@@ -33,6 +33,7 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Arguments: the data directory and the JSON file. To be frozen, it prints {@link #FREEZE} and the milliseconds, and waits for a byte of input.
  */
 final class PlantedSpikes {
+    private static final TracedOperation PUT = new TracedOperation("put", true);
     static final String FREEZE = "freeze ";
 
     private static final long MS = 1_000_000;
@@ -68,9 +69,9 @@ final class PlantedSpikes {
         try (TimelineRecorder timelines = TimelineRecorder.start(); StorageEngine engine = StorageEngine.launch(context)) {
             final KeyValueStore store = engine.keyValueStore();
             store.put(new byte[8], new byte[8]);
-            timelines.add("fsync", true, plant(store, () -> { }, this::delayFsync));
-            timelines.add("host pause", true, plant(store, () -> { }, this::freeze));
-            timelines.add("GC pause", true, plant(store, this::addBallast, PlantedSpikes::collect));
+            timelines.add("fsync", true, true, plant(store, () -> { }, this::delayFsync));
+            timelines.add("host pause", true, true, plant(store, () -> { }, this::freeze));
+            timelines.add("GC pause", true, true, plant(store, this::addBallast, PlantedSpikes::collect));
             ballast = null;
             final Document document = new Document("planted", "small", "group", Map.of(), Map.of(), List.of(), List.of(), List.of(), Map.of());
             Files.writeString(json, Json.write(timelines.addTo(document).toJson()));
@@ -114,7 +115,7 @@ final class PlantedSpikes {
             }
             store.put(new byte[8], new byte[8]);
             final long endNs = System.nanoTime();
-            trace.record(dueNs, endNs);
+            trace.record(PUT, dueNs, endNs);
             slowest = slowest.orLonger(new Interval(dueNs, endNs));
             dueNs = endNs + MS;
             puts.release();

@@ -41,7 +41,7 @@ final class PlantedSpikesTest {
         assertEquals(List.of("fsync", "host pause", "GC pause"),
             Timeline.of(document).stream().map(timeline -> timeline.spikes().get(0).cause()).toList(), text);
         for (final Timeline timeline : Timeline.of(document)) {
-            assertTrue(page.contains("s: " + timeline.label() + " · "), timeline.label());
+            assertTrue(page.contains("s: put, " + timeline.label() + " · "), timeline.label());
         }
         assertTrue(page.contains("System.gc()"), text);
     }

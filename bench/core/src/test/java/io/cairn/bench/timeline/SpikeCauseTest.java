@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Timeline;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** Times are in milliseconds. Unless a test says otherwise, the spike lasts from 100 to 200. */
 final class SpikeCauseTest {
+    private static final TracedOperation PUT = new TracedOperation("put", true);
     private static final long MS = 1_000_000;
 
     private static Span span(final EventKind kind, final long fromMs, final long toMs) {
@@ -28,9 +30,9 @@ final class SpikeCauseTest {
 
     private static Timeline timeline(final boolean waitsForFsync, final Span... spans) {
         final LatencyTrace trace = new LatencyTrace();
-        trace.record(0, 1_000);
-        trace.record(100 * MS, 200 * MS);
-        final TimelineBuilder builder = new TimelineBuilder("put", waitsForFsync, List.of(trace));
+        trace.record(PUT, 0, 1_000);
+        trace.record(PUT, 100 * MS, 200 * MS);
+        final TimelineBuilder builder = new TimelineBuilder("put", waitsForFsync, true, List.of(trace));
         List.of(spans).forEach(builder::add);
         return builder.build();
     }
@@ -91,15 +93,38 @@ final class SpikeCauseTest {
         final LatencyTrace trace = new LatencyTrace();
         for (long due = 0; due < phaseMs; due++) {
             // Stalls from 100 to 200, then answers two operations a millisecond. One later operation takes 3 ms.
-            trace.record(due * MS, due >= 100 && due < 300 ? 200 * MS + (due - 100) * MS / 2 : due * MS + (due == 899 ? 3 * MS : 1_000));
+            trace.record(PUT, due * MS,
+                due >= 100 && due < 300 ? 200 * MS + (due - 100) * MS / 2 : due * MS + (due == 899 ? 3 * MS : 1_000));
         }
-        assertEquals(List.of(100 * MS, 3 * MS),
-            new TimelineBuilder("put", true, List.of(trace)).build().spikes().stream().map(Timeline.Spike::latencyNs).toList());
+        assertEquals(List.of(Latency.rounded(100 * MS), Latency.rounded(3 * MS)),
+            new TimelineBuilder("put", true, true, List.of(trace)).build().spikes().stream().map(Timeline.Spike::latencyNs).toList());
     }
 
     @Test
     void shouldCountEveryEventOfThePhaseAndDrawTheLongestOfEachInterval() {
         final Timeline.Lane lane = timeline(true, span(FSYNC, 50, 51), span(FSYNC, 50, 60), span(FSYNC, 500, 600)).lanes().get(FSYNC.ordinal());
-        assertEquals(new Timeline.Lane("fsync", 2, List.of(new Timeline.Event(50 * MS, 10 * MS, ""))), lane);
+        assertEquals(new Timeline.Lane("fsync", 2, List.of(new Timeline.Event(50 * MS, 10 * MS, "")), true), lane);
+    }
+
+    @Test
+    void shouldJudgeEachSpikeByItsOwnOperation() {
+        final LatencyTrace trace = new LatencyTrace();
+        trace.record(new TracedOperation("get", false), 100 * MS, 200 * MS);
+        trace.record(PUT, 300 * MS, 390 * MS);
+        trace.record(PUT, 9_000 * MS, 9_000 * MS);
+        final TimelineBuilder builder = new TimelineBuilder("mix", true, true, List.of(trace));
+        List.of(span(FSYNC, 100, 200), span(WRITE_STALL, 100, 200), span(FSYNC, 300, 390)).forEach(builder::add);
+
+        assertEquals(List.of("get unexplained", "put fsync"),
+            builder.build().spikes().stream().map(spike -> spike.operation() + ' ' + spike.cause()).toList());
+    }
+
+    @Test
+    void shouldNotClaimToHaveCountedEngineEventsForAnotherProduct() {
+        final LatencyTrace trace = new LatencyTrace();
+        trace.record(PUT, 0, MS);
+
+        assertEquals(List.of("GC pause", "safepoint", "host pause", "compilation"), new TimelineBuilder("peer", true, false, List.of(trace)).build()
+            .lanes().stream().filter(Timeline.Lane::isMeasured).map(Timeline.Lane::name).toList());
     }
 }

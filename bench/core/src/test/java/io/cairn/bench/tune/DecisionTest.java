@@ -43,9 +43,10 @@ final class DecisionTest {
     }
 
     @Test
-    void shouldKeepThePresentValueWhenTheDifferenceIsExactlyTheSpread() {
-        assertEquals("backoff", Decision.of(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 90, 90, 90))).value());
-        assertEquals("yield", Decision.of(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 89, 89, 89))).value());
+    void shouldKeepThePresentValueWhenTheRangesTouchOrTheMediansAreClose() {
+        assertEquals("backoff", Decision.of(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 80, 90, 100))).value());
+        assertEquals("yield", Decision.of(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 80, 90, 99))).value());
+        assertEquals("backoff", Decision.of(IDLE, List.of(turns("backoff", 100, 100, 100), turns("yield", 98, 98, 98))).value());
     }
 
     @Test

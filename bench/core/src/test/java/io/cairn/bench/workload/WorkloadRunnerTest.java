@@ -1,11 +1,20 @@
 package io.cairn.bench.workload;
 
+import io.cairn.bench.report.Document;
+import io.cairn.bench.report.HtmlReport;
+import io.cairn.bench.report.Json;
+import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.TextReport;
+import io.cairn.bench.report.Timeline;
+import io.cairn.bench.timeline.TimelineRecorder;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -97,6 +106,35 @@ final class WorkloadRunnerTest {
         assertEquals(0, result.latency().p50());
         assertEquals(100 * MS, result.latency().p90(), 2 * MS);
         assertEquals(200 * MS, result.latency().max(), MS);
+    }
+
+    @Test
+    void shouldShowOneSlowCallOfThreeRunsWithTheSameValueEverywhere() throws Exception {
+        // This time is 528 ms as measured, and 529 ms at the resolution of a histogram.
+        serviceNs = call -> call == 150 ? 528_490_000 : MS;
+        final List<List<Result>> runs = new ArrayList<>();
+        final Document measured;
+        try (TimelineRecorder timelines = TimelineRecorder.start()) {
+            for (int run = 1; run <= 3; run++) {
+                final WorkloadOutcome outcome = run("mix = get\nduration = 100ms\nwarmup = 0");
+                runs.add(outcome.byOperation("closed", Map.of()));
+                timelines.add("run " + run, false, false, outcome.traces());
+            }
+            final Result merged = Result.merge(runs.stream().map(results -> results.get(0)).toList());
+            measured = timelines.addTo(new Document("run", null, null, Map.of(), Map.of(), List.of(merged), List.of(), runs, Map.of()));
+        }
+
+        final Document document = Document.fromJson(Json.read(Json.write(measured.toJson())));
+        final Latency latency = document.results().get(0).latency();
+        assertEquals(528_490_000, latency.max(), 528_490);
+        assertEquals(latency.max(), latency.curve().get(latency.curve().size() - 1).get(1).longValue());
+        final Timeline timeline = Timeline.of(document).get(1);
+        assertEquals(latency.max(), Collections.max(timeline.worstNs()));
+        assertEquals(latency.max(), timeline.spikes().get(0).latencyNs());
+        final String text = TextReport.render(document);
+        assertTrue(text.matches("(?s).*\nget, closed [^\n]* 529 ms .*\n +run 2 +get [^\n]* 529 ms .*"), text);
+        final String page = HtmlReport.render(List.of(document), List.of(""));
+        assertTrue(page.matches("(?s).*<tr><th>get, closed</th>(<td>[^<]*</td>){5}<td>529 ms</td>.*run 2 <span>max 529 ms: get, .*"));
     }
 
     @Test

@@ -19,6 +19,7 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.SeriesComparison;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -143,7 +144,6 @@ final class PeersCommand implements Callable<Integer> {
         DataOptions.require(spec.commandLine(), runs <= 100, "--runs " + runs + " is more than 100");
         DataOptions.require(spec.commandLine(), rate <= 10_000_000, "--rate " + rate + " is more than 10,000,000");
         DataOptions.require(spec.commandLine(), forcedRate <= rate, "--forced-rate " + forcedRate + " is more than --rate " + rate);
-        DataOptions.require(spec.commandLine(), output.hgrm == null, "--hgrm: this command keeps no distributions, --json has the curves");
         final long stateBytes = snapshotBytes != null ? snapshotBytes : (isQuick ? 16L : 256L) << 20;
         DataOptions.require(spec.commandLine(), stateBytes <= SNAPSHOT_BYTES_MAX, "--snapshot-size " + stateBytes + " is more than 1g");
         return new PeersPlan((int) keyCount, 16, 100, 64, 64, rate, forcedRate, IN_FLIGHT, (int) runs, phaseNs, Math.max(1, phaseNs / 2),
@@ -156,15 +156,17 @@ final class PeersCommand implements Callable<Integer> {
         final List<Floor> floors;
         try (Floors meter = new Floors(directory.path(), plan.recordBytes())) {
             run = new PeersRun(plan, place, progress::say, meter::measureSlice);
+            run.afterRound(results -> results.stream().filter(result -> result.latency() != null && result.waitsForFsync(null))
+                .map(Result::rate).distinct().forEach(perSecond -> meter.measureGroupCommit(perSecond, plan.durationNs())));
             run.run(peers, selection.durabilities());
             floors = new ArrayList<>(meter.results());
         }
         if (run.jitter().histogram().getTotalCount() > 0) {
             floors.add(Floors.jitter(Floor.JITTER_UNDER_LOAD, run.jitter()));
         }
-        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList());
-        final List<Result> medians = comparison.medians();
-        if (medians.isEmpty()) {
+        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), floors);
+        final List<Result> results = comparison.merged();
+        if (results.isEmpty()) {
             throw new BenchException("no product could be measured: " + run.passedOver());
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();
@@ -174,14 +176,14 @@ final class PeersCommand implements Callable<Integer> {
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(plan.durationNs()));
         peers.forEach(peer -> configuration.put(peer.name(), "= " + peer.configuration()));
         final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("findings", findings(run, comparison, medians, directory));
-        more.put("comparisons", comparison.toJson());
+        more.put("findings", findings(run, results, directory));
+        more.put(SeriesComparison.FIELD, comparison.toJson());
         more.put("sizes", run.facts());
         more.put("passedOver", run.passedOver());
         final Document document = new Document(
-            "peers", null, null, configuration, MachineFacts.of(directory.path()), medians, floors, run.runs(), more);
+            "peers", null, null, configuration, MachineFacts.of(directory.path()), results, floors, run.runs(), more);
         progress.done();
-        output.write(spec.commandLine().getOut(), document, Map.of());
+        output.write(spec.commandLine().getOut(), document);
         for (final Peer peer : peers) {
             if (peer.isCairn() && run.passedOver().containsKey(peer.name())) {
                 throw new BenchException(peer.name() + " failed: " + run.passedOver().get(peer.name()));
@@ -190,15 +192,14 @@ final class PeersCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static List<String> findings(
-        final PeersRun run, final Comparison comparison, final List<Result> medians, final DataDirectory directory) {
-        final List<String> findings = new ArrayList<>(comparison.table());
+    private static List<String> findings(final PeersRun run, final List<Result> results, final DataDirectory directory) {
+        final List<String> findings = new ArrayList<>();
         findings.add("durability group, or forced: every product acknowledges a write after an fsync; os: none does");
-        findings.addAll(SnapshotPause.findings(medians));
+        findings.addAll(SnapshotPause.findings(results));
         run.facts().forEach((peer, facts) -> findings.addAll(Footprint.findings(peer, facts)));
         run.passedOver().forEach((peer, reason) -> findings.add(peer + " was skipped: " + reason));
         if (directory.isInMemory()) {
-            findings.add("the data directory is in memory: fsync reaches no disk, and the forced series mean nothing here");
+            findings.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, and the forced series mean nothing here");
         }
         return findings;
     }

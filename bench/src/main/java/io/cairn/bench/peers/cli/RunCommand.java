@@ -14,7 +14,7 @@ import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.timeline.TimelineRecorder;
-import io.cairn.bench.workload.Mix;
+import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
@@ -41,8 +41,8 @@ import java.util.stream.Stream;
     name = "run",
     description = {
         "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.",
-        "The stores take turns. At a fixed rate each call is timed from when it was due. The report has medians and ranges, processor time, and "
-            + "the worst spikes with their causes; --html plots latency over time."
+        "The stores take turns. At a fixed rate each call is timed from when it was due. The report has all runs together, their medians and "
+            + "ranges, processor time, and the worst spikes with their causes; --html plots latency over time."
     },
     footer = {
         "",
@@ -123,7 +123,6 @@ final class RunCommand implements Callable<Integer> {
         }
         DataOptions.require(commandLine, workloadName != null, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
         DataOptions.require(commandLine, runs <= RUNS_MAX, "--runs " + runs + " is more than " + RUNS_MAX);
-        DataOptions.require(commandLine, output.hgrm == null, "--hgrm: this command keeps no distributions, --json has the curves");
         selection.check(commandLine);
         final Workload given = overridden(WorkloadFile.read(workloadName));
         if (isPrint) {
@@ -162,20 +161,24 @@ final class RunCommand implements Callable<Integer> {
         final Path place = directory.scratch("run-bench");
         try (Floors floors = new Floors(directory.path(), Math.min(workload.valueSizes().meanBytes(), FLOOR_RECORD_BYTES_MAX));
             TimelineRecorder timelines = isWithoutTimeline ? TimelineRecorder.off() : TimelineRecorder.start()) {
-            final boolean waitsForFsync = workload.isSynced() && workload.mix().share(Mix.Operation.PUT) > 0;
             final List<WorkloadPeer> turns = new ArrayList<>();
             stores.forEach((name, store) -> turns.add(
-                new WorkloadPeer(name, store, workload, (label, outcome) -> timelines.add(label, waitsForFsync, outcome.traces()))));
+                new WorkloadPeer(name, store, workload,
+                    (label, outcome) -> timelines.add(label, workload.isSynced(), store instanceof SharedCairn, outcome.traces()))));
             final List<Peer> peers = List.copyOf(turns);
             final PeersRun run = new PeersRun(PeersPlan.of(workload.keys(), (int) runs, SEED), place, progress::say, floors::measureSlice);
+            if (workload.isSynced() && workload.hasWrites()) {
+                run.afterRound(results -> results.stream().filter(result -> result.waitsForFsync(null))
+                    .map(result -> result.rate() == null || workload.writeRate() == 0 ? null : Long.valueOf(workload.writeRate())).distinct()
+                    .forEach(perSecond -> floors.measureGroupCommit(perSecond, workload.durationNs())));
+            }
             run.run(peers, List.of(workload.isSynced()));
             progress.done();
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
-                final Document document = new RunReport(workload, peers, run, selection.skipped())
-                    .document(selection.profileName(workload), selection.warnings(), directory, floors.results());
+                final Document document = new RunReport(workload, peers, run, selection).document(directory, floors.results());
                 final List<String> findings =
                     Stream.concat(document.findings().stream(), turns.stream().flatMap(peer -> peer.findings().stream())).toList();
-                output.write(spec.commandLine().getOut(), timelines.addTo(document.with("findings", findings)), Map.of());
+                output.write(spec.commandLine().getOut(), timelines.addTo(document.with("findings", findings)));
             }
             if (!run.passedOver().isEmpty()) {
                 throw new BenchException(run.passedOver().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())

@@ -1,17 +1,23 @@
 package io.cairn.bench.peers.cli;
 
 import io.cairn.bench.cli.DataDirectory;
+import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersRun;
+import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.Spread;
+import io.cairn.bench.report.Summary;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadOutcome;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
 
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -20,45 +26,63 @@ import java.util.List;
 import java.util.Map;
 
 /** Builds the report of {@code cairn-bench run} from its measurements. */
-record RunReport(Workload workload, List<Peer> peers, PeersRun run, Map<String, String> skipped) {
-    /** Builds the report. {@code profile} is the profile of the first embedded Cairn, or null for a remote cluster. */
-    Document document(final String profile, final List<String> warnings, final DataDirectory directory, final List<Floor> floors) {
-        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList());
-        final List<Result> medians = comparison.medians();
+record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores stores) {
+    Document document(final DataDirectory directory, final List<Floor> floors) {
+        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), floors);
+        final List<Result> results = comparison.merged();
+        final EffectiveConfiguration embedded = stores.configurations().values().stream().findFirst().orElse(null);
+        final Map<String, Object> configuration = configuration(embedded);
+        final Object durability = configuration.remove("durability");
+
+        final List<String> findings = new ArrayList<>(stores.warnings());
+        final List<String> caveats = new ArrayList<>();
+        addLoadFindings(results, findings, caveats);
+        findings.addAll(againstBaseline());
+        if (embedded == null) {
+            findings.add("the cluster's own durability applies, not the workload's; processor time, events and baselines are those of the client");
+        } else if (directory.isInMemory()) {
+            caveats.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, so give one on a disk to --data-dir");
+        }
+        run.passedOver().forEach((peer, reason) -> caveats.add(peer + " failed: " + reason));
+        stores.skipped().forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
+        final Map<String, String> passedOver = new LinkedHashMap<>(stores.skipped());
+        passedOver.putAll(run.passedOver());
+        final Map<String, Object> engineSettings = new LinkedHashMap<>();
+        stores.configurations().forEach((name, values) -> engineSettings.put(name, EngineSettings.valuesInEffect(values)));
+
+        final Map<String, Object> more = new LinkedHashMap<>();
+        more.put("findings", findings);
+        more.put(SeriesComparison.FIELD, comparison.toJson());
+        more.put("passedOver", passedOver);
+        if (embedded != null) {
+            more.put(Document.ENGINE_SETTINGS, engineSettings);
+        }
+        Document document = new Document("run", embedded == null ? null : embedded.profileName(), embedded == null ? null : durability.toString(),
+            configuration, MachineFacts.of(directory.path()), results, floors, run.runs(), more);
+        for (int i = caveats.size() - 1; i >= 0; i--) {
+            document = document.warned(caveats.get(i));
+        }
+        return document;
+    }
+
+    /** Returns the workload, the stores, and the keys that override the profile of the embedded Cairn, if there is one. */
+    private Map<String, Object> configuration(final EffectiveConfiguration embedded) {
         final Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("workload", workload.name());
         configuration.putAll(workload.settings());
-        final Object durability = configuration.remove("durability");
         configuration.put("runs", run.runs().size());
         configuration.put("collector", ManagementFactory.getGarbageCollectorMXBeans().get(0).getName());
         peers.forEach(peer -> configuration.put(peer.name(), "= " + peer.configuration()));
-
-        final List<String> findings = new ArrayList<>(warnings);
-        findings.addAll(comparison.table());
-        findings.addAll(loadFindings(medians));
-        if (profile == null) {
-            findings.add("the cluster's own durability applies, not the workload's; processor time, events and baselines are those of the client");
-        } else if (directory.isInMemory()) {
-            findings.add("the data directory is in memory: fsync reaches no disk, so give one on a disk to --data-dir");
-        }
-        run.passedOver().forEach((peer, reason) -> findings.add(peer + " failed: " + reason));
-        skipped.forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
-        final Map<String, String> passedOver = new LinkedHashMap<>(skipped);
-        passedOver.putAll(run.passedOver());
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("findings", findings);
-        more.put("comparisons", comparison.toJson());
-        more.put("passedOver", passedOver);
-        return new Document("run", profile, profile == null ? null : durability.toString(), configuration, MachineFacts.of(directory.path()),
-            medians, floors, run.runs(), more);
+        ConfigKeys.all().stream().filter(key -> embedded != null && embedded.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0)
+            .forEach(key -> configuration.put(key.name(), embedded.text(key)));
+        return configuration;
     }
 
-    /** Returns notes on fixed-rate results: which stores did not keep up, and how much of the latency is thread wake-up delay. */
-    private List<String> loadFindings(final List<Result> medians) {
-        final List<Result> totals = medians.stream().filter(result -> Long.valueOf(workload.rate()).equals(result.rate())).toList();
-        final List<String> findings = new ArrayList<>();
+    /** Adds notes on fixed-rate results: which stores did not keep up, and how much of the latency is thread wake-up delay. */
+    private void addLoadFindings(final List<Result> results, final List<String> findings, final List<String> caveats) {
+        final List<Result> totals = results.stream().filter(result -> Long.valueOf(workload.rate()).equals(result.rate())).toList();
         for (final Result total : totals) {
-            findings.addAll(total.shortfall());
+            caveats.addAll(total.shortfall());
             if (total.more().get(WorkloadOutcome.UNSENT) instanceof final Long unsent && unsent > 0) {
                 findings.add(total.label() + ": " + Figures.count(unsent) + " calls were never made, and count with the time they had waited");
             }
@@ -68,6 +92,22 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, Map<String, 
             findings.add("latency counts from when a call was due, so it includes waking the calling thread: typically "
                 + Figures.nanos(delay.median()));
         }
+    }
+
+    /** Returns Cairn's ratios to the bare loop, which gets no verdict. */
+    private List<String> againstBaseline() {
+        final List<Summary> summaries = Summary.of(run.runs());
+        final List<String> findings = new ArrayList<>();
+        for (final Summary bare : summaries.stream().filter(one -> WorkloadPeer.BARE.equals(one.sample().more().get(Result.VARIANT))).toList()) {
+            summaries.stream().filter(one -> one.sample().series().equals(bare.sample().series())
+                && stores.configurations().containsKey(one.sample().more().get(Result.VARIANT)))
+                .forEach(one -> findings.add(one.sample().label() + ": " + ratio(one, bare, Summary.RATE) + " the rate of the bare loop, and "
+                    + ratio(one, bare, "p99") + " its p99 (medians of the runs)"));
+        }
         return findings;
+    }
+
+    private static String ratio(final Summary own, final Summary other, final String figure) {
+        return Figures.ratio(own.spread(figure).median() / Math.max(1, other.spread(figure).median()));
     }
 }

@@ -67,6 +67,7 @@ final class RunStores {
     private TlsOptions tls;
 
     private final List<String> warnings = new ArrayList<>();
+    private final Map<String, EffectiveConfiguration> configurations = new LinkedHashMap<>();
     private final Map<String, String> skipped = new LinkedHashMap<>();
 
     private boolean isRemote() {
@@ -106,9 +107,9 @@ final class RunStores {
         return workload.with("durability", configuration(settings(workload, Map.of())).text(ConfigKeys.DURABILITY));
     }
 
-    /** Returns the profile of the first embedded Cairn, or null for a remote cluster. */
-    String profileName(final Workload workload) {
-        return isRemote() ? null : configuration(settings(workload, Map.of())).profileName();
+    /** Returns the configuration of each embedded Cairn among the {@link #stores}, by name. It is empty for a remote cluster. */
+    Map<String, EffectiveConfiguration> configurations() {
+        return configurations;
     }
 
     private EngineSettings settings(final Workload workload, final Map<String, String> variant) {
@@ -176,6 +177,7 @@ final class RunStores {
             }
         }
         ThreadChoice.of(configuration, false, true).warning().ifPresent(warning -> warnings.add(name + ": " + warning));
+        configurations.put(name, configuration);
         stores.put(name, new SharedCairn(settings));
     }
 

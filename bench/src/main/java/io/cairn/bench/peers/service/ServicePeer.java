@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.Peer;
@@ -13,6 +14,7 @@ import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadLoader;
+import io.cairn.bench.workload.WorkloadRunner;
 import org.HdrHistogram.Histogram;
 
 import java.util.ArrayList;
@@ -31,6 +33,8 @@ final class ServicePeer implements Peer {
     private final String name;
     private final SharedStore store;
     private final ServiceSuite suite;
+    private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
+    private boolean isCompiled;
 
     ServicePeer(final String name, final SharedStore store, final ServiceSuite suite) {
         this.name = name;
@@ -99,9 +103,14 @@ final class ServicePeer implements Peer {
                 WorkloadLoader.readAll(store, data(turn));
             }
             for (final int threads : suite.threads().isEmpty() ? workload.threads() : suite.threads()) {
+                if (!turn.isWarmUp() && !isCompiled) {
+                    // Only now has every store been called, which makes the JVM compile the shared code again.
+                    WarmUp.untilCompiled(() -> WorkloadRunner.run(store, workload.lasting(0, 1 + warmUpNs), threads, warmUpSeeds));
+                }
                 results.addAll(ServiceSuite.measure(store, workload, threads, seeds));
             }
         }
+        isCompiled = !turn.isWarmUp();
         results.add(restart);
         return results;
     }

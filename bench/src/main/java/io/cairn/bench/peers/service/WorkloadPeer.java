@@ -1,5 +1,6 @@
 package io.cairn.bench.peers.service;
 
+import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.Turn;
@@ -24,8 +25,10 @@ import java.util.function.BiConsumer;
  * Runs a workload file on one store. An embedded store is reloaded for each turn, so that runs are independent. A remote cluster is loaded only once.
  */
 public final class WorkloadPeer implements Peer {
+    /** The name of the bare loop. */
+    public static final String BARE = "bare";
     /** The stores other than Cairn that can run a workload file: two products and a baseline. */
-    public static final List<String> PRODUCTS = List.of("rocksdb", "lmdb", "bare");
+    public static final List<String> PRODUCTS = List.of("rocksdb", "lmdb", BARE);
 
     private static final long WARM_UP_ROUND_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
@@ -35,6 +38,7 @@ public final class WorkloadPeer implements Peer {
     private final boolean isRemote;
     private final BiConsumer<String, WorkloadOutcome> onOutcome;
     private final List<String> findings = new ArrayList<>();
+    private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
     private int runs;
 
     /**
@@ -54,7 +58,7 @@ public final class WorkloadPeer implements Peer {
     public static SharedStore product(final String name, final Workload workload) {
         return switch (name) {
             case "lmdb" -> new SharedLmdb(workload.stateBytes(), workload.valueSizes());
-            case "bare" -> new BareLoop();
+            case BARE -> new BareLoop();
             default -> new SharedRocks(workload.stateBytes());
         };
     }
@@ -111,6 +115,11 @@ public final class WorkloadPeer implements Peer {
             // With a single thread count, omit it from the series name, so that reports with different counts can be compared.
             final String mode = workload.threads().size() > 1 ? callers : workload.rate() > 0 ? "open" : "closed";
             final String label = name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs;
+            if (runs == 1 && workload.warmUpNs() > 0) {
+                // Only now has every store been called, which makes the JVM compile the shared code again.
+                final Workload round = workload.lasting(0, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX));
+                WarmUp.untilCompiled(() -> WorkloadRunner.run(store, round, threads, warmUpSeeds));
+            }
             final WorkloadOutcome outcome = run(turn, threads, seeds, label);
             if (workload.mix().operations().size() > 1) {
                 results.add(outcome.total(mode, fields));

@@ -1,0 +1,44 @@
+package io.cairn.bench.load;
+
+import io.cairn.bench.report.Result;
+import org.agrona.concurrent.NanoClock;
+import org.agrona.concurrent.SystemNanoClock;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/** Repeats unrecorded load until JIT compilation has settled, up to a bound. */
+public final class WarmUp {
+    /** A shorter round is not repeated, because a single compilation can outlast it. */
+    private static final long ROUND_NS_MIN = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int ROUNDS_MAX = 10;
+    private static final long TOTAL_NS_MAX = TimeUnit.MINUTES.toNanos(2);
+
+    private WarmUp() {
+    }
+
+    /** One round of unrecorded load. */
+    @FunctionalInterface
+    public interface Round<E extends Exception> {
+        void run() throws E;
+    }
+
+    /** Runs the round at least once. Reports tell from {@link Result#COMPILER_CORES} whether that was enough. */
+    public static <E extends Exception> void untilCompiled(final Round<E> round) throws E {
+        final CompilerTime compilers = new CompilerTime();
+        untilCompiled(round, SystemNanoClock.INSTANCE, compilers::totalNs);
+    }
+
+    static <E extends Exception> void untilCompiled(final Round<E> round, final NanoClock clock, final LongSupplier compilerNs) throws E {
+        final long startNs = clock.nanoTime();
+        for (int rounds = 0; rounds < ROUNDS_MAX && clock.nanoTime() - startNs < TOTAL_NS_MAX; rounds++) {
+            final long compiledBeforeNs = compilerNs.getAsLong();
+            final long beforeNs = clock.nanoTime();
+            round.run();
+            final long roundNs = clock.nanoTime() - beforeNs;
+            if (roundNs < ROUND_NS_MIN || compilerNs.getAsLong() - compiledBeforeNs <= Result.COMPILER_CORES_SETTLED * roundNs) {
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.cairn.bench.report;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Collects the reasons not to rely on a document's figures. Reports show them above the figures. */
+final class Caveats {
+    /** The field of {@link Document#more} that lists them. */
+    static final String FIELD = "caveats";
+    /** With fewer runs, ranges are too often apart by chance. */
+    static final int RUNS_MIN = 3;
+
+    private Caveats() {
+    }
+
+    /** Returns the recorded caveats, followed by those that can be read from the figures. */
+    static List<String> of(final Document document) {
+        final Set<String> caveats = new LinkedHashSet<>(document.texts(FIELD));
+        final Set<String> shortfalls = document.results().stream().flatMap(result -> result.shortfall().stream()).collect(Collectors.toSet());
+        document.findings().stream()
+            .filter(finding -> finding.startsWith(MachineFacts.BUSY) || finding.startsWith(MachineFacts.IN_MEMORY) || shortfalls.contains(finding))
+            .forEach(caveats::add);
+        document.results().stream().filter(result -> compilerCores(result) > Result.COMPILER_CORES_SETTLED)
+            .max(Comparator.comparingDouble(Caveats::compilerCores))
+            .ifPresent(result -> caveats.add(String.format(Locale.ROOT,
+                "compilation had not settled: it took %.0f %% of a core during %s; lengthen the warm-up", 100 * compilerCores(result),
+                result.label())));
+        if (document.runs().size() < RUNS_MIN && !SeriesComparison.of(document).isEmpty()) {
+            caveats.add("too few runs to tell a difference from chance; use --runs " + RUNS_MIN + " or more");
+        }
+        return List.copyOf(caveats);
+    }
+
+    /** Returns the findings that are not shown as caveats. */
+    static List<String> otherFindings(final Document document) {
+        final List<String> caveats = of(document);
+        return document.findings().stream().filter(finding -> !caveats.contains(finding)).toList();
+    }
+
+    /** Returns the caveats of all documents, each with its document's name if there are several. */
+    static List<String> of(final Differences differences) {
+        final List<String> caveats = new ArrayList<>();
+        for (int i = 0; i < differences.documents().size(); i++) {
+            final String prefix = differences.documents().size() > 1 ? differences.names().get(i) + ": " : "";
+            of(differences.documents().get(i)).forEach(caveat -> caveats.add(prefix + caveat));
+        }
+        return caveats;
+    }
+
+    private static double compilerCores(final Result result) {
+        return result.more().get(Result.COMPILER_CORES) instanceof final Number cores ? cores.doubleValue() : 0;
+    }
+}

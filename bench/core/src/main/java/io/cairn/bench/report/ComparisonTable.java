@@ -1,0 +1,70 @@
+package io.cairn.bench.report;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Renders the comparisons of Cairn with its peers as text, one line per series and peer, and one more for each tail. Losses come first. */
+public final class ComparisonTable {
+    private enum Section {
+        SLOWER("Slower:"), SLOWER_TAIL("Slower in the tail only:"), UNDECIDED("Undecided:"), FASTER("As fast or faster:");
+
+        private final String title;
+
+        Section(final String title) {
+            this.title = title;
+        }
+
+        static Section of(final SeriesComparison comparison) {
+            final List<Verdict> verdicts = comparison.metrics().stream().map(MetricComparison::verdict).toList();
+            if (verdicts.contains(Verdict.WORSE)) {
+                return verdicts.get(0) == Verdict.WORSE ? SLOWER : SLOWER_TAIL;
+            }
+            return verdicts.stream().anyMatch(Verdict::isOpen) ? UNDECIDED : FASTER;
+        }
+    }
+
+    private ComparisonTable() {
+    }
+
+    /** Returns the lines of the table, or none if there is nothing to compare. */
+    public static List<String> lines(final List<SeriesComparison> comparisons) {
+        if (comparisons.isEmpty()) {
+            return List.of();
+        }
+        final boolean hasVariants = comparisons.stream().map(SeriesComparison::own).distinct().count() > 1;
+        final Function<SeriesComparison, String> versus = one -> hasVariants ? one.own() + " / " + one.other() : one.other();
+        final String names = "  %-" + width(comparisons, SeriesComparison::series) + "s  %-" + width(comparisons, versus) + "s  ";
+        final Map<Section, List<SeriesComparison>> sections =
+            comparisons.stream().collect(Collectors.groupingBy(Section::of, () -> new EnumMap<>(Section.class), Collectors.toList()));
+        final List<String> lines = new ArrayList<>();
+        lines.add("Cairn against its peers by the medians of the runs, its own figure first: slower in "
+            + sections.getOrDefault(Section.SLOWER, List.of()).size() + " of " + comparisons.size() + ", in the tail alone in "
+            + sections.getOrDefault(Section.SLOWER_TAIL, List.of()).size() + ", undecided in "
+            + sections.getOrDefault(Section.UNDECIDED, List.of()).size());
+        sections.forEach((section, rows) -> {
+            lines.add(section.title);
+            for (final SeriesComparison row : rows) {
+                final String start = String.format(Locale.ROOT, names, row.series(), versus.apply(row));
+                lines.add(start + figures(row.metrics().get(0), row.durability() == null ? "" : "  durability " + row.durability()));
+                row.metrics().stream().skip(1).forEach(tail -> lines.add(" ".repeat(start.length()) + figures(tail, "")));
+            }
+        });
+        return lines;
+    }
+
+    private static int width(final List<SeriesComparison> comparisons, final Function<SeriesComparison, String> text) {
+        return comparisons.stream().map(text).mapToInt(String::length).reduce(1, Math::max);
+    }
+
+    private static String figures(final MetricComparison metric, final String durability) {
+        return String.format(Locale.ROOT, "%-5s  %-14s %-20s", metric.name(), metric.words(),
+            '(' + metric.format(metric.own().median()) + ", " + metric.format(metric.other().median()) + ')')
+            + durability + (metric.verdict() == Verdict.SINGLE_RUN ? "  no range" : "  ranges " + metric.ranges())
+            + (metric.baseline() == null ? "" : "; " + metric.baselineRange());
+    }
+}

@@ -1,0 +1,87 @@
+package io.cairn.bench.report;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Renders latency by percentile, with one chart for each operation. A product has the same colour in every chart, and a file the same line style.
+ * Where there are no products or other variants, the colour shows the kind of load.
+ */
+final class HtmlCharts {
+    private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
+    private static final Set<String> DISK_BASELINES = Set.of(Floor.FORCE, Floor.FORCES_TOGETHER);
+
+    private final List<Document> documents;
+    private final List<String> names;
+    private final List<Result> measured;
+    private final boolean hasVariants;
+    private final List<String> colours;
+
+    HtmlCharts(final Differences differences) {
+        documents = differences.documents();
+        names = differences.names();
+        measured = documents.stream().flatMap(document -> document.results().stream()).filter(result -> result.latency() != null).toList();
+        hasVariants = measured.stream().anyMatch(result -> result.more().containsKey(Result.VARIANT));
+        colours = measured.stream().map(this::curveName).distinct().toList();
+    }
+
+    private String chartName(final Result result) {
+        return hasVariants ? result.series() : result.operation();
+    }
+
+    private String curveName(final Result result) {
+        final String load = result.series().substring(result.operation().length()).replaceFirst("^, ", "");
+        return hasVariants ? String.valueOf(result.more().getOrDefault(Result.VARIANT, "cairn")) : load;
+    }
+
+    String render() {
+        final StringBuilder out = new StringBuilder();
+        measured.stream().map(this::chartName).distinct().forEach(name -> out.append(chart(name)));
+        return out.isEmpty() ? "" : Html.panel("Latency by percentile", "<p class=\"note\">Each curve has the operations of all runs. Each step to "
+            + "the right is ten times rarer; the time axis is logarithmic. Dashed and grey: baselines of the machine, measured in "
+            + (documents.size() > 1 ? Html.escape(names.get(0)) : "the same run") + ".</p>\n" + out);
+    }
+
+    private String chart(final String name) {
+        final List<PercentileChart.Series> curves = new ArrayList<>();
+        for (int i = 0; i < documents.size(); i++) {
+            for (final Result result : documents.get(i).results()) {
+                if (result.latency() != null && chartName(result).equals(name)) {
+                    final int colour = colours.indexOf(curveName(result));
+                    final String style = " c" + colour % Html.PALETTE + LINE_STYLES.get((i + colour / Html.PALETTE) % LINE_STYLES.size());
+                    final String label = (documents.size() > 1 ? names.get(i) + ": " : "") + (curveName(result).isEmpty() ? name : curveName(result));
+                    curves.add(new PercentileChart.Series(label, "s" + curves.size() + style, result.latency(), result.count()));
+                }
+            }
+        }
+        for (final Floor floor : baselines(measured.stream().filter(result -> chartName(result).equals(name)).toList())) {
+            final long count = floor.more().get("count") instanceof final Number number ? number.longValue() : 10_000;
+            final String style = "s" + curves.size() + " floor f-" + floor.name().replaceAll("[^A-Za-z0-9]", "-");
+            curves.add(new PercentileChart.Series(floor.label(), style, floor.latency(), count));
+        }
+        final StringBuilder out = new StringBuilder("<div class=\"percentiles\"><h3>" + Html.escape(name) + "</h3><div class=\"legend\">");
+        for (int i = 0; i < curves.size(); i++) {
+            out.append("<label><input type=\"checkbox\" checked data-series=\"s").append(i).append("\"><span class=\"key ")
+                .append(Html.escape(curves.get(i).styleClass())).append("\"></span>").append(Html.escape(curves.get(i).label()))
+                .append("<output></output></label>");
+        }
+        return out.append("</div>\n<div class=\"scroll\">").append(new PercentileChart(curves).draw())
+            .append("</div>\n<script type=\"application/json\">")
+            .append(Json.writeCompact(curves.stream().map(one -> one.latency().curve()).toList())).append("</script></div>\n").toString();
+    }
+
+    /** The disk's baselines belong beside fsynced writes. The others would crowd a chart of several products, so only the table has them there. */
+    private List<Floor> baselines(final List<Result> results) {
+        final Document document = documents.get(0);
+        final boolean isSynced = results.stream().anyMatch(result -> result.waitsForFsync(document.durability()));
+        final List<Floor> groupCommits =
+            results.stream().flatMap(result -> Floor.groupCommit(document.floors(), result, document.durability()).stream()).toList();
+        return document.floors().stream().filter(floor -> {
+            if (floor.isGroupCommit()) {
+                return groupCommits.contains(floor);
+            }
+            return DISK_BASELINES.contains(floor.name()) ? isSynced && (!hasVariants || groupCommits.isEmpty()) : !hasVariants;
+        }).toList();
+    }
+}

@@ -1,0 +1,52 @@
+package io.cairn.bench.report;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Compares one series of two products, or of two files.
+ *
+ * @param durability the durability of both, or null if it is not known.
+ * @param metrics the metric by which the series is judged, followed by its tails.
+ */
+public record SeriesComparison(String series, String own, String other, String durability, List<MetricComparison> metrics) {
+    /** The field of {@link Document#more} that lists the comparisons of Cairn with its peers. */
+    public static final String FIELD = "comparisons";
+
+    /**
+     * Returns the document's comparisons of Cairn with its peers.
+     *
+     * @throws IllegalArgumentException if one is malformed.
+     */
+    public static List<SeriesComparison> of(final Document document) {
+        return document.more().get(FIELD) instanceof final List<?> list ? list.stream().map(SeriesComparison::fromJson).toList() : List.of();
+    }
+
+    public Map<String, Object> toJson() {
+        final Map<String, Object> figures = new LinkedHashMap<>();
+        metrics.forEach(metric -> figures.put(metric.figure(), metric.toJson()));
+        final Map<String, Object> json = new LinkedHashMap<>();
+        json.put("series", series);
+        json.put("cairn", own);
+        json.put("peer", other);
+        json.put("durability", durability);
+        json.put("runs", Math.min(metrics.get(0).own().runs(), metrics.get(0).other().runs()));
+        json.put("figures", figures);
+        return json;
+    }
+
+    private static SeriesComparison fromJson(final Object value) {
+        if (!(value instanceof final Map<?, ?> json) || !(json.get("runs") instanceof final Number runs)
+            || !(json.get("figures") instanceof final Map<?, ?> figures) || figures.isEmpty()
+            || !figures.values().stream().allMatch(Map.class::isInstance)) {
+            throw new IllegalArgumentException(FIELD + ": each needs runs and figures");
+        }
+        final List<MetricComparison> metrics = new ArrayList<>();
+        figures.forEach((name, figure) -> metrics.add(MetricComparison.fromJson(name.toString(), (Map<?, ?>) figure, runs.intValue())));
+        return new SeriesComparison(String.valueOf(json.get("series")), String.valueOf(json.get("cairn")), String.valueOf(json.get("peer")),
+            Objects.toString(json.get("durability"), null), metrics);
+    }
+}
