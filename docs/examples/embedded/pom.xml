@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>com.example</groupId>
-  <artifactId>stock</artifactId>
+  <artifactId>jobs</artifactId>
   <version>1.0</version>
 
   <properties>
@@ -68,7 +68,7 @@
         <configuration>
           <!-- A JVM of its own: flags cannot be given to that of Maven any more. -->
           <executable>${java.home}/bin/java</executable>
-          <commandlineArgs>@jvm.flags -classpath %classpath com.example.stock.Main target/data</commandlineArgs>
+          <commandlineArgs>@jvm.flags -classpath %classpath com.example.jobs.Main target/data</commandlineArgs>
         </configuration>
       </plugin>
     </plugins>

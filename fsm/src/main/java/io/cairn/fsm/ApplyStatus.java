@@ -113,7 +113,7 @@ public final class ApplyStatus {
             case VALUE_TOO_LONG -> "the value is longer than the configured limit; split it or raise wal.record.max (values have at most 8 MiB)";
             case UNKNOWN_TABLE -> "there is no such table; create it first";
             case TABLE_NAME_INVALID -> "a table name has 1 to " + Limits.TABLE_NAME_BYTES_MAX
-                + " printable ASCII characters and does not begin with $; the default table stays";
+                + " printable ASCII characters, no space, and does not begin with $; the default table stays";
             case TABLES_FULL -> "there are " + Limits.TABLES_MAX + " tables already; drop one first";
             case NOT_A_NUMBER -> "the value is not a decimal 64-bit integer";
             case OVERFLOW -> "the sum does not fit into 64 bits";

@@ -85,7 +85,7 @@ final class BufferedPutsTest {
         final int to = from + 1 + random.nextInt(30);
         final int limit = 1 + random.nextInt(12);
         final boolean isReversed = random.nextBoolean();
-        final KeyRange range = KeyRange.between(key(from), key(to)).limit(limit);
+        final KeyRange range = KeyRange.between(key(from), key(to)).atMost(limit);
         final NavigableMap<Integer, Integer> inRange = model.subMap(from, true, to, false);
         final NavigableMap<Integer, Integer> expected = isReversed ? inRange.descendingMap() : inRange;
         final Page page = store.page(isReversed ? range.reversed() : range);

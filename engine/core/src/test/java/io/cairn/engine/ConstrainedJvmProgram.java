@@ -146,7 +146,7 @@ final class ConstrainedJvmProgram {
                 }
             }
         } else if (kind == PAGE) {
-            final List<Row> rows = store.page(KeyRange.all().from(key(number)).limit(RANGE_ROWS)).rows();
+            final List<Row> rows = store.page(KeyRange.all().from(key(number)).atMost(RANGE_ROWS)).rows();
             for (int i = 0; i < RANGE_ROWS; i++) {
                 check(number + i, rows.get(i).value());
             }
@@ -183,7 +183,7 @@ final class ConstrainedJvmProgram {
             if (kind == GET) {
                 store.get(key);
             } else {
-                store.page(KeyRange.all().from(key).limit(RANGE_ROWS));
+                store.page(KeyRange.all().from(key).atMost(RANGE_ROWS));
             }
         }
     }

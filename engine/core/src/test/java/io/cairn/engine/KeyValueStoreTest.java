@@ -102,15 +102,15 @@ final class KeyValueStoreTest {
     void shouldScanForwardsBackwardsBoundedAndLimited() {
         putLetters(store);
         assertEquals("a b c d e f g h i j", keys(store.scan(KeyRange.all())));
-        assertEquals("j i h", keys(store.scan(KeyRange.all().reversed().limit(3))));
+        assertEquals("j i h", keys(store.scan(KeyRange.all().reversed().atMost(3))));
         assertEquals("c d e", keys(store.scan(KeyRange.between(bytes("c"), bytes("f")))));
         assertEquals("e d c", keys(store.scan(KeyRange.between(bytes("c"), bytes("f")).reversed())));
         assertEquals("h i j", keys(store.scan(KeyRange.all().from(bytes("h")))));
         assertEquals("a b", keys(store.scan(KeyRange.all().to(bytes("c")))));
-        assertEquals("e f", keys(store.scan(KeyRange.all().after(bytes("d")).limit(2))));
+        assertEquals("e f", keys(store.scan(KeyRange.all().after(bytes("d")).atMost(2))));
         assertEquals("c b a", keys(store.scan(KeyRange.all().reversed().after(bytes("d")))));
         assertEquals("g", keys(store.scan(bytes("g"), 5)));
-        final KeyValueTable.Page page = store.page(KeyRange.all().limit(4));
+        final KeyValueTable.Page page = store.page(KeyRange.all().atMost(4));
         assertEquals("a b c d", keys(page.rows()));
         assertTrue(page.hasMore());
         assertFalse(store.page(KeyRange.all()).hasMore());
@@ -125,7 +125,7 @@ final class KeyValueStoreTest {
         }
         assertTrue(store.page(KeyRange.prefix(bytes("big"))).rows().size() < 30, "one answer was meant to be too small");
         assertEquals(30, store.scan(KeyRange.prefix(bytes("big"))).size());
-        assertEquals(17, store.scan(KeyRange.prefix(bytes("big")).limit(17)).size());
+        assertEquals(17, store.scan(KeyRange.prefix(bytes("big")).atMost(17)).size());
         final List<KeyValueTable.Row> reversed = store.scan(KeyRange.prefix(bytes("big")).reversed());
         assertEquals("big29", text(reversed.get(0).key()));
         assertEquals("big00", text(reversed.get(29).key()));
@@ -226,7 +226,7 @@ final class KeyValueStoreTest {
         assertEquals("an order", text(orders.get(bytes("1"))));
         assertEquals("a default", text(store.table(KeyValueStore.DEFAULT_TABLE).get(bytes("1"))));
         putLetters(users);
-        assertEquals("1 a b", keys(users.scan(KeyRange.all().limit(3))));
+        assertEquals("1 a b", keys(users.scan(KeyRange.all().atMost(3))));
         assertEquals(7, users.increment(bytes("n"), 7));
         assertTrue(users.compareAndSet(bytes("n"), bytes("7"), bytes("8")));
         assertTrue(store.write(new WriteBatch()

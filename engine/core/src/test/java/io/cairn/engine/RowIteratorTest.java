@@ -80,7 +80,7 @@ class RowIteratorTest {
             assertEquals(expected(0, ROWS), keys(rows), "as of the moment it began");
             assertEquals(index, rows.index());
         }
-        try (RowIterator rows = store.iterate(KeyRange.between(key(50), key(4_000)).reversed().limit(3_000))) {
+        try (RowIterator rows = store.iterate(KeyRange.between(key(50), key(4_000)).reversed().atMost(3_000))) {
             final List<String> keys = expected(1_000, 4_000);
             Collections.reverse(keys);
             assertEquals(keys, keys(rows));
@@ -110,7 +110,7 @@ class RowIteratorTest {
             check(store, 100_000);
         }
         try (CairnClient client = CairnClient.connect(members.context().invoker(true)); KeyValueStore store = client.keyValueStore();
-             RowIterator rows = store.iterate(KeyRange.all().limit(10))) {
+             RowIterator rows = store.iterate(KeyRange.all().atMost(10))) {
             assertEquals(expected(100, 110), keys(rows));
         }
     }

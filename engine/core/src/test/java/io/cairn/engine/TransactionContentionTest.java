@@ -89,7 +89,7 @@ final class TransactionContentionTest {
             IntStream.range(0, THREADS * ROUNDS).forEach(job -> store.put(bytes(job), bytes(job)));
             final Set<Integer> taken = ConcurrentHashMap.newKeySet();
             run(rig, PLATFORM_THREADS, THREADS, (own, thread) -> taken.add(own.transaction(tx -> {
-                final Transaction.Entry first = tx.scan(KeyRange.all().limit(1)).get(0);
+                final Transaction.Entry first = tx.scan(KeyRange.all().atMost(1)).get(0);
                 tx.delete(first.key());
                 return number(first.value());
             })));

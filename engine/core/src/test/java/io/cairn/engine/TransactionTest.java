@@ -87,7 +87,7 @@ final class TransactionTest {
             case 2 -> assertEquals(model.get(key), text(tx.get(bytes(key))));
             default -> {
                 final boolean isReversed = random.nextBoolean();
-                final KeyRange range = KeyRange.all().after(bytes(key)).limit(1 + random.nextInt(6));
+                final KeyRange range = KeyRange.all().after(bytes(key)).atMost(1 + random.nextInt(6));
                 final var rest = isReversed ? model.headMap(key, false).descendingMap() : model.tailMap(key, false);
                 assertEquals(
                     rest.values().stream().limit(range.limit()).toList(),

@@ -82,6 +82,7 @@ final class TypedTableTest {
         }
     }
 
+    @SuppressWarnings("deprecation") // Released programs use changes() and limit().
     private static void exercise(final KeyValueStore store, final ChangeStream changes) {
         final TypedTable<Long, Order> orders = new TypedTable<>(store.createTable("orders"), KeyCodec.LONG, Codec.marshallable(Order::new));
         final TypedTable<Pair<String, Long>, Long> index = new TypedTable<>(store.createTable("index"), BY_CUSTOMER, Codec.DECIMAL);
@@ -95,6 +96,7 @@ final class TypedTableTest {
             });
         }
 
+        assertEquals(3, orders.scan(KeyRange.all().limit(0)).size());
         assertEquals("adam", orders.get(2L).customer);
         assertFalse(orders.putIfAbsent(2L, order("", 0)));
         assertEquals(List.of(-1L, 2L), orders.scan(KeyCodec.LONG.between(-5L, 300L)).stream().map(Map.Entry::getKey).toList());

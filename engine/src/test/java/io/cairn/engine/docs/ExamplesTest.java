@@ -152,8 +152,8 @@ final class ExamplesTest {
     }
 
     @Test
-    void shouldTradeWithAnEmbeddedEngine() throws IOException, InterruptedException {
-        assertPrints("3 apples: sold\n30 pears: too few\nleft: {apples=2, pears=2}", "embedded");
+    void shouldRunJobsWithAnEmbeddedEngine() throws IOException, InterruptedException {
+        assertPrints("job 1: resize photos\njob 2: send invoices\nwaiting: [rebuild index]", "embedded");
     }
 
     /** {@link OrderBookExampleTest} runs it. */

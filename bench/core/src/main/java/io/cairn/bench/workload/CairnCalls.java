@@ -40,6 +40,6 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
 
     @Override
     public List<Row> scan(final byte[] from, final int rowsMax) {
-        return table.scan(KeyRange.all().from(from).limit(rowsMax));
+        return table.scan(KeyRange.all().from(from).atMost(rowsMax));
     }
 }

@@ -105,7 +105,7 @@ public final class CairnBinding extends DB {
         return call(table, rows -> {
             // Skip the scan for a count of 0, because Cairn treats a limit of 0 as unlimited.
             if (count > 0) {
-                rows.scan(KeyRange.all().from(bytes(from)).limit(count)).forEach(row -> result.add(select(row.value(), fields)));
+                rows.scan(KeyRange.all().from(bytes(from)).atMost(count)).forEach(row -> result.add(select(row.value(), fields)));
             }
             return Status.OK;
         });

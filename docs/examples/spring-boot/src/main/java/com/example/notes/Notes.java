@@ -24,8 +24,8 @@ class Notes {
 
     Notes(final KeyValueStore store) {
         this.store = store;
-        texts = new TypedTable<>(store, KeyCodec.STRING, Codec.STRING);
-        index = new TypedTable<>(store.createTable("words"), KeyCodec.pair(KeyCodec.STRING, KeyCodec.STRING), Codec.STRING);
+        texts = store.table(KeyValueStore.DEFAULT_TABLE, KeyCodec.STRING, Codec.STRING);
+        index = store.table("words", KeyCodec.pair(KeyCodec.STRING, KeyCodec.STRING), Codec.STRING);
     }
 
     String get(final String name) {
@@ -33,7 +33,7 @@ class Notes {
     }
 
     List<String> namesWith(final String word) {
-        return index.scan(KeyCodec.STRING.startingWith(word.toLowerCase(Locale.ROOT)).limit(FOUND_MAX)).stream()
+        return index.scan(KeyCodec.STRING.startingWith(word.toLowerCase(Locale.ROOT)).atMost(FOUND_MAX)).stream()
             .map(entry -> entry.getKey().second()).toList();
     }
 

@@ -91,7 +91,7 @@ final class ImportCommand implements Runnable {
                 "; raise wal.record.max");
         }
         for (final String name : merges ? List.<String>of() : tables.tableNames()) {
-            if (survey.tables.contains(name) && !tables.table(name).scan(KeyRange.all().limit(1)).isEmpty()) {
+            if (survey.tables.contains(name) && !tables.table(name).scan(KeyRange.all().atMost(1)).isEmpty()) {
                 throw new CliFailure("table '" + name + "' has keys already; import into an empty store, or add --merge");
             }
         }

@@ -80,7 +80,7 @@ public interface AsyncKeyValue extends AutoCloseable {
     /**
      * Creates a named table unless it exists. The reply holds its id ({@code KeyValueReplies.tableId}).
      *
-     * @param name 1 to 64 printable ASCII characters, not beginning with {@code $}.
+     * @param name 1 to 64 printable ASCII characters without spaces, not beginning with {@code $}.
      */
     long createTable(Bytes name);
 

@@ -6,10 +6,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Converts the values of a {@link TypedTable} to and from bytes. Two functions are enough to adapt any format:
+ * Converts the values of a {@link TypedTable} to and from bytes. A name and two functions are enough to adapt any format:
  *
  * <pre>{@code
- * Codec<URI> links = Codec.STRING.map(URI::toString, URI::create);
+ * Codec<URI> links = Codec.STRING.map(URI::toString, URI::create).named("uri");
+ * Codec<User> users = Codec.of("user-json", mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, User.class));
  * }</pre>
  *
  * <p>A codec must be thread-safe. It is never passed null.
@@ -18,11 +19,18 @@ import java.util.function.Supplier;
  */
 public interface Codec<T> {
     /** Passes byte arrays through without copying them. */
-    Codec<byte[]> BYTES = of(Function.identity(), Function.identity());
+    Codec<byte[]> BYTES = of("bytes", bytes -> bytes, bytes -> bytes);
     /** Stores strings as UTF-8. Throws {@link IllegalArgumentException} for an unpaired surrogate, or for stored bytes that are not UTF-8. */
-    Codec<String> STRING = of(Utf8::encode, Utf8::decode);
+    Codec<String> STRING = of("string", Utf8::encode, Utf8::decode);
     /** Stores numbers as decimal text, the format that {@link KeyValueTable#increment} uses. */
-    Codec<Long> DECIMAL = STRING.map(String::valueOf, Long::valueOf);
+    Codec<Long> DECIMAL = STRING.<Long>map(String::valueOf, Long::valueOf).named("decimal");
+
+    /** A function that may throw checked exceptions. */
+    @FunctionalInterface
+    interface Conversion<A, B> {
+        /** Converts the input. */
+        B apply(A input) throws Exception;
+    }
 
     /** Converts a value to the bytes to store. */
     byte[] encode(T value);
@@ -30,7 +38,31 @@ public interface Codec<T> {
     /** Converts stored bytes to a value. */
     T decode(byte[] bytes);
 
-    /** Returns a codec that calls the two functions. */
+    /**
+     * Returns the name of the stored format, which {@link KeyValueStore#table(String, KeyCodec, Codec)} records and compares; null if there is none.
+     */
+    default String name() {
+        return null;
+    }
+
+    /**
+     * Returns this codec under the given name. Keep a name for as long as the codec can read all that was stored under it.
+     *
+     * @param name 1 to 200 printable ASCII characters without spaces.
+     */
+    default Codec<T> named(final String name) {
+        return of(name, this::encode, this::decode);
+    }
+
+    /**
+     * Returns a {@linkplain #named named} codec that calls the two functions. It throws their checked exceptions as the cause of an
+     * {@link IllegalArgumentException}.
+     */
+    static <T> Codec<T> of(final String name, final Conversion<? super T, byte[]> encoder, final Conversion<byte[], ? extends T> decoder) {
+        return new NamedCodec<>(name, encoder, decoder);
+    }
+
+    /** Returns a codec without a name that calls the two functions. */
     static <T> Codec<T> of(final Function<? super T, byte[]> encoder, final Function<byte[], ? extends T> decoder) {
         return new Codec<>() {
             @Override
@@ -46,8 +78,9 @@ public interface Codec<T> {
     }
 
     /**
-     * Returns a codec for chronicle-bytes objects, which calls {@code writeMarshallable} and {@code readMarshallable}. A class that relies on their
-     * default, reflective implementation needs {@code --add-opens java.base/java.lang.reflect=ALL-UNNAMED}.
+     * Returns a codec for chronicle-bytes objects, which calls {@code writeMarshallable} and {@code readMarshallable}. It has no name.
+     * Start the JVM with {@code --add-opens java.base/java.lang.reflect=ALL-UNNAMED}. Without that flag the library logs an error once, and the
+     * default, reflective implementation of the two methods fails.
      *
      * @param factory creates the empty object that {@code readMarshallable} fills.
      */
@@ -55,7 +88,7 @@ public interface Codec<T> {
         return new MarshallableCodec<>(factory);
     }
 
-    /** Returns a codec for another type, which is converted to and from this codec's type. */
+    /** Returns a codec for another type, which is converted to and from this codec's type. It has no name. */
     default <U> Codec<U> map(final Function<? super U, ? extends T> toStored, final Function<? super T, ? extends U> fromStored) {
         return of(value -> encode(toStored.apply(value)), bytes -> fromStored.apply(decode(bytes)));
     }

@@ -5,6 +5,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -16,37 +17,38 @@ import java.util.function.Function;
  *
  * <pre>{@code
  * KeyCodec<Pair<String, Instant>> byCustomer = KeyCodec.pair(KeyCodec.STRING, KeyCodec.INSTANT);
- * orders.scan(KeyCodec.STRING.startingWith("ada").reversed().limit(10));
+ * orders.scan(KeyCodec.STRING.startingWith("ada").reversed().atMost(10));
  * }</pre>
  *
  * @param <K> the type of the keys.
  */
 public final class KeyCodec<K> implements Codec<K> {
     /** Byte arrays in unsigned order. An array may be empty only as part of a tuple. */
-    public static final KeyCodec<byte[]> BYTES = new KeyCodec<>(KeyParts::writeBytes, KeyParts::readBytes, Codec.of(byte[]::clone, byte[]::clone));
+    public static final KeyCodec<byte[]> BYTES =
+        new KeyCodec<>("bytes", KeyParts::writeBytes, KeyParts::readBytes, Codec.of(byte[]::clone, byte[]::clone), true);
     /**
      * Strings in code point order. This differs from {@link String#compareTo} only when U+E000 to U+FFFF are compared with supplementary characters.
      * Outside a tuple, a key is plain UTF-8 and must not be empty.
      */
-    public static final KeyCodec<String> STRING = BYTES.map(Utf8::encode, Utf8::decode);
+    public static final KeyCodec<String> STRING = BYTES.map(Utf8::encode, Utf8::decode).named("string");
     /** Integers in numeric order. */
-    public static final KeyCodec<Integer> INT = new KeyCodec<>(
-        (value, out) -> KeyParts.writeNumber(value ^ Integer.MIN_VALUE, Integer.BYTES, out), in -> in.getInt() ^ Integer.MIN_VALUE, null);
+    public static final KeyCodec<Integer> INT = new KeyCodec<>("int",
+        (value, out) -> KeyParts.writeNumber(value ^ Integer.MIN_VALUE, Integer.BYTES, out), in -> in.getInt() ^ Integer.MIN_VALUE, null, false);
     /** Longs in numeric order. */
-    public static final KeyCodec<Long> LONG = new KeyCodec<>(
-        (value, out) -> KeyParts.writeNumber(value ^ Long.MIN_VALUE, Long.BYTES, out), in -> in.getLong() ^ Long.MIN_VALUE, null);
+    public static final KeyCodec<Long> LONG = new KeyCodec<>("long",
+        (value, out) -> KeyParts.writeNumber(value ^ Long.MIN_VALUE, Long.BYTES, out), in -> in.getLong() ^ Long.MIN_VALUE, null, false);
     /** Doubles in the order of {@link Double#compare}: −0.0 sorts before 0.0, and NaN sorts last. */
-    public static final KeyCodec<Double> DOUBLE =
-        LONG.map(value -> flipIfNegative(Double.doubleToLongBits(value)), bits -> Double.longBitsToDouble(flipIfNegative(bits)));
+    public static final KeyCodec<Double> DOUBLE = LONG.<Double>map(
+        value -> flipIfNegative(Double.doubleToLongBits(value)), bits -> Double.longBitsToDouble(flipIfNegative(bits))).named("double");
     /**
      * UUIDs in the order of their text (RFC 9562), so version 7 sorts by time. This differs from {@link java.util.UUID#compareTo}, which is signed.
      */
-    public static final KeyCodec<UUID> UUID = pair(LONG, LONG).map(
+    public static final KeyCodec<UUID> UUID = pair(LONG, LONG).<UUID>map(
         id -> new Pair<>(id.getMostSignificantBits() ^ Long.MIN_VALUE, id.getLeastSignificantBits() ^ Long.MIN_VALUE),
-        halves -> new UUID(halves.first() ^ Long.MIN_VALUE, halves.second() ^ Long.MIN_VALUE));
+        halves -> new UUID(halves.first() ^ Long.MIN_VALUE, halves.second() ^ Long.MIN_VALUE)).named("uuid");
     /** Instants in chronological order, with nanosecond precision. */
-    public static final KeyCodec<Instant> INSTANT = pair(LONG, INT).map(
-        time -> new Pair<>(time.getEpochSecond(), time.getNano()), parts -> Instant.ofEpochSecond(parts.first(), parts.second()));
+    public static final KeyCodec<Instant> INSTANT = pair(LONG, INT).<Instant>map(
+        time -> new Pair<>(time.getEpochSecond(), time.getNano()), parts -> Instant.ofEpochSecond(parts.first(), parts.second())).named("instant");
 
     /** A key of two parts, ordered by the first and then by the second. A part may be a tuple itself. */
     public record Pair<A, B>(A first, B second) {
@@ -56,13 +58,24 @@ public final class KeyCodec<K> implements Codec<K> {
     public record Triple<A, B, C>(A first, B second, C third) {
     }
 
+    /** Null if the codec has no name. */
+    private final String name;
     /** The writer and reader handle the self-delimiting encoding that is used inside a tuple. */
     private final BiConsumer<K, ByteArrayOutputStream> writer;
     private final Function<ByteBuffer, K> reader;
     /** The encoding used outside a tuple; null if it is the same as inside. */
     private final Codec<K> whole;
+    /** True if the last part is a string or an array. */
+    private final boolean endsWithText;
 
-    private KeyCodec(final BiConsumer<K, ByteArrayOutputStream> writer, final Function<ByteBuffer, K> reader, final Codec<K> whole) {
+    private KeyCodec(
+        final String name,
+        final BiConsumer<K, ByteArrayOutputStream> writer,
+        final Function<ByteBuffer, K> reader,
+        final Codec<K> whole,
+        final boolean endsWithText) {
+        this.name = name;
+        this.endsWithText = endsWithText;
         this.writer = writer;
         this.reader = reader;
         this.whole = whole;
@@ -74,24 +87,47 @@ public final class KeyCodec<K> implements Codec<K> {
 
     /** Returns a codec for keys of two parts. */
     public static <A, B> KeyCodec<Pair<A, B>> pair(final KeyCodec<A> first, final KeyCodec<B> second) {
-        return new KeyCodec<>((key, out) -> {
+        return new KeyCodec<>(tupleName("pair", first.name, second.name), (key, out) -> {
             first.write(key.first(), out);
             second.write(key.second(), out);
-        }, in -> new Pair<>(first.reader.apply(in), second.reader.apply(in)), null);
+        }, in -> new Pair<>(first.reader.apply(in), second.reader.apply(in)), null, second.endsWithText);
     }
 
     /** Returns a codec for keys of three parts. */
     public static <A, B, C> KeyCodec<Triple<A, B, C>> triple(final KeyCodec<A> first, final KeyCodec<B> second, final KeyCodec<C> third) {
-        return pair(pair(first, second), third).map(
+        return pair(pair(first, second), third).convert(
+            tupleName("triple", first.name, second.name, third.name),
             key -> new Pair<>(new Pair<>(key.first(), key.second()), key.third()),
             nested -> new Triple<>(nested.first().first(), nested.first().second(), nested.second()));
     }
 
-    /** Returns a codec for another type, such as your own record. Its keys sort in the order of the values they are converted to. */
+    private static String tupleName(final String kind, final String... parts) {
+        return Arrays.asList(parts).contains(null) ? null : kind + "(" + String.join(",", parts) + ")";
+    }
+
+    /** Returns the codec's name, or null. A tuple has a name if all its parts do. */
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public KeyCodec<K> named(final String newName) {
+        return new KeyCodec<>(NamedCodec.checkName(newName), writer, reader, whole, endsWithText);
+    }
+
+    /**
+     * Returns a codec for another type, such as your own record. Its keys sort in the order of the values they are converted to. It has no name.
+     */
     @Override
     public <U> KeyCodec<U> map(final Function<? super U, ? extends K> toStored, final Function<? super K, ? extends U> fromStored) {
-        return new KeyCodec<>(
-            (key, out) -> write(toStored.apply(key), out), reader.andThen(fromStored), whole == null ? null : whole.map(toStored, fromStored));
+        return convert(null, toStored, fromStored);
+    }
+
+    private <U> KeyCodec<U> convert(
+        final String newName, final Function<? super U, ? extends K> toStored, final Function<? super K, ? extends U> fromStored) {
+        return new KeyCodec<>(newName, (key, out) -> write(toStored.apply(key), out), reader.andThen(fromStored),
+            whole == null ? null : whole.map(toStored, fromStored), endsWithText);
     }
 
     @Override
@@ -130,10 +166,39 @@ public final class KeyCodec<K> implements Codec<K> {
 
     /**
      * Returns the range of tuples whose first part equals the given value. Call it on the codec of the first part, or on a {@link #pair} to match the
-     * first two parts.
+     * first two parts. A typed table whose keys are plain strings or arrays refuses this range; use {@link #withPrefix} there.
      */
     public KeyRange startingWith(final K first) {
-        return KeyRange.prefix(part(first));
+        return KeyRange.prefix(part(first), KeyRange.Keys.TUPLES);
+    }
+
+    /**
+     * Returns the range of keys that begin with the given string or array. For a tuple, the last part is the prefix and the others must be equal.
+     *
+     * <pre>{@code
+     * KeyCodec.STRING.withPrefix("user/");
+     * KeyCodec.pair(KeyCodec.LONG, KeyCodec.STRING).withPrefix(new Pair<>(7L, "photos/"));
+     * }</pre>
+     *
+     * @throws IllegalArgumentException if the key or its last part is neither a string nor an array.
+     */
+    public KeyRange withPrefix(final K prefix) {
+        if (!endsWithText) {
+            throw new IllegalArgumentException("the key " + prefix + " does not end with a string or an array; use between or startingWith");
+        }
+        final byte[] part = part(prefix);
+        final byte[] open = Arrays.copyOf(part, part.length - KeyParts.END_BYTES);
+        if (whole == null) {
+            return KeyRange.prefix(open, KeyRange.Keys.TUPLES);
+        }
+        // Without a zero byte to escape, the same bytes also select by the first part of a tuple.
+        final byte[] plain = encode(prefix);
+        return KeyRange.prefix(plain, Arrays.equals(plain, open) ? KeyRange.Keys.ANY : KeyRange.Keys.PLAIN);
+    }
+
+    /** Returns true if a key is a string or an array by itself, which is stored without the escapes of a tuple. */
+    boolean isPlain() {
+        return whole != null;
     }
 
     private byte[] part(final K key) {

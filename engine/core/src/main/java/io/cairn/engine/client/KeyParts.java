@@ -5,6 +5,9 @@ import java.nio.ByteBuffer;
 
 /** Writes and reads the parts of a tuple for {@link KeyCodec}. No encoded part is a prefix of another, so tuples compare part by part. */
 final class KeyParts {
+    /** The length of the terminator of a string or an array. */
+    static final int END_BYTES = 2;
+
     /** Follows a zero byte to terminate the part. It is less than {@link #ZERO}, so a part sorts before any longer part that starts with it. */
     private static final byte END = 1;
     /** Follows a zero byte to escape it as data. */

@@ -1,20 +1,25 @@
 package io.cairn.engine.client;
 
+import java.util.Arrays;
+import java.util.stream.Stream;
+
 /**
  * The bounds, direction and row limit of a scan. A key must satisfy all bounds. Immutable: each modifier returns a new range.
  *
  * <pre>{@code
- * store.scan(KeyRange.prefix(user).reversed().limit(10));      // the last ten
+ * store.scan(KeyRange.prefix(user).reversed().atMost(10));     // the last ten
  * store.scan(KeyRange.between(from, to));                      // from inclusive, to exclusive
- * store.page(KeyRange.all().limit(100).after(lastKeyOfThePageBefore));
+ * store.page(KeyRange.all().atMost(100).after(lastKeyOfThePageBefore));
  * }</pre>
  */
 public final class KeyRange {
     /** The value of {@link #limit()} that means no limit. */
     public static final int UNLIMITED = 0;
 
+    /** The stored limit of a range without rows. Requests have no such limit, so the accessors give equal bounds instead. */
+    private static final int NO_ROWS = -1;
     private static final byte[] OPEN = new byte[0];
-    private static final KeyRange ALL = new KeyRange(OPEN, OPEN, OPEN, OPEN, false, UNLIMITED);
+    private static final KeyRange ALL = new KeyRange(OPEN, OPEN, OPEN, OPEN, false, UNLIMITED, Keys.ANY);
 
     private final byte[] prefix;
     private final byte[] from;
@@ -22,15 +27,22 @@ public final class KeyRange {
     private final byte[] after;
     private final boolean reversed;
     private final int limit;
+    private final Keys keys;
+
+    /** The keys that a range was encoded for. Strings and arrays have another encoding inside a tuple than as a whole key. */
+    enum Keys {
+        ANY, TUPLES, PLAIN
+    }
 
     private KeyRange(
-        final byte[] prefix, final byte[] from, final byte[] to, final byte[] after, final boolean reversed, final int limit) {
+        final byte[] prefix, final byte[] from, final byte[] to, final byte[] after, final boolean reversed, final int limit, final Keys keys) {
         this.prefix = prefix;
         this.from = from;
         this.to = to;
         this.after = after;
         this.reversed = reversed;
         this.limit = limit;
+        this.keys = keys;
     }
 
     /** Returns the range of all keys, in ascending order. */
@@ -40,40 +52,62 @@ public final class KeyRange {
 
     /** Returns the range of keys with the given prefix, in ascending order. An empty prefix matches all keys. */
     public static KeyRange prefix(final byte[] prefix) {
-        return new KeyRange(prefix.clone(), OPEN, OPEN, OPEN, false, UNLIMITED);
+        return prefix(prefix.clone(), Keys.ANY);
+    }
+
+    static KeyRange prefix(final byte[] prefix, final Keys keys) {
+        return new KeyRange(prefix, OPEN, OPEN, OPEN, false, UNLIMITED, keys);
     }
 
     /** Returns the range from {@code from}, inclusive, to {@code to}, exclusive, in ascending order. An empty array means no bound. */
     public static KeyRange between(final byte[] from, final byte[] to) {
-        return new KeyRange(OPEN, from.clone(), to.clone(), OPEN, false, UNLIMITED);
+        return new KeyRange(OPEN, from.clone(), to.clone(), OPEN, false, UNLIMITED, Keys.ANY);
     }
 
     /** Returns a copy with the given inclusive lower bound; empty for none. */
     public KeyRange from(final byte[] key) {
-        return new KeyRange(prefix, key.clone(), to, after, reversed, limit);
+        return new KeyRange(prefix, key.clone(), to, after, reversed, limit, keys);
     }
 
     /** Returns a copy with the given exclusive upper bound; empty for none. */
     public KeyRange to(final byte[] key) {
-        return new KeyRange(prefix, from, key.clone(), after, reversed, limit);
+        return new KeyRange(prefix, from, key.clone(), after, reversed, limit, keys);
     }
 
     /** Returns a copy that starts after the given key in the direction of the scan. Pass the last key of the previous page. */
     public KeyRange after(final byte[] key) {
-        return new KeyRange(prefix, from, to, key.clone(), reversed, limit);
+        return new KeyRange(prefix, from, to, key.clone(), reversed, limit, keys);
     }
 
     /** Returns a copy with the opposite direction and the same bounds. */
     public KeyRange reversed() {
-        return new KeyRange(prefix, from, to, after, !reversed, limit);
+        return new KeyRange(prefix, from, to, after, !reversed, limit, keys);
     }
 
-    /** Returns a copy with the given maximum number of rows: at least 1, or {@link #UNLIMITED}. */
+    /** Returns a copy with the given maximum number of rows. With 0 the range is empty, and so is every range derived from it. */
+    public KeyRange atMost(final int rows) {
+        if (rows < 0) {
+            throw new IllegalArgumentException("the maximum number of rows is " + rows + "; it takes 0 or more");
+        }
+        return withLimit(rows == 0 ? NO_ROWS : rows);
+    }
+
+    /**
+     * Returns a copy with the given maximum number of rows: at least 1, or {@link #UNLIMITED}.
+     *
+     * @deprecated 0 means no limit, so a computed limit that reaches 0 selects every row. Use {@link #atMost}.
+     */
+    @Deprecated
     public KeyRange limit(final int rows) {
         if (rows < 0) {
             throw new IllegalArgumentException("a scan gives at least one row, not " + rows + "; 0 for no limit");
         }
-        return new KeyRange(prefix, from, to, after, reversed, rows);
+        return withLimit(rows);
+    }
+
+    /** Sets the stored limit, where 0 means none. */
+    KeyRange withLimit(final int rows) {
+        return new KeyRange(prefix, from, to, after, reversed, limit == NO_ROWS ? NO_ROWS : rows, keys);
     }
 
     /** Returns the prefix that keys must have; empty for none. */
@@ -83,12 +117,12 @@ public final class KeyRange {
 
     /** Returns the inclusive lower bound; empty for none. */
     public byte[] from() {
-        return from.clone();
+        return limit == NO_ROWS ? new byte[1] : from.clone();
     }
 
     /** Returns the exclusive upper bound; empty for none. */
     public byte[] to() {
-        return to.clone();
+        return limit == NO_ROWS ? new byte[1] : to.clone();
     }
 
     /** Returns the key after which the scan starts; empty for none. */
@@ -101,15 +135,37 @@ public final class KeyRange {
         return reversed;
     }
 
-    /** Returns the maximum number of rows, or {@link #UNLIMITED}. */
+    /** Returns the maximum number of rows, or {@link #UNLIMITED}. After {@code atMost(0)} it is 1, and the bounds are equal. */
     public int limit() {
-        return limit;
+        return limit == NO_ROWS ? 1 : limit;
+    }
+
+    Keys keys() {
+        return keys;
+    }
+
+    /** Returns the tightest inclusive lower bound; empty for none. */
+    byte[] lowest() {
+        final byte[] next = reversed || after.length == 0 ? OPEN : Arrays.copyOf(after, after.length + 1);
+        return Stream.of(prefix, from(), next).max(Arrays::compareUnsigned).orElseThrow();
+    }
+
+    /** Returns the tightest exclusive upper bound; empty for none. */
+    byte[] end() {
+        int length = prefix.length;
+        while (length > 0 && prefix[length - 1] == (byte)0xFF) {
+            length--;
+        }
+        final byte[] prefixEnd = Arrays.copyOf(prefix, length);
+        if (length > 0) {
+            prefixEnd[length - 1]++;
+        }
+        return Stream.of(prefixEnd, to(), reversed ? after : OPEN).filter(bound -> bound.length > 0).min(Arrays::compareUnsigned).orElse(OPEN);
     }
 
     @Override
     public String toString() {
         return "KeyRange[prefix=" + prefix.length + " bytes, from=" + from.length + " bytes, to=" + to.length + " bytes, after=" + after.length +
-            " bytes" + (reversed ? ", reversed" : "") + (limit == UNLIMITED ? "" : ", limit=" + limit) + "]";
+            " bytes" + (reversed ? ", reversed" : "") + (limit == UNLIMITED ? "" : ", limit=" + Math.max(0, limit)) + "]";
     }
-
 }

@@ -11,7 +11,7 @@ import java.util.function.Function;
  * <pre>{@code
  * KeyValueTable users = store.createTable("users");
  * users.put(id, profile, Duration.ofHours(1));
- * List<KeyValueTable.Row> newest = users.scan(KeyRange.all().reversed().limit(10));
+ * List<KeyValueTable.Row> newest = users.scan(KeyRange.all().reversed().atMost(10));
  * store.write(new WriteBatch().ifAbsent(users.id(), other).put(users.id(), other, profile).delete(users.id(), id));
  * }</pre>
  *
@@ -22,6 +22,8 @@ import java.util.function.Function;
 public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     /** The name of the default table, which always exists. */
     String DEFAULT_TABLE = "default";
+    /** The table in which {@link #table(String, KeyCodec, Codec)} records the names of codecs, by table name (docs/formats/codecs.md). */
+    String CODECS_TABLE = "cairn.codecs";
 
     @Override
     default String name() {
@@ -44,9 +46,20 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     }
 
     /**
+     * Creates or opens a table of objects. The first call records the {@linkplain Codec#name() names} of the codecs, also for an existing table, and
+     * later calls refuse other names. A store that accepts no writes opens an existing table without recording them.
+     *
+     * @param name a name as for {@link #createTable}, or {@link #DEFAULT_TABLE}.
+     * @throws IllegalArgumentException if a codec has no name, or the table has other codecs.
+     */
+    default <K, V> TypedTable<K, V> table(final String name, final KeyCodec<K> keys, final Codec<V> values) {
+        return new TypedTable<>(new CodecRecord(this, name, keys, values).openTable(), keys, values);
+    }
+
+    /**
      * Creates a named table, or opens it if it exists.
      *
-     * @param name 1 to 64 printable ASCII characters, not beginning with {@code $}.
+     * @param name 1 to 64 printable ASCII characters without spaces, not beginning with {@code $}.
      */
     default KeyValueTable createTable(final String name) {
         return await(createTableAsync(name));

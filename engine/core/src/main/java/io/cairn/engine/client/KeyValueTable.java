@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. Values are limited by configuration, to 1 MiB
- * by default. Operations have a blocking form and an asynchronous form that returns a future.
+ * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. Values are limited by configuration, to
+ * about 1.5 MiB by default. Operations have a blocking form and an asynchronous form that returns a future.
  *
  * <p>Thread-safe. The caller may reuse its arrays as soon as a method returns or throws, even if the future is incomplete. The commands of one thread
  * take effect in the order they were made. Reads are linearizable: they see every command acknowledged before they began.
@@ -203,7 +203,11 @@ public interface KeyValueTable {
         return call(table -> table.incrementAsync(key, delta));
     }
 
-    /** Returns up to {@code limit} rows whose keys have the given prefix, in key order. An empty prefix matches all keys. */
+    /**
+     * Returns up to {@code limit} rows whose keys have the given prefix, in key order. An empty prefix matches all keys.
+     *
+     * @param limit 0 for no limit. For a computed limit, scan a range with {@link KeyRange#atMost}.
+     */
     default List<Row> scan(final byte[] prefix, final int limit) {
         return call(table -> table.scanAsync(prefix, limit));
     }
@@ -275,7 +279,7 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #scan(byte[], int)}. */
     default CompletableFuture<List<Row>> scanAsync(final byte[] prefix, final int limit) {
-        return scanAsync(KeyRange.prefix(prefix).limit(limit));
+        return scanAsync(limit == KeyRange.UNLIMITED ? KeyRange.prefix(prefix) : KeyRange.prefix(prefix).atMost(limit));
     }
 
     /** Asynchronous form of {@link #scan(KeyRange)}. */

@@ -43,7 +43,7 @@ final class ScanPages {
         if (isLast(page) || asked.limit() != KeyRange.UNLIMITED && left <= 0) {
             return null;
         }
-        return asked.after(page.rows().get(page.rows().size() - 1).key()).limit(left);
+        return asked.after(page.rows().get(page.rows().size() - 1).key()).withLimit(left);
     }
 
     private static boolean isLast(final Page page) {

@@ -124,7 +124,7 @@ final class TransactionTable implements Transaction {
         final List<Row> rows = new ArrayList<>();
         KeyRange rest = range;
         while (true) {
-            final Page page = transaction.page(table, rest.limit(rowsMax - rows.size()));
+            final Page page = transaction.page(table, rest.atMost(rowsMax - rows.size()));
             rows.addAll(page.rows());
             if (!page.hasMore() || rows.size() == rowsMax) {
                 return rows;

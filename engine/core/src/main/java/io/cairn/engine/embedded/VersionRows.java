@@ -107,7 +107,7 @@ final class VersionRows implements RowIterator {
     }
 
     private void fetch(final KeyRange part) {
-        final KeyValueTable.Page fetched = pages.apply(part.limit((int)Math.min(rowsLeft, pageRows)));
+        final KeyValueTable.Page fetched = pages.apply(part.atMost((int)Math.min(rowsLeft, pageRows)));
         pageRows = (int)Math.min(4L * pageRows, Integer.MAX_VALUE);
         page = fetched.rows().iterator();
         rest = fetched.hasMore() ? part.after(fetched.rows().get(fetched.rows().size() - 1).key()) : null;
