@@ -23,7 +23,8 @@ import javax.management.ObjectName;
  * mapped files. Heap pages that are resident but free are not counted.
  */
 public final class Footprint {
-    static final String DISK = "diskBytes";
+    /** The JSON field of the disk use. */
+    public static final String DISK = "diskBytes";
     static final String MEMORY = "memoryBytes";
 
     private static final Path SMAPS = Path.of("/proc/self/smaps");

@@ -1,10 +1,13 @@
 package io.cairn.bench.peers;
 
 import org.agrona.CloseHelper;
+import org.rocksdb.AbstractEventListener;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.CompactionJobInfo;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.FlushJobInfo;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.HyperClockCache;
 import org.rocksdb.Options;
@@ -19,7 +22,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
@@ -41,6 +48,35 @@ public final class RocksDatabase implements AutoCloseable {
     private final Path directory;
     private final WriteOptions writeOptions;
     private final RocksDB db;
+    private final AtomicLong flushes = new AtomicLong();
+    private final AtomicLong compactions = new AtomicLong();
+
+    /** Opens one kind of database: plain, with transactions, or with a time to live. */
+    @FunctionalInterface
+    public interface Opener {
+        RocksDB open(Options options, String directory) throws RocksDBException;
+    }
+
+    private static final class JobCounter extends AbstractEventListener {
+        private final AtomicLong flushes;
+        private final AtomicLong compactions;
+
+        JobCounter(final AtomicLong flushes, final AtomicLong compactions) {
+            super(EnabledEventCallback.ON_FLUSH_COMPLETED, EnabledEventCallback.ON_COMPACTION_COMPLETED);
+            this.flushes = flushes;
+            this.compactions = compactions;
+        }
+
+        @Override
+        public void onFlushCompleted(final RocksDB database, final FlushJobInfo job) {
+            flushes.incrementAndGet();
+        }
+
+        @Override
+        public void onCompactionCompleted(final RocksDB database, final CompactionJobInfo job) {
+            compactions.incrementAndGet();
+        }
+    }
 
     /**
      * Opens or creates a database without compression or a memory limit.
@@ -50,7 +86,7 @@ public final class RocksDatabase implements AutoCloseable {
      * @throws RocksDBException if the database cannot be opened.
      */
     public RocksDatabase(final Path directory, final boolean isSynced, final long stateBytes) throws RocksDBException {
-        this(directory, isSynced, stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION);
+        this(directory, isSynced, stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION, RocksDB::open);
     }
 
     /**
@@ -58,12 +94,13 @@ public final class RocksDatabase implements AutoCloseable {
      * manual advises.
      */
     public RocksDatabase(
-        final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax, final CompressionType compression)
-        throws RocksDBException {
+        final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax, final CompressionType compression,
+        final Opener opener) throws RocksDBException {
         RocksDB.loadLibrary();
         this.directory = directory;
         final Options options = owned(new Options())
             .setCreateIfMissing(true)
+            .setListeners(List.of(owned(new JobCounter(flushes, compactions))))
             .setWriteBufferSize(WRITE_BUFFER_BYTES)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors()))
             .setRecycleLogFileNum(isSynced ? RECYCLED_LOGS : 0)
@@ -82,7 +119,7 @@ public final class RocksDatabase implements AutoCloseable {
         }
         writeOptions = owned(new WriteOptions()).setSync(isSynced);
         try {
-            db = owned(RocksDB.open(options, directory.toString()));
+            db = owned(opener.open(options, directory.toString()));
         } catch (final RocksDBException ex) {
             close();
             throw ex;
@@ -106,6 +143,14 @@ public final class RocksDatabase implements AutoCloseable {
 
     public RocksDB db() {
         return db;
+    }
+
+    /** Returns the number of flushes, and then of compactions, since the database was opened. */
+    public Map<String, Long> backgroundWork() {
+        final Map<String, Long> counts = new LinkedHashMap<>();
+        counts.put("flushes", flushes.get());
+        counts.put("compactions", compactions.get());
+        return counts;
     }
 
     /** Returns the options to use for every measured write. */

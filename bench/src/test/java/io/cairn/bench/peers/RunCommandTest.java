@@ -112,6 +112,18 @@ final class RunCommandTest {
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +snapshot.rate +32m +48m")), out.toString());
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"queue|[cairn, rocksdb, lmdb]|{}", "sessions|[cairn, rocksdb]|{lmdb=LMDB has no times to live}"})
+    void shouldRunTheExamplesOnThePeersThatCan(final String name, final String measured, final String passedOver) throws IOException {
+        assertEquals(0, run(name + " --keys 300 --duration 50ms --warmup 0 --durability os --profile small --peers rocksdb,lmdb --runs 1 "
+            + "--no-timeline --json DIR/out.json"), err.toString());
+
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(measured, document.results().stream().map(result -> result.more().get(Result.VARIANT)).distinct().toList().toString());
+        assertEquals(passedOver, document.more().get("passedOver").toString());
+        assertTrue(out.toString().contains("warning: a run had fewer than two snapshots or flushes of cairn, rocksdb"), out.toString());
+    }
+
     /** The user's tables hold the very keys that the workload writes. */
     @Test
     @Timeout(240)

@@ -63,7 +63,9 @@ public final class WorkloadTurns implements TuneRun.Turns {
     /** Like {@link Questions#of}, but skips any setting that could only be measured with larger values than the workload writes. */
     public static List<Question> questions(
         final EffectiveConfiguration configuration, final Workload workload, final TunePlan plan, final int cores) {
-        final long putRate = Math.round(plan.rate() * workload.mix().share(Mix.Operation.PUT));
+        final Mix mix = workload.mix();
+        final long putRate = Math.round(plan.rate()
+            * (mix.share(Mix.Operation.PUT) + mix.share(Mix.Operation.TRANSACTION) + mix.share(Mix.Operation.BATCH) * workload.batchPuts()));
         final TunePlan puts = new TunePlan(
             putRate, plan.runs(), plan.durationNs(), plan.warmUpNs(), plan.compileNs(), plan.keys(), plan.valueBytes());
         return Questions.of(configuration, puts, cores).stream()

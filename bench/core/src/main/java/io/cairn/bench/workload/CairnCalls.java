@@ -4,8 +4,10 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -29,6 +31,45 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
         final WriteBatch batch = new WriteBatch();
         rows.forEach(row -> batch.put(table.id(), row.key(), row.value()));
         store.write(batch);
+    }
+
+    @Override
+    public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
+        if (timeToLive == null) {
+            table.put(key, value);
+        } else {
+            table.put(key, value, timeToLive);
+        }
+    }
+
+    @Override
+    public void putAll(final List<Row> rows, final Duration timeToLive) {
+        if (timeToLive == null) {
+            putAll(rows);
+        } else {
+            final WriteBatch batch = new WriteBatch();
+            rows.forEach(row -> batch.put(table.id(), row.key(), row.value(), timeToLive));
+            store.write(batch);
+        }
+    }
+
+    @Override
+    public byte[] replace(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return store.transaction(all -> {
+            final Transaction own = all.table(table);
+            final byte[] old = own.get(key);
+            if (old != null && timeToLive == null) {
+                own.put(key, value);
+            } else if (old != null) {
+                own.put(key, value, timeToLive);
+            }
+            return old;
+        });
+    }
+
+    @Override
+    public void delete(final byte[] key) {
+        table.delete(key);
     }
 
     @Override

@@ -7,11 +7,11 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The proportions of gets, scans and puts in a workload. Immutable. */
+/** The proportions of the operations in a workload. Immutable. */
 public final class Mix {
     /** The type of a call to the store. */
     public enum Operation {
-        GET(false), SCAN(false), PUT(true);
+        GET(false), SCAN(false), PUT(true), BATCH(true), TRANSACTION(true), DELETE(true);
 
         final TracedOperation traced;
 
@@ -34,8 +34,9 @@ public final class Mix {
     static Mix parse(final String text) {
         final int[] parts = new int[OPERATIONS.length];
         for (final Notation.Share share : Notation.shares(text, "get 95%, put 5%")) {
-            final String name = share.item().replaceFirst("s$", "");
-            Notation.require(name.matches("get|scan|put"), "expected get, scan or put, or several with percentages, such as get 95%, put 5%");
+            final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction");
+            Notation.require(Stream.of(OPERATIONS).map(Notation::word).anyMatch(name::equals),
+                "expected get, scan, put, batch, transaction or delete, or several with percentages, such as get 95%, put 5%");
             final int index = Notation.choice(name, OPERATIONS).ordinal();
             Notation.require(parts[index] == 0, name + " is named twice");
             parts[index] = share.parts();
@@ -62,6 +63,11 @@ public final class Mix {
     /** Returns the operation's share of all calls, from 0 to 1. */
     public double share(final Operation operation) {
         return (double) parts[operation.ordinal()] / Notation.WHOLE;
+    }
+
+    /** Returns the share of all calls that write, from 0 to 1. */
+    public double writeShare() {
+        return (double) operations().stream().filter(each -> each.traced.isWrite()).mapToInt(each -> parts[each.ordinal()]).sum() / Notation.WHOLE;
     }
 
     @Override

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Parses and formats the numbers in a workload file. Malformed, ambiguous or out-of-range text causes an {@link IllegalArgumentException} whose
- * message explains the expected form.
+ * message explains the expected form. Every size and duration with a unit of a configuration file is accepted.
  */
 final class Notation {
     /** The value of 100 %. Shares are counted in hundredths of a percent. */
@@ -27,15 +27,19 @@ final class Notation {
     private static final Pattern SHARE_LAST = Pattern.compile("(.*?)[ :=(]+(\\d{1,3}(?:\\.\\d{1,2})?) ?%\\)?");
     private static final Pattern SHARE_FIRST = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,2})?) ?%[ :=]*(.+)");
     private static final Map<String, Long> COUNTS = Map.of("", 1L, "k", 1_000L, "m", 1_000_000L);
-    private static final Map<String, Long> SIZES = Map.of(
-        "", 1L, "b", 1L, "byte", 1L, "bytes", 1L, "k", 1L << 10, "kb", 1L << 10, "kib", 1L << 10, "m", 1L << 20, "mb", 1L << 20, "mib", 1L << 20);
+    private static final Map<String, Long> SIZES = Map.ofEntries(
+        Map.entry("", 1L), Map.entry("b", 1L), Map.entry("byte", 1L), Map.entry("bytes", 1L),
+        Map.entry("k", 1L << 10), Map.entry("kb", 1L << 10), Map.entry("kib", 1L << 10),
+        Map.entry("m", 1L << 20), Map.entry("mb", 1L << 20), Map.entry("mib", 1L << 20),
+        Map.entry("g", 1L << 30), Map.entry("gb", 1L << 30), Map.entry("gib", 1L << 30));
     private static final long MS = 1_000_000;
     private static final long S = 1_000 * MS;
     private static final Map<String, Long> DURATIONS = Map.ofEntries(
         Map.entry("ns", 1L), Map.entry("us", 1_000L), Map.entry("ms", MS),
         Map.entry("s", S), Map.entry("sec", S), Map.entry("second", S), Map.entry("seconds", S),
-        Map.entry("min", 60 * S), Map.entry("minute", 60 * S), Map.entry("minutes", 60 * S),
-        Map.entry("h", 3_600 * S), Map.entry("hour", 3_600 * S), Map.entry("hours", 3_600 * S));
+        Map.entry("m", 60 * S), Map.entry("min", 60 * S), Map.entry("minute", 60 * S), Map.entry("minutes", 60 * S),
+        Map.entry("h", 3_600 * S), Map.entry("hour", 3_600 * S), Map.entry("hours", 3_600 * S),
+        Map.entry("d", 86_400 * S), Map.entry("day", 86_400 * S), Map.entry("days", 86_400 * S));
 
     private Notation() {
     }
@@ -53,12 +57,24 @@ final class Notation {
         return within(quantity(plain, COUNTS, "a whole number, such as 16, 4000, 50k or 1m"), min, max, Figures::count);
     }
 
-    static int sizeBytes(final String text, final int min, final int max) {
+    private static int sizeBytes(final String text, final int min, final int max) {
         return (int) within(quantity(text, SIZES, "a number of bytes, such as 100, 1500 or 4k"), min, max, Figures::bytes);
     }
 
+    /** Parses one size or a range of sizes, and returns its two ends in bytes. */
+    static int[] sizeRange(final String text, final int min, final int max) {
+        final String[] ends = text.split(" ?(-|–|\\.\\.|to) ?", 2);
+        final int minBytes = sizeBytes(ends[0], min, max);
+        final int maxBytes = sizeBytes(ends[ends.length - 1], min, max);
+        require(minBytes <= maxBytes, "write the smaller size of a range first");
+        // Reject "16-64k" as ambiguous, because the unit might or might not apply to both ends.
+        require(!ends[0].matches("\\d+") || !ends[ends.length - 1].matches(".*[km]i?b?"),
+            "give both ends of the range a unit, such as 16b-64k or 16k-64k");
+        return new int[] {minBytes, maxBytes};
+    }
+
     static long durationNs(final String text, final long minNs, final long maxNs) {
-        final BigDecimal ns = "0".equals(text) ? BigDecimal.ZERO : quantity(text, DURATIONS, "a time with its unit, such as 500ms, 10s, 2min or 1h");
+        final BigDecimal ns = "0".equals(text) ? BigDecimal.ZERO : quantity(text, DURATIONS, "a time with its unit, such as 500ms, 10s, 5m or 1h");
         return within(ns, minNs, maxNs, bound -> duration((long) bound));
     }
 

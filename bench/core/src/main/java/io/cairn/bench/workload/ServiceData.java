@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 
 /**
  * Generates a workload's keys and values. Keys are text of 30 to 34 bytes with shared prefixes, such as {@code tenant/2a/user/9e3779b1/profile}, and
- * consecutive key numbers are scattered over the key space.
+ * consecutive key numbers are scattered over the key space. A workload may ask for {@link SizedKeys} instead.
  *
  * <p>Every read can be validated: a random value starts with its key number and ends with its own length, and a JSON value has the key number as its
  * id. Each thread needs its own instance.
  */
 public final class ServiceData {
-    /** Maximum length of a generated key. */
+    /** Maximum length of a key of the service workload. */
     public static final int KEY_BYTES_MAX = 34;
     /** Mean combined length of a key and its value in the service workload. */
     public static final int ENTRY_BYTES = 360;
@@ -33,6 +33,8 @@ public final class ServiceData {
 
     private final byte[][] keys = Stream.of("orders", "profile", "addresses", "last-login")
         .map(kind -> ("tenant/00/user/00000000/" + kind).getBytes(StandardCharsets.US_ASCII)).toArray(byte[][]::new);
+    /** Generates the keys; null for those of the service workload. */
+    private final SizedKeys sizedKeys;
     private final byte[] scratch;
     private final ValueSizes sizes;
     private final SplittableRandom random;
@@ -41,10 +43,11 @@ public final class ServiceData {
 
     /** Creates a generator with the value sizes of the service workload. */
     public ServiceData(final long seed, final boolean isJson) {
-        this(seed, ValueSizes.SERVICE, isJson);
+        this(seed, ValueSizes.SERVICE, isJson, null);
     }
 
-    ServiceData(final long seed, final ValueSizes sizes, final boolean isJson) {
+    ServiceData(final long seed, final ValueSizes sizes, final boolean isJson, final SizedKeys sizedKeys) {
+        this.sizedKeys = sizedKeys;
         this.sizes = sizes;
         scratch = new byte[sizes.boundBytes()];
         random = new SplittableRandom(seed);
@@ -55,11 +58,14 @@ public final class ServiceData {
      * Returns the key for a number, in an array that is valid until the next call. Keys are computed because a lookup table would add cache misses to
      * every operation.
      */
-    public byte[] key(final int number) {
+    public byte[] key(final long number) {
+        if (sizedKeys != null) {
+            return sizedKeys.key(number);
+        }
         final long mixed = KeyBytes.mix(number);
         final byte[] key = keys[(int) (mixed >>> 62)];
         putHex(key, TENANT_OFFSET, 2, (int) mixed);
-        putHex(key, USER_OFFSET, 8, number * SCATTER);
+        putHex(key, USER_OFFSET, 8, (int) number * SCATTER);
         return key;
     }
 

@@ -5,6 +5,8 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.status.CounterSample;
+import io.cairn.engine.status.EngineCounter;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
@@ -48,6 +50,12 @@ public final class SharedCairn implements SharedStore {
     /** Returns the engine, or null if the store is not open. */
     public StorageEngine engine() {
         return engine;
+    }
+
+    @Override
+    public Map<String, Long> backgroundWork() {
+        return Map.of("snapshots",
+            engine.status().counters().stream().filter(sample -> sample.counter() == EngineCounter.SNAPSHOTS).mapToLong(CounterSample::value).sum());
     }
 
     @Override

@@ -3,7 +3,9 @@ package io.cairn.bench.workload;
 import io.cairn.engine.client.KeyValueTable.Row;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -18,8 +20,40 @@ public interface SharedStore {
 
         void put(byte[] key, byte[] value) throws Exception;
 
+        /** Writes a key that expires, or never does if {@code timeToLive} is null. */
+        default void put(final byte[] key, final byte[] value, final Duration timeToLive) throws Exception {
+            requireNoExpiry(timeToLive);
+            put(key, value);
+        }
+
         /** Writes the rows in one atomic batch. */
         void putAll(List<Row> rows) throws Exception;
+
+        /** Writes rows in one atomic batch. They expire, unless {@code timeToLive} is null. */
+        default void putAll(final List<Row> rows, final Duration timeToLive) throws Exception {
+            requireNoExpiry(timeToLive);
+            putAll(rows);
+        }
+
+        private static void requireNoExpiry(final Duration timeToLive) {
+            if (timeToLive != null) {
+                throw new UnsupportedOperationException("the store has no times to live");
+            }
+        }
+
+        /**
+         * Reads a key and, if it is present, overwrites it, in one transaction that is retried after a conflict.
+         *
+         * @param timeToLive that of the new value, or null.
+         * @return the value that was read, or null.
+         */
+        default byte[] replace(final byte[] key, final byte[] value, final Duration timeToLive) throws Exception {
+            throw new UnsupportedOperationException("the store has no transactions");
+        }
+
+        default void delete(final byte[] key) throws Exception {
+            deleteAll(List.of(key));
+        }
 
         /** Deletes keys in one atomic batch. */
         void deleteAll(List<byte[]> keys) throws Exception;
@@ -50,6 +84,11 @@ public interface SharedStore {
 
     /** Creates a client. Must be called by the thread that will use it. */
     Client newClient();
+
+    /** Returns how often the open store has done each kind of background work, with the kind that writes cause first. Any thread may call this. */
+    default Map<String, Long> backgroundWork() {
+        return Map.of();
+    }
 
     /** Performs the maintenance that the product recommends after a bulk load. */
     default void finishLoad() throws Exception {

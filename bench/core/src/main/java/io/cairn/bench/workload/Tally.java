@@ -10,6 +10,8 @@ final class Tally {
     long completed;
     /** Number of calls that were due but never made, because the store could not keep up. */
     long unsent;
+    /** Number of reads that found their key absent. */
+    long missed;
 
     /**
      * Records one call. A call that completes after the measured duration counts towards latency, so that starvation is visible, but not towards the
@@ -28,6 +30,7 @@ final class Tally {
     void add(final Tally other) {
         latencies.add(other.latencies);
         completed += other.completed;
+        missed += other.missed;
         unsent += other.unsent;
     }
 }

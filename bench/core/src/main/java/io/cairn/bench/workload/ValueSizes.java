@@ -28,15 +28,9 @@ public final class ValueSizes {
     static ValueSizes parse(final String text) {
         final List<Range> ranges = new ArrayList<>();
         for (final Notation.Share share : Notation.shares(text, "100 90%, 1000-4000 10%")) {
-            final String[] ends = share.item().split(" ?(-|–|\\.\\.|to) ?", 2);
-            final int minBytes = Notation.sizeBytes(ends[0], BYTES_MIN, BYTES_MAX);
-            final int maxBytes = Notation.sizeBytes(ends[ends.length - 1], BYTES_MIN, BYTES_MAX);
-            Notation.require(minBytes <= maxBytes, "write the smaller size of a range first");
-            // Reject "16-64k" as ambiguous, because the unit might or might not apply to both ends.
-            Notation.require(!ends[0].matches("\\d+") || !ends[ends.length - 1].matches(".*[km]i?b?"),
-                "give both ends of the range a unit, such as 16b-64k or 16k-64k");
+            final int[] ends = Notation.sizeRange(share.item(), BYTES_MIN, BYTES_MAX);
             if (share.parts() > 0) {
-                ranges.add(new Range(minBytes, maxBytes, share.parts()));
+                ranges.add(new Range(ends[0], ends[1], share.parts()));
             }
         }
         return new ValueSizes(ranges.toArray(Range[]::new));

@@ -3,6 +3,7 @@ package io.cairn.bench.workload;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.engine.config.Durability;
 
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -17,11 +18,14 @@ public final class Workload {
     public static final int THREADS_MAX = 1_024;
 
     static final List<String> KEYS = List.of(
-        "keys", "value.size", "value.kind", "distribution", "mix", "scan.rows", "threads", "writers", "rate", "duration", "warmup", "durability");
+        "keys", "key.size", "key.order", "value.size", "value.kind", "distribution", "mix", "scan.rows", "batch.size", "ttl",
+        "threads", "writers", "rate", "duration", "warmup", "durability");
 
     private static final int KEYS_MAX = 2_000_000_000;
     private static final int RATE_MAX = 10_000_000;
-    private static final int SCAN_ROWS_MAX = 10_000;
+    private static final int ROWS_MAX = 10_000;
+    private static final int ASCENDING_KEY_BYTES = 32;
+    private static final long TIME_TO_LIVE_NS_MAX = TimeUnit.DAYS.toNanos(365);
     private static final long DURATION_NS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long DURATION_NS_MAX = TimeUnit.HOURS.toNanos(24);
     private static final long DEFAULT_WARM_UP_NS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -30,13 +34,26 @@ public final class Workload {
         RANDOM, JSON
     }
 
+    private enum KeyOrder {
+        SCATTERED, ASCENDING
+    }
+
+    private enum Access {
+        UNIFORM, ZIPFIAN, SEQUENTIAL, OLDEST
+    }
+
     private final String name;
     private int keys = 1_000_000;
+    /** The shortest and longest key, or null for the default. */
+    private int[] keyBytes;
+    private KeyOrder keyOrder = KeyOrder.SCATTERED;
     private ValueSizes valueSizes = ValueSizes.SERVICE;
     private ValueKind valueKind = ValueKind.RANDOM;
-    private KeyChooser.Distribution distribution = KeyChooser.Distribution.UNIFORM;
+    private Access distribution = Access.UNIFORM;
     private Mix mix = Mix.parse("get");
     private int scanRows = 50;
+    private int batchPuts = 10;
+    private long timeToLiveNs;
     private List<Integer> threads = List.of(1);
     private int writers;
     private long rate;
@@ -52,11 +69,15 @@ public final class Workload {
     private Workload(final Workload other) {
         name = other.name;
         keys = other.keys;
+        keyBytes = other.keyBytes;
+        keyOrder = other.keyOrder;
         valueSizes = other.valueSizes;
         valueKind = other.valueKind;
         distribution = other.distribution;
         mix = other.mix;
         scanRows = other.scanRows;
+        batchPuts = other.batchPuts;
+        timeToLiveNs = other.timeToLiveNs;
         threads = other.threads;
         writers = other.writers;
         rate = other.rate;
@@ -91,11 +112,15 @@ public final class Workload {
     private void set(final String key, final String text) {
         switch (key) {
             case "keys" -> keys = (int) Notation.count(text, 1, KEYS_MAX);
+            case "key.size" -> keyBytes = Notation.sizeRange(text, SizedKeys.DIGITS, SizedKeys.BYTES_MAX);
+            case "key.order" -> keyOrder = Notation.choice(text, KeyOrder.values());
             case "value.size" -> valueSizes = ValueSizes.parse(text);
             case "value.kind" -> valueKind = Notation.choice(text, ValueKind.values());
-            case "distribution" -> distribution = Notation.choice(text, KeyChooser.Distribution.values());
+            case "distribution" -> distribution = Notation.choice(text, Access.values());
             case "mix" -> mix = Mix.parse(text);
-            case "scan.rows" -> scanRows = (int) Notation.count(text, 1, SCAN_ROWS_MAX);
+            case "scan.rows" -> scanRows = (int) Notation.count(text, 1, ROWS_MAX);
+            case "batch.size" -> batchPuts = (int) Notation.count(text, 1, ROWS_MAX);
+            case "ttl" -> timeToLiveNs = text.matches("none|0 ?[a-z]*") ? 0 : Notation.durationNs(text, DURATION_NS_MIN, TIME_TO_LIVE_NS_MAX);
             case "threads" -> threads = parseThreads(text);
             case "writers" -> writers = (int) Notation.count(text, 0, THREADS_MAX);
             case "rate" -> rate = parseRate(text);
@@ -126,12 +151,24 @@ public final class Workload {
     public Map<String, String> settings() {
         final Map<String, String> settings = new LinkedHashMap<>();
         settings.put("keys", String.valueOf(keys));
+        if (keyBytes != null) {
+            settings.put("key.size", keyBytes[0] + (keyBytes[0] == keyBytes[1] ? "" : "-" + keyBytes[1]));
+        }
+        if (isAscending()) {
+            settings.put("key.order", Notation.word(keyOrder));
+        }
         settings.put("value.size", valueSizes.toString());
         settings.put("value.kind", Notation.word(valueKind));
         settings.put("distribution", Notation.word(distribution));
         settings.put("mix", mix.toString());
         if (mix.share(Mix.Operation.SCAN) > 0) {
             settings.put("scan.rows", String.valueOf(scanRows));
+        }
+        if (mix.share(Mix.Operation.BATCH) > 0) {
+            settings.put("batch.size", String.valueOf(batchPuts));
+        }
+        if (timeToLiveNs > 0) {
+            settings.put("ttl", Notation.duration(timeToLiveNs));
         }
         settings.put("threads", threads.stream().map(String::valueOf).collect(Collectors.joining(", ")));
         if (writers > 0) {
@@ -161,16 +198,51 @@ public final class Workload {
 
     /** Returns the approximate total size of all keys and values. */
     public long stateBytes() {
-        return (long) keys * (ServiceData.KEY_BYTES_MAX + valueSizes.meanBytes());
+        return (long) keys * (keyBytesMax() + valueSizes.meanBytes());
     }
 
     /** Creates a key and value generator for one thread. */
     public ServiceData newData(final long seed) {
-        return new ServiceData(seed, valueSizes, valueKind == ValueKind.JSON);
+        return new ServiceData(seed, valueSizes, valueKind == ValueKind.JSON, newKeys());
+    }
+
+    /** Creates a key generator for one thread, or returns null for the keys of the service workload. */
+    SizedKeys newKeys() {
+        if (keyBytes == null) {
+            return isAscending() ? new SizedKeys(ASCENDING_KEY_BYTES, ASCENDING_KEY_BYTES, true) : null;
+        }
+        return new SizedKeys(keyBytes[0], keyBytes[1], isAscending());
+    }
+
+    /** Returns an upper bound on the length of a key. */
+    public int keyBytesMax() {
+        return keyBytes == null ? ServiceData.KEY_BYTES_MAX : keyBytes[1];
+    }
+
+    boolean isAscending() {
+        return keyOrder == KeyOrder.ASCENDING;
+    }
+
+    boolean readsOldest() {
+        return distribution == Access.OLDEST;
+    }
+
+    /** Returns true if keys are deleted or expire. */
+    boolean removesKeys() {
+        return timeToLiveNs > 0 || mix.share(Mix.Operation.DELETE) > 0;
+    }
+
+    /** Returns the time to live of every write, or null if keys do not expire. */
+    public Duration timeToLive() {
+        return timeToLiveNs == 0 ? null : Duration.ofNanos(timeToLiveNs);
+    }
+
+    public int batchPuts() {
+        return batchPuts;
     }
 
     KeyChooser.Distribution distribution() {
-        return distribution;
+        return readsOldest() ? KeyChooser.Distribution.UNIFORM : KeyChooser.Distribution.valueOf(distribution.name());
     }
 
     public Mix mix() {
@@ -192,7 +264,7 @@ public final class Workload {
     }
 
     public boolean hasWrites() {
-        return writers > 0 || mix.share(Mix.Operation.PUT) > 0;
+        return writers > 0 || mix.writeShare() > 0;
     }
 
     /** Returns the total calls per second of the threads that run the mix, or 0 for a closed loop. */
@@ -202,7 +274,7 @@ public final class Workload {
 
     /** Returns how many of the calls per second of the {@link #rate} are writes. */
     public long writeRate() {
-        return (long) Math.ceil(rate * mix.share(Mix.Operation.PUT));
+        return (long) Math.ceil(rate * mix.writeShare());
     }
 
     public long durationNs() {

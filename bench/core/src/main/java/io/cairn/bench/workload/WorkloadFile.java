@@ -23,7 +23,8 @@ public final class WorkloadFile {
     /** The workloads of the service suite, in execution order. */
     public static final List<String> SERVICE = List.of("get", "scan", "beside-writer", "put-fsync", "mix-fsync", "mix", "put");
     /** The names of all built-in workloads. */
-    public static final List<String> BUILT_IN = Stream.concat(Stream.of("tail-fsync", "tail"), SERVICE.stream()).toList();
+    public static final List<String> BUILT_IN =
+        Stream.concat(Stream.of("tail-fsync", "tail", "queue", "sessions"), SERVICE.stream()).toList();
 
     private static final Pattern COMMENT = Pattern.compile("^ ?[!;].*|(#|//).*");
     private static final Pattern QUOTED = Pattern.compile("[\"'“‘](.*)[\"'”’]");
@@ -86,6 +87,8 @@ public final class WorkloadFile {
             }
         }
         Notation.require(lineOfKey.containsKey("mix"), name + " has no mix: add a line such as 'mix = get 95%, put 5%'");
+        Notation.require(!workload.readsOldest() || workload.isAscending(),
+            name + ", line " + lineOfKey.get("distribution") + ": only ascending keys have an oldest one; add 'key.order = ascending'");
         return workload;
     }
 

@@ -2,6 +2,7 @@ package io.cairn.bench.workload;
 
 import io.cairn.engine.client.KeyValueTable.Row;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,7 +16,7 @@ public final class WorkloadLoader {
     private WorkloadLoader() {
     }
 
-    /** Writes every key once, in batches. */
+    /** Writes every key once, in batches. Times to live are spread evenly up to the workload's, as in a store that has been in use. */
     public static void load(final SharedStore store, final Workload workload, final long seed) throws Exception {
         final ServiceData data = workload.newData(seed);
         try (SharedStore.Client client = store.newClient()) {
@@ -24,29 +25,34 @@ public final class WorkloadLoader {
             for (int number = 0; number < workload.keys(); number++) {
                 final Row row = new Row(data.key(number).clone(), data.value(number));
                 if (rows.size() == BATCH_ROWS_MAX || !rows.isEmpty() && batchBytes + row.value().length > BATCH_BYTES_MAX) {
-                    client.putAll(rows);
+                    client.putAll(rows, timeLeft(workload, number));
                     rows.clear();
                     batchBytes = 0;
                 }
                 rows.add(row);
                 batchBytes += row.value().length;
             }
-            client.putAll(rows);
+            client.putAll(rows, workload.timeToLive());
         }
-        store.finishLoad();
     }
 
-    /** Scans the entire store to warm its caches, and throws unless the scan finds the expected number of keys. */
+    private static Duration timeLeft(final Workload workload, final int loadedKeys) {
+        final Duration full = workload.timeToLive();
+        return full == null ? null : Duration.ofMillis(1 + (long) ((full.toMillis() - 1.0) * loadedKeys / workload.keys()));
+    }
+
+    /** Scans the entire store to warm its caches, and throws if it has the wrong number of keys for a workload that never changes it. */
     public static void readAll(final SharedStore store, final Workload workload) throws Exception {
+        final boolean isFixed = !workload.removesKeys() && !workload.isAscending();
         final int pageRows = Math.min(BATCH_ROWS_MAX, PAGE_BYTES_MAX / workload.valueSizes().boundBytes());
         try (SharedStore.Client client = store.newClient()) {
             List<Row> rows = client.scan(new byte[1], pageRows);
             long count = rows.size();
-            while (rows.size() == pageRows && count <= workload.keys()) {
+            while (rows.size() == pageRows && (!isFixed || count <= workload.keys())) {
                 rows = client.scan(rows.get(pageRows - 1).key(), pageRows);
                 count += rows.size() - 1;
             }
-            if (count != workload.keys()) {
+            if (isFixed && count != workload.keys()) {
                 throw new IllegalStateException("a scan found " + count + " keys instead of " + workload.keys());
             }
         }

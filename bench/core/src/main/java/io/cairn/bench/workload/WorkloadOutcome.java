@@ -18,6 +18,8 @@ public final class WorkloadOutcome {
     public static final String TIMER_DELAY = "timerDelayNs";
     /** Result field at a fixed rate: the number of calls that were due but never made. */
     public static final String UNSENT = "unsent";
+    /** Result field where keys come and go: the number of reads that found their key absent. */
+    public static final String MISSED = "missed";
 
     final Map<Mix.Operation, Tally> tallies = new EnumMap<>(Mix.Operation.class);
     final Tally writerPuts = new Tally();
@@ -32,10 +34,10 @@ public final class WorkloadOutcome {
     private final int threads;
     private long durationNs;
 
-    WorkloadOutcome(final Workload workload, final int threads) {
+    WorkloadOutcome(final Workload workload, final int threads, final long durationNs) {
         this.workload = workload;
         this.threads = threads;
-        durationNs = workload.durationNs();
+        this.durationNs = durationNs;
         workload.mix().operations().forEach(operation -> tallies.put(operation, new Tally()));
     }
 
@@ -50,6 +52,11 @@ public final class WorkloadOutcome {
         elapsedNs += other.elapsedNs;
         durationNs += other.durationNs;
         return this;
+    }
+
+    /** Returns the length of the measurement. */
+    public long durationNs() {
+        return durationNs;
     }
 
     /** Returns the latency over time, with one trace per thread that ran the mix. */
@@ -87,7 +94,11 @@ public final class WorkloadOutcome {
     }
 
     private String name(final Mix.Operation operation) {
-        return operation == Mix.Operation.SCAN ? "scan of " + workload.scanRows() : Notation.word(operation);
+        return switch (operation) {
+            case SCAN -> "scan of " + workload.scanRows();
+            case BATCH -> "batch of " + workload.batchPuts();
+            default -> Notation.word(operation);
+        };
     }
 
     private Result result(final String operation, final String mode, final double shareOfRate, final Tally tally, final Map<String, Object> fields) {
@@ -96,6 +107,9 @@ public final class WorkloadOutcome {
         more.put("threads", threads);
         more.put(Summary.CORES, cores());
         more.put(Result.COMPILER_CORES, (double) compilerNs / Math.max(1, elapsedNs));
+        if (workload.removesKeys() || workload.isAscending()) {
+            more.put(MISSED, tally.missed);
+        }
         if (isPaced) {
             more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));
             more.put(UNSENT, tally.unsent);

@@ -6,7 +6,6 @@ import io.cairn.bench.load.CompilerTime;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.timeline.LatencyTrace;
-import io.cairn.engine.client.KeyValueTable.Row;
 import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
@@ -19,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -52,8 +52,17 @@ public final class WorkloadRunner {
     private final LongConsumer sleep;
     private final Function<SplittableRandom, IntSupplier> choosers;
     private final CountDownLatch ready;
+    private final KeyNumbers numbers;
+    private final Caller[] callers;
+    private final List<Thread> running = new ArrayList<>();
+    private final CompilerTime compilers = new CompilerTime();
+    private final LongAdder scheduledCalls = new LongAdder();
+    private final LongAdder scheduledBytes = new LongAdder();
+    private final CountDownLatch warm = new CountDownLatch(1);
     private final CountDownLatch started = new CountDownLatch(1);
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
+    private volatile boolean isStopped;
+    private long childrenBeforeNs;
     /** Written before the {@link #started} latch is released, which publishes it to the caller threads. */
     private long startNs;
     private long endNs;
@@ -70,6 +79,8 @@ public final class WorkloadRunner {
         this.sleep = sleep;
         choosers = KeyChooser.perThread(workload.distribution(), workload.keys());
         ready = new CountDownLatch(threads + workload.writers());
+        callers = new Caller[threads + workload.writers()];
+        numbers = KeyNumbers.find(store, workload);
     }
 
     /**
@@ -81,14 +92,17 @@ public final class WorkloadRunner {
      */
     public static WorkloadOutcome run(final SharedStore store, final Workload workload, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
-        return new WorkloadRunner(store, workload, threads, SystemNanoClock.INSTANCE, LockSupport::parkNanos).run(seeds);
+        return start(store, workload, threads, seeds).finish();
     }
 
-    WorkloadOutcome run(final SplittableRandom seeds) throws InterruptedException {
-        final Caller[] callers = new Caller[threads + workload.writers()];
-        final List<Thread> running = new ArrayList<>();
-        final CompilerTime compilers = new CompilerTime();
-        final long childrenBeforeNs = compilers.childrenNs();
+    /** Like {@link #run}, but returns when the warm-up is over. The same thread must then call {@link #finish} or {@link #stop}. */
+    public static WorkloadRunner start(final SharedStore store, final Workload workload, final int threads, final SplittableRandom seeds)
+        throws InterruptedException {
+        return new WorkloadRunner(store, workload, threads, SystemNanoClock.INSTANCE, LockSupport::parkNanos).start(seeds);
+    }
+
+    WorkloadRunner start(final SplittableRandom seeds) throws InterruptedException {
+        childrenBeforeNs = compilers.childrenNs();
         try {
             for (int i = 0; i < callers.length; i++) {
                 final int index = i;
@@ -105,20 +119,68 @@ public final class WorkloadRunner {
             startNs = clock.nanoTime() + workload.warmUpNs();
             endNs = startNs + workload.durationNs();
             started.countDown();
-            join(running, workload.warmUpNs() + workload.durationNs());
+            if (!warm.await(workload.warmUpNs() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS), TimeUnit.NANOSECONDS)) {
+                failure.compareAndSet(null, new TimeoutException("a call did not return within " + TIMEOUT_SECONDS + " s"));
+            }
         } catch (final InterruptedException | OutOfMemoryError ex) {
-            // Stop the caller threads before rethrowing, because the store is about to be closed.
-            failure.compareAndSet(null, ex);
-            started.countDown();
-            join(running, 0);
+            abort(ex);
             throw ex;
         }
+        return this;
+    }
+
+    /** Stops the caller threads before a failure is rethrown, because the store is about to be closed. */
+    private void abort(final Throwable cause) throws InterruptedException {
+        failure.compareAndSet(null, cause);
+        started.countDown();
+        join(0);
+    }
+
+    /** Returns the number of calls made so far at a fixed rate, and throws if one has failed. */
+    public long calls() {
+        requireSuccess();
+        return scheduledCalls.sum();
+    }
+
+    /** Returns the total length of the keys and values of the puts among the {@link #calls}. */
+    public long bytesPut() {
+        requireSuccess();
+        return scheduledBytes.sum();
+    }
+
+    private void requireSuccess() {
         if (failure.get() != null) {
             throw new IllegalStateException("a call failed: " + failure.get(), failure.get());
         }
+    }
+
+    private boolean isOver() {
+        return isStopped || failure.get() != null;
+    }
+
+    /** Ends the measurement early, and then acts like {@link #finish}. Calls that are overdue are left out. */
+    public WorkloadOutcome stop() throws InterruptedException {
+        isStopped = true;
+        running.forEach(LockSupport::unpark);
+        return finish();
+    }
+
+    /**
+     * Waits for the end of the measurement.
+     *
+     * @throws IllegalStateException if a call failed, returned a wrong result or hangs.
+     */
+    public WorkloadOutcome finish() throws InterruptedException {
+        try {
+            join(isOver() ? 0 : workload.durationNs());
+        } catch (final InterruptedException ex) {
+            abort(ex);
+            throw ex;
+        }
+        requireSuccess();
         final long processorNs = SYSTEM.getProcessCpuTime() - processorBeforeNs;
         final long elapsedNs = clock.nanoTime() - sampledNs;
-        final WorkloadOutcome outcome = new WorkloadOutcome(workload, threads);
+        final WorkloadOutcome outcome = new WorkloadOutcome(workload, threads, isStopped ? elapsedNs : workload.durationNs());
         outcome.processorNs = processorNs;
         // The compilers of member processes are read only before and after the load, so their time includes the warm-up.
         final double recordedShare = (double) elapsedNs / Math.max(1, elapsedNs + workload.warmUpNs());
@@ -128,7 +190,7 @@ public final class WorkloadRunner {
         return outcome;
     }
 
-    private void join(final List<Thread> running, final long expectedNs) throws InterruptedException {
+    private void join(final long expectedNs) throws InterruptedException {
         final long deadlineNs = System.nanoTime() + expectedNs + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         for (final Thread thread : running) {
             TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNs - System.nanoTime());
@@ -155,6 +217,10 @@ public final class WorkloadRunner {
             failure.compareAndSet(null, ex);
             ready.countDown();
             return null;
+        } finally {
+            if (index == 0) {
+                warm.countDown();
+            }
         }
     }
 
@@ -169,28 +235,20 @@ public final class WorkloadRunner {
         private final int index;
         private final boolean isWriter;
         private final Mix mix;
-        private final SharedStore.Client client;
+        private final WorkloadCalls calls;
         private final SplittableRandom random;
-        private final ServiceData data;
-        private final IntSupplier chooser;
         private final Tally[] tallies = new Tally[Mix.Operation.values().length];
         private final Histogram timerDelays = new Histogram(LatencyRecorder.HIGHEST_NS, 2);
         private final LatencyTrace trace = new LatencyTrace();
         private long allocatedBytes;
-        // The operation of the next call. The following fields hold its arguments.
-        private Mix.Operation operation;
-        private int number;
-        private byte[] key;
-        private byte[] value;
+        private boolean isMissed;
 
         Caller(final int index, final long seed, final SharedStore.Client client) {
             this.index = index;
-            this.client = client;
             isWriter = index >= threads;
             mix = isWriter ? PUTS : workload.mix();
             random = new SplittableRandom(seed);
-            data = workload.newData(random.nextLong());
-            chooser = choosers.apply(random);
+            calls = new WorkloadCalls(workload, client, numbers, choosers.apply(random), random.nextLong());
             mix.operations().forEach(each -> tallies[each.ordinal()] = new Tally());
         }
 
@@ -204,6 +262,7 @@ public final class WorkloadRunner {
             }
             if (index == 0) {
                 sampleProcessor();
+                warm.countDown();
             }
             final long before = THREADS.getCurrentThreadAllocatedBytes();
             if (isPaced) {
@@ -224,7 +283,7 @@ public final class WorkloadRunner {
                 if (nowNs - startNs >= 0) {
                     record(beforeNs, nowNs);
                 }
-            } while (nowNs - deadlineNs < 0 && failure.get() == null);
+            } while (nowNs - deadlineNs < 0 && !isOver());
         }
 
         /**
@@ -237,10 +296,12 @@ public final class WorkloadRunner {
                 final long dueNs = originNs + offsetNs(call);
                 prepare();
                 final long delayNs = sleepUntil(dueNs);
-                if (failure.get() != null) {
+                if (isOver()) {
                     break;
                 }
                 nowNs = execute();
+                scheduledCalls.increment();
+                scheduledBytes.add(calls.putBytes());
                 if (dueNs - startNs >= 0) {
                     record(dueNs, nowNs);
                     if (delayNs >= 0) {
@@ -263,7 +324,7 @@ public final class WorkloadRunner {
             if (earlyNs <= 0) {
                 return -1;
             }
-            while (earlyNs > 0 && failure.get() == null) {
+            while (earlyNs > 0 && !isOver()) {
                 sleep.accept(Math.min(earlyNs, SLEEP_NS_MAX));
                 earlyNs = timeNs - clock.nanoTime();
             }
@@ -273,8 +334,8 @@ public final class WorkloadRunner {
         /** Records each call that was never made with the time that it has waited so far. Omitting these calls would flatter an overloaded store. */
         private void recordUnsent(final long firstCall) {
             final long nowNs = clock.nanoTime();
-            final long calls = (long) Math.ceil((double) workload.durationNs() * workload.rate() / 1e9);
-            final long unsent = failure.get() != null ? 0 : (calls - firstCall + threads - 1) / threads;
+            final long due = (long) Math.ceil((double) workload.durationNs() * workload.rate() / 1e9);
+            final long unsent = isOver() ? 0 : (due - firstCall + threads - 1) / threads;
             final long step = 1 + unsent / UNSENT_STEPS_MAX;
             for (long i = 0; i < unsent; i += step) {
                 final long waitNs = Math.max(0, nowNs - startNs - offsetNs(firstCall + i * threads));
@@ -283,28 +344,20 @@ public final class WorkloadRunner {
         }
 
         private void prepare() {
-            number = chooser.getAsInt();
-            key = data.key(number);
-            operation = mix.draw(random);
-            value = operation == Mix.Operation.PUT ? data.value(number) : null;
+            calls.prepare(mix.draw(random));
         }
 
         /** Makes the prepared call, validates its result, and returns the completion time. */
         private long execute() throws Exception {
-            if (operation == Mix.Operation.PUT) {
-                client.put(key, value);
-            } else if (operation == Mix.Operation.SCAN) {
-                final List<Row> rows = client.scan(key, workload.scanRows());
-                data.check(number, rows.isEmpty() ? null : rows.get(0).value());
-            } else {
-                data.check(number, client.get(key));
-            }
+            isMissed = !calls.execute();
             return clock.nanoTime();
         }
 
         private void record(final long fromNs, final long toNs) {
-            tallies[operation.ordinal()].record(toNs - fromNs, toNs - endNs < 0);
-            trace.record(operation.traced, fromNs, toNs);
+            final Tally tally = tallies[calls.operation().ordinal()];
+            tally.record(toNs - fromNs, toNs - endNs < 0);
+            tally.missed += isMissed ? 1 : 0;
+            trace.record(calls.operation().traced, fromNs, toNs);
         }
 
         void addTo(final WorkloadOutcome outcome) {

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 import java.io.IOException;
@@ -128,6 +129,15 @@ final class TuneCommandTest {
         assertEquals(code, run("tune " + line), err.toString());
         assertEquals(1, err.toString().lines().count(), err.toString());
         assertTrue(err.toString().contains(words), err.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"queue", "sessions"})
+    void shouldTuneForTheExamples(final String name) throws IOException {
+        assertEquals(0, run("tune " + name + " --keys 100 --duration 20ms --profile small --only state.huge.pages --runs 2 --out DIR/tuned"),
+            err.toString());
+
+        assertTrue(Files.readString(directory.resolve("tuned")).matches("(?s).*(key.order=ascending|ttl=30min).*\n#   true +p50 .*"));
     }
 
     @Test

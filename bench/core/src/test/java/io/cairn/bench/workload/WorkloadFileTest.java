@@ -1,9 +1,11 @@
 package io.cairn.bench.workload;
 
+import io.cairn.engine.config.ValueType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -21,11 +23,15 @@ final class WorkloadFileTest {
     private static final String TEXT = """
         # Orders, café included.
         keys = 5000
+        key.size = 16-64
+        key.order = ascending
         value.size = 100 90%, 1024-4096 10%
         value.kind = json
         distribution = zipfian
-        mix = get 89.5%, scan 0.5%, put 10%
+        mix = get 89.5%, scan 0.5%, put 4%, batch 3%, transaction 2%, delete 1%
         scan.rows = 20
+        batch.size = 5
+        ttl = 30min
         threads = 1, 16
         writers = 2
         rate = 4000/s
@@ -60,6 +66,9 @@ final class WorkloadFileTest {
         "rate = 40k calls/s|rate|40000/s",
         "rate = MAX // closed loop|rate|max",
         "duration = 1.5 min|duration|90s",
+        "duration = 5m|duration|5min",
+        "TTL = 7 days|ttl|168h",
+        "keySize = 1k|key.size|1024",
         "warm-up = 0|warmup|0s",
         "threads = 4,16|threads|4, 16"
     })
@@ -69,7 +78,7 @@ final class WorkloadFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "treads = 4|unknown key; the keys are keys, value.size",
+        "treads = 4|unknown key; the keys are keys, key.size",
         "threads 4|expected key = value",
         "Scan.Rows = 5|already set in line 1",
         "threads =|expected a whole number",
@@ -83,7 +92,10 @@ final class WorkloadFileTest {
         "rate = 100/min|calls per second",
         "rate = 0|max for no limit",
         "duration = 120|a time with its unit",
-        "duration = 2m|2min",
+        "duration = 2 weeks|5m",
+        "ttl = 30|a time with its unit",
+        "key.size = 8|between 12 B and",
+        "value.size = 1g|between 8 B and",
         "duration = 25h|between 1ms and 24h",
         "value.size = 4|between 8 B and",
         "value.size = 100,200|without commas",
@@ -92,7 +104,7 @@ final class WorkloadFileTest {
         "value.size = 200-100|smaller size",
         "mix = put 50%|add up to 50%",
         "mix = get 50%, get 50%|named twice",
-        "mix = get 50%, delete 50%|expected get, scan or put",
+        "mix = get 50%, merge 50%|expected get, scan, put, batch, transaction or delete",
         "durability = fsync|group"
     })
     void shouldNameTheLineAndTheCause(final String line, final String words) {
@@ -101,8 +113,15 @@ final class WorkloadFileTest {
         assertTrue(message.startsWith("w, line 3: '" + line + "': ") && message.contains(words), message);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"9000000ns", "5000us", "5ms", "5 s", "5m", "5M", "5min", "5h", "5d"})
+    void shouldReadADurationAsAConfigurationFileDoes(final String text) {
+        assertEquals(ValueType.DURATION.parseLong(text), WorkloadFile.parse("w", "mix = batches\nttl = " + text).timeToLive().toNanos());
+    }
+
     @Test
     void shouldRefuseWhatIsNoWorkload() throws IOException {
+        assertRefused(Files.writeString(directory.resolve("queue"), "mix = get\ndistribution = oldest"), "line 2: only ascending keys");
         assertRefused(Files.writeString(directory.resolve("empty"), "# nothing\n"), "has no mix");
         assertRefused(Files.writeString(directory.resolve("latin"), TEXT, StandardCharsets.ISO_8859_1), "line 1 is not valid UTF-8");
         assertRefused(directory, "is a directory");
@@ -115,10 +134,10 @@ final class WorkloadFileTest {
     }
 
     @Test
-    void shouldGiveEveryBuiltInWorkloadTheDataOfTheServiceWorkload() {
+    void shouldPrintEveryBuiltInWorkloadAsItIsReadAndGiveTheSuiteTheSameData() {
         for (final String name : WorkloadFile.BUILT_IN) {
             final Workload workload = WorkloadFile.read(name);
-            assertEquals(ValueSizes.SERVICE.toString(), workload.valueSizes().toString(), name);
+            assertTrue(!WorkloadFile.SERVICE.contains(name) || workload.valueSizes() == ValueSizes.SERVICE, name);
             assertEquals(text(workload), text(WorkloadFile.parse(name, text(workload))));
         }
     }

@@ -15,12 +15,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.LongStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -93,7 +96,7 @@ final class WorkloadRunnerTest {
     }
 
     private WorkloadOutcome run(final String text) throws Exception {
-        return new WorkloadRunner(store, loaded(text), 1, nowNs::get, nowNs::addAndGet).run(new SplittableRandom(1));
+        return new WorkloadRunner(store, loaded(text), 1, nowNs::get, nowNs::addAndGet).start(new SplittableRandom(1)).finish();
     }
 
     @Test
@@ -166,6 +169,51 @@ final class WorkloadRunnerTest {
 
         assertEquals(List.of("get", "scan of 2", "put"), results.stream().map(Result::operation).toList());
         results.forEach(result -> assertEquals(result.rate(), result.count(), 60));
+    }
+
+    @Test
+    void shouldAddAtTheTailAndDeleteAtTheHeadOfAQueueOverSeveralRuns() throws Exception {
+        final Workload workload = loaded("key.order = ascending\nkey.size = 16-40\ndistribution = oldest\nmix = batch 10%, get 30%, delete 60%\n"
+            + "rate = 1000\nduration = 1s\nwarmup = 0");
+        final Map<String, Long> counts = new HashMap<>();
+
+        for (int run = 0; run < 2; run++) {
+            for (final Result result : new WorkloadRunner(store, workload, 1, nowNs::get, nowNs::addAndGet).start(new SplittableRandom(run)).finish()
+                .byOperation("", Map.of())) {
+                counts.merge(result.operation(), result.count(), Long::sum);
+                assertEquals(0L, result.more().get(WorkloadOutcome.MISSED));
+            }
+        }
+
+        assertEquals(LongStream.range(counts.get("delete"), 600 + 10 * counts.get("batch of 10")).boxed().toList(),
+            store.rows.keySet().stream().map(workload.newKeys()::number).toList());
+        assertEquals(25, store.rows.keySet().stream().map(key -> key.length).distinct().count());
+    }
+
+    @Test
+    void shouldCountReadsOfDeletedKeys() throws Exception {
+        final Result gets =
+            run("mix = get 50%, delete 50%\nkey.size = 12\nrate = 10k\nduration = 10ms\nwarmup = 5s").byOperation("", Map.of()).get(0);
+
+        assertEquals(0, store.rows.size());
+        assertEquals(gets.count(), gets.more().get(WorkloadOutcome.MISSED));
+    }
+
+    @Test
+    void shouldStopBeforeTheEndAndCountWhatWasPut() throws Exception {
+        final Workload workload = loaded("mix = put\nkey.size = 20\nvalue.size = 100\nrate = 1000\nduration = 1h\nwarmup = 0");
+        final CountDownLatch third = new CountDownLatch(3);
+        serviceNs = call -> {
+            third.countDown();
+            return 0;
+        };
+        final WorkloadRunner runner = WorkloadRunner.start(store, workload, 1, new SplittableRandom(1));
+        third.await();
+
+        final Result result = runner.stop().total("", Map.of());
+
+        assertEquals(List.of(calls.get(), calls.get(), 120 * calls.get()), List.of(result.count(), runner.calls(), runner.bytesPut()));
+        assertEquals(0L, result.more().get(WorkloadOutcome.UNSENT));
     }
 
     @Test

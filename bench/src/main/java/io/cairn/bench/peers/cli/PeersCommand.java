@@ -8,6 +8,7 @@ import io.cairn.bench.cli.Failures;
 import io.cairn.bench.cli.Floors;
 import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.cli.Progress;
+import io.cairn.bench.peers.BackgroundWork;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.Peer;
@@ -196,6 +197,7 @@ final class PeersCommand implements Callable<Integer> {
         final List<String> findings = new ArrayList<>();
         findings.add("durability group, or forced: every product acknowledges a write after an fsync; os: none does");
         findings.addAll(SnapshotPause.findings(results));
+        findings.addAll(BackgroundWork.findings(run.runs()));
         run.facts().forEach((peer, facts) -> findings.addAll(Footprint.findings(peer, facts)));
         run.passedOver().forEach((peer, reason) -> findings.add(peer + " was skipped: " + reason));
         if (directory.isInMemory()) {

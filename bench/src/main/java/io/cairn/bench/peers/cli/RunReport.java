@@ -2,6 +2,7 @@ package io.cairn.bench.peers.cli;
 
 import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.peers.BackgroundWork;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersRun;
@@ -38,6 +39,20 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         final List<String> caveats = new ArrayList<>();
         addLoadFindings(results, findings, caveats);
         findings.addAll(againstBaseline());
+        for (final Result result : results) {
+            if (result.more().get(WorkloadOutcome.MISSED) instanceof final Long missed && missed > 0 && !"all".equals(result.operation())) {
+                findings.add(result.label() + ": " + Figures.count(missed) + " of " + Figures.count(result.count())
+                    + " calls did not find their key");
+            }
+        }
+        if (workload.hasWrites()) {
+            findings.addAll(BackgroundWork.findings(run.runs()));
+            final List<String> idle = BackgroundWork.tooRare(run.runs());
+            if (!idle.isEmpty()) {
+                caveats.add("a run had fewer than two snapshots or flushes of " + String.join(", ", idle)
+                    + ", so the tails leave out background work; lengthen --duration");
+            }
+        }
         if (embedded == null) {
             findings.add("the cluster's own durability applies, not the workload's; processor time, events and baselines are those of the client");
         } else if (directory.isInMemory()) {

@@ -3,6 +3,9 @@ package io.cairn.bench.peers.kv;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Suite;
+import io.cairn.bench.peers.store.SharedLmdb;
+import io.cairn.bench.peers.store.SharedMvStore;
+import io.cairn.bench.peers.store.SharedRocks;
 
 import java.util.List;
 
@@ -25,8 +28,8 @@ public final class KvSuite implements Suite {
         final long stateBytes = (long) plan.keys() * (plan.keyBytes() + plan.valueBytes());
         return List.of(
             new CairnPeer(plan),
-            new StorePeer("rocksdb", plan, new RocksStore(plan.valueBytes(), stateBytes)),
-            new StorePeer("lmdb", plan, new LmdbStore(plan.valueBytes(), stateBytes)),
-            new StorePeer("mvstore", plan, new MvStore(plan.valueBytes())));
+            new StorePeer("rocksdb", plan, new SharedRocks(stateBytes)),
+            new StorePeer("lmdb", plan, new SharedLmdb(stateBytes)),
+            new StorePeer("mvstore", plan, new SharedMvStore()));
     }
 }

@@ -8,34 +8,37 @@ import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
+import io.cairn.bench.peers.store.PeerStore;
 import io.cairn.bench.report.Result;
-import org.agrona.DirectBuffer;
+import io.cairn.engine.client.KeyValueTable.Row;
+import org.agrona.CloseHelper;
 
-import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.stream.Stream;
 
-/** Adapts a {@link Store} to {@link Peer}. Loads the store once and validates every read. Not thread-safe. */
+/** Runs the key-value suite on another product. Loads the store once and validates every read. Not thread-safe. */
 final class StorePeer implements Peer {
     private static final int LOAD_BATCH = 1_000;
     private static final int STRIDE = 7_919;
 
     private final String name;
     private final PeersPlan plan;
-    private final Store store;
+    private final PeerStore store;
     private final KeyBytes bytes;
-    private final ByteBuffer key;
-    private final ByteBuffer value;
+    /** The rows of one batch, whose arrays are filled again for each. */
+    private final List<Row> rows;
+    private PeerStore.PeerClient client;
     private boolean isLoaded;
     private long stamp;
     private long mixed;
 
-    StorePeer(final String name, final PeersPlan plan, final Store store) {
+    StorePeer(final String name, final PeersPlan plan, final PeerStore store) {
         this.name = name;
         this.plan = plan;
         this.store = store;
         bytes = new KeyBytes(plan.keyBytes(), plan.valueBytes());
-        key = ByteBuffer.allocateDirect(plan.keyBytes());
-        value = ByteBuffer.allocateDirect(plan.valueBytes());
+        rows = Stream.generate(() -> new Row(new byte[plan.keyBytes()], new byte[plan.valueBytes()])).limit(Math.max(LOAD_BATCH, plan.batch()))
+            .toList();
     }
 
     @Override
@@ -57,23 +60,21 @@ final class StorePeer implements Peer {
     public void open(final Turn turn) throws Exception {
         final long before = isLoaded ? 0 : Footprint.memoryBytes();
         store.open(turn.directory(), turn.isForced());
+        client = store.newClient();
         if (!isLoaded) {
             load();
             isLoaded = true;
             Footprint.note(turn, before);
+            store.finishLoad();
         }
-        store.prepare();
+        store.prepareWrites();
         // Warm the store's caches with a full scan, because Cairn has its state in memory after opening.
-        mixed += store.scan(ByteBuffer.allocateDirect(plan.keyBytes()), plan.keys());
+        mixed += client.sum(new byte[plan.keyBytes()], plan.keys(), plan.valueBytes());
     }
 
     private void load() throws Exception {
         for (int first = 0; first < plan.keys(); first += LOAD_BATCH) {
-            store.begin();
-            for (int number = first; number < Math.min(plan.keys(), first + LOAD_BATCH); number++) {
-                store.add(key(number), value(number));
-            }
-            store.commit();
+            putAll(first, Math.min(LOAD_BATCH, plan.keys() - first), 1);
         }
     }
 
@@ -82,9 +83,8 @@ final class StorePeer implements Peer {
         final LoadSession single = turn.session(new CallTarget(this::single), 1);
         final List<Result> results = KvPhases.measure(turn, single, turn.session(new CallTarget(this::batch), 1));
         if (!turn.isForced()) {
-            store.pin();
+            client.pin();
             results.addAll(KvPhases.measureView(turn, single));
-            store.release();
         }
         return results;
     }
@@ -92,41 +92,39 @@ final class StorePeer implements Peer {
     private boolean single(final int operation, final int number) throws Exception {
         return switch (operation) {
             case LoadOperation.PUT -> {
-                store.put(key(number), value(number));
+                client.put(key(number), value(number));
                 yield true;
             }
-            case LoadOperation.GET -> store.get(key(number)) == number;
+            case LoadOperation.GET -> client.firstLong(key(number), plan.valueBytes()) == number;
             case LoadOperation.SCAN -> {
-                final long read = store.scan(key(number), KvPhases.SCAN_ROWS);
+                final long read = client.sum(key(number), KvPhases.SCAN_ROWS, plan.valueBytes());
                 mixed += read;
-                yield read != Store.MISSING;
+                yield read != PeerStore.ABSENT;
             }
             default -> throw new IllegalArgumentException("unknown operation " + operation);
         };
     }
 
     private boolean batch(final int operation, final int first) throws Exception {
-        store.begin();
-        for (int i = 0; i < plan.batch(); i++) {
-            final int number = (int) ((first + (long) i * STRIDE) % plan.keys());
-            store.add(key(number), value(number));
-        }
-        store.commit();
+        putAll(first, plan.batch(), STRIDE);
         return operation == LoadOperation.PUT;
     }
 
-    private ByteBuffer key(final int number) {
-        return copy(bytes.key(number), key);
+    private void putAll(final int first, final int count, final int stride) throws Exception {
+        for (int i = 0; i < count; i++) {
+            final int number = (int) ((first + (long) i * stride) % plan.keys());
+            System.arraycopy(key(number), 0, rows.get(i).key(), 0, plan.keyBytes());
+            System.arraycopy(value(number), 0, rows.get(i).value(), 0, plan.valueBytes());
+        }
+        client.putAll(rows.subList(0, count));
     }
 
-    private ByteBuffer value(final int number) {
-        return copy(bytes.value(number, ++stamp), value);
+    private byte[] key(final int number) {
+        return bytes.key(number).byteArray();
     }
 
-    private static ByteBuffer copy(final DirectBuffer from, final ByteBuffer to) {
-        to.clear();
-        to.put(0, from.byteArray());
-        return to;
+    private byte[] value(final int number) {
+        return bytes.value(number, ++stamp).byteArray();
     }
 
     /** Returns a sum over the scanned rows, which is kept so that the JIT cannot eliminate the scans. */
@@ -135,7 +133,8 @@ final class StorePeer implements Peer {
     }
 
     @Override
-    public void close() throws Exception {
-        store.close();
+    public void close() {
+        CloseHelper.closeAll(client, store::close);
+        client = null;
     }
 }

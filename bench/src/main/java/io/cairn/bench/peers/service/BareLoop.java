@@ -1,5 +1,6 @@
 package io.cairn.bench.peers.service;
 
+import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.engine.client.KeyValueTable.Row;
@@ -63,6 +64,9 @@ final class BareLoop implements SharedStore {
 
     @Override
     public Optional<String> unsupported(final Workload workload) {
+        if (workload.timeToLive() != null || workload.mix().share(Mix.Operation.TRANSACTION) > 0) {
+            return Optional.of("the bare loop has no times to live and no transactions");
+        }
         return workload.isSynced() ? Optional.of("the bare loop never waits for an fsync; use --durability os") : Optional.empty();
     }
 

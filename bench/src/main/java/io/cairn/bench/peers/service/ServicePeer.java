@@ -35,6 +35,8 @@ final class ServicePeer implements Peer {
     private final ServiceSuite suite;
     private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
     private boolean isCompiled;
+    /** The disk use after this turn's load, and the background work that the load caused. */
+    private Map<String, Long> afterLoad;
 
     ServicePeer(final String name, final SharedStore store, final ServiceSuite suite) {
         this.name = name;
@@ -76,6 +78,12 @@ final class ServicePeer implements Peer {
     public void open(final Turn turn) throws Exception {
         store.open(turn.directory(), false);
         WorkloadLoader.load(store, data(turn), turn.plan().seed());
+        afterLoad = new LinkedHashMap<>(store.backgroundWork());
+        store.close();
+        store.open(turn.directory(), false);
+        // Measure the disk as each product's defaults leave it, before any is compacted by hand.
+        afterLoad.put(Footprint.DISK, Footprint.diskBytes(turn.directory()));
+        store.finishLoad();
         store.close();
     }
 
@@ -115,7 +123,7 @@ final class ServicePeer implements Peer {
         return results;
     }
 
-    /** Measures the time from opening the store to its first get. Memory and disk use are measured after every value has been read. */
+    /** Measures the time from opening the store to its first get. Memory use is measured after every value has been read. */
     private Result restart(final Turn turn, final boolean isSynced) throws Exception {
         final long memoryBefore = Footprint.memoryBytes();
         final ServiceData data = new ServiceData(0, false);
@@ -129,6 +137,7 @@ final class ServicePeer implements Peer {
         }
         WorkloadLoader.readAll(store, data(turn));
         final Map<String, Object> more = new LinkedHashMap<>(Footprint.sizes(turn.directory(), memoryBefore));
+        more.putAll(afterLoad);
         more.put(Comparison.DURABILITY, Turn.durability(isSynced));
         return new Result("restart", "after the load", null, 1e9 / time.getMaxValue(), 1, Latency.of(time), null, more);
     }

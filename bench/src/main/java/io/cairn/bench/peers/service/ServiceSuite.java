@@ -6,12 +6,13 @@ import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Suite;
 import io.cairn.bench.peers.Turn;
+import io.cairn.bench.peers.store.SharedLmdb;
+import io.cairn.bench.peers.store.SharedRocks;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
-import io.cairn.bench.workload.ValueSizes;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
 import io.cairn.bench.workload.WorkloadRunner;
@@ -82,6 +83,6 @@ public record ServiceSuite(
         return List.of(
             new ServicePeer("cairn", new SharedCairn(cairnSettings), this),
             new ServicePeer("rocksdb", new SharedRocks(stateBytes), this),
-            new ServicePeer("lmdb", new SharedLmdb(stateBytes, ValueSizes.SERVICE), this));
+            new ServicePeer("lmdb", new SharedLmdb(stateBytes), this));
     }
 }

@@ -1,9 +1,10 @@
 package io.cairn.bench.peers.service;
 
+import io.cairn.bench.peers.store.SharedLmdb;
+import io.cairn.bench.peers.store.SharedRocks;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
-import io.cairn.bench.workload.ValueSizes;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
 import io.cairn.bench.workload.WorkloadOutcome;
@@ -25,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The child process of a capacity benchmark. It runs one store without fsync, on the data of the service workload. It reads one command per line from
@@ -41,6 +43,7 @@ public final class StoreWorker {
     public static final int ENTRY_BYTES = ServiceData.ENTRY_BYTES;
 
     private static final int BATCH_ROWS = 200;
+    private static final long STEADY_NS_MAX = TimeUnit.DAYS.toNanos(365);
     /** The delete command keeps one key in this many. */
     private static final int KEPT_ONE_OF = 10;
 
@@ -48,7 +51,8 @@ public final class StoreWorker {
     private final Path directory;
     private final int keys;
     private SharedStore.Client client;
-    private SteadyWriter writer;
+    private WorkloadRunner writer;
+    private WorkloadOutcome written;
     private boolean isOrdered;
     private boolean isJson;
     private long seed;
@@ -68,7 +72,7 @@ public final class StoreWorker {
         return switch (product) {
             case "cairn" -> new SharedCairn(settings);
             case "rocksdb" -> new SharedRocks(stateBytes, memoryBytes / 3, CompressionType.LZ4_COMPRESSION);
-            default -> new SharedLmdb(stateBytes, ValueSizes.SERVICE);
+            default -> new SharedLmdb(stateBytes);
         };
     }
 
@@ -128,18 +132,20 @@ public final class StoreWorker {
                 return measure(words);
             }
             case "read" -> read(keys);
-            case "steady" -> writer = SteadyWriter.start(store, new ServiceData(++seed, isJson), keys, Long.parseLong(words[1]), seed);
+            case "steady" -> writer = WorkloadRunner.start(
+                store, workload("put").with("rate", words[1]).lasting(0, STEADY_NS_MAX), 1, new SplittableRandom(++seed));
             case "steady-stop" -> {
-                return writer.stop();
+                written = writer.stop();
+                return written.durationNs();
             }
             case "steady-puts" -> {
-                return writer.puts();
+                return writer.calls();
             }
             case "steady-bytes" -> {
-                return writer.bytes();
+                return writer.bytesPut();
             }
             case "steady-latency" -> {
-                return writer.latencyNs(Double.parseDouble(words[1]));
+                return written.total("", Map.of()).latency().figure("p" + words[1]);
             }
             case "finish" -> {
                 store.compact();
@@ -216,11 +222,15 @@ public final class StoreWorker {
     private long measure(final String[] words) throws InterruptedException {
         final long durationNs = Long.parseLong(words[3]);
         final long warmUpNs = words.length > 4 ? Long.parseLong(words[4]) : durationNs / 2;
-        // The workload's durability is ignored, because the store is already open without fsync.
-        final Workload workload = WorkloadFile.builtIn("mix".equals(words[0]) ? "mix-fsync" : words[0])
-            .with("keys", keys).with("distribution", words[1]).with("value.kind", isJson ? "json" : "random").lasting(warmUpNs, durationNs);
+        final Workload workload =
+            workload("mix".equals(words[0]) ? "mix-fsync" : words[0]).with("distribution", words[1]).lasting(warmUpNs, durationNs);
         final WorkloadOutcome outcome = WorkloadRunner.run(store, workload, Integer.parseInt(words[2]), new SplittableRandom(++seed));
         return Math.round(outcome.total("", Map.of()).achievedRate());
+    }
+
+    /** Returns a built-in workload on this store's data. Its durability is ignored, because the store is already open without fsync. */
+    private Workload workload(final String name) {
+        return WorkloadFile.builtIn(name).with("keys", keys).with("value.kind", isJson ? "json" : "random");
     }
 
     /** Takes a snapshot, verifies it and every snapshot that it depends on, and then reads every row. Supported only for Cairn. */

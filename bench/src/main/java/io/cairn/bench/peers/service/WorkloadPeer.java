@@ -4,6 +4,8 @@ import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.Turn;
+import io.cairn.bench.peers.store.SharedLmdb;
+import io.cairn.bench.peers.store.SharedRocks;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.timeline.Drift;
 import io.cairn.bench.workload.RemoteCairn;
@@ -15,6 +17,7 @@ import io.cairn.bench.workload.WorkloadOutcome;
 import io.cairn.bench.workload.WorkloadRunner;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -57,9 +60,9 @@ public final class WorkloadPeer implements Peer {
     /** Creates the store for one of {@link #PRODUCTS}, sized for the workload. Only that product's library must be on the class path. */
     public static SharedStore product(final String name, final Workload workload) {
         return switch (name) {
-            case "lmdb" -> new SharedLmdb(workload.stateBytes(), workload.valueSizes());
+            case "lmdb" -> new SharedLmdb(workload.stateBytes());
             case BARE -> new BareLoop();
-            default -> new SharedRocks(workload.stateBytes());
+            default -> new SharedRocks(workload);
         };
     }
 
@@ -93,6 +96,7 @@ public final class WorkloadPeer implements Peer {
         final Workload sized = workload(turn);
         store.open(turn.directory(), false);
         WorkloadLoader.load(store, sized, turn.plan().seed());
+        store.finishLoad();
         if (!isRemote && !store.isBaseline()) {
             store.close();
             store.open(turn.directory(), turn.isForced());
@@ -108,7 +112,6 @@ public final class WorkloadPeer implements Peer {
         runs += turn.isWarmUp() ? 0 : 1;
         // Seed by run number, so that all stores get the same calls within a run, and different runs get different calls.
         final SplittableRandom seeds = new SplittableRandom(turn.plan().seed() + runs);
-        final Map<String, Object> fields = Map.of(Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
         final List<Result> results = new ArrayList<>();
         for (final int threads : workload.threads()) {
             final String callers = threads + (threads == 1 ? " thread" : " threads");
@@ -120,7 +123,9 @@ public final class WorkloadPeer implements Peer {
                 final Workload round = workload.lasting(0, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX));
                 WarmUp.untilCompiled(() -> WorkloadRunner.run(store, round, threads, warmUpSeeds));
             }
-            final WorkloadOutcome outcome = run(turn, threads, seeds, label);
+            final Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put(Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
+            final WorkloadOutcome outcome = run(turn, threads, seeds, label, fields);
             if (workload.mix().operations().size() > 1) {
                 results.add(outcome.total(mode, fields));
             }
@@ -132,13 +137,18 @@ public final class WorkloadPeer implements Peer {
         return results;
     }
 
-    private WorkloadOutcome run(final Turn turn, final int threads, final SplittableRandom seeds, final String label) throws InterruptedException {
-        if (isRemote || workload(turn).durationNs() < Drift.RUN_NS_MIN) {
-            return WorkloadRunner.run(store, workload(turn), threads, seeds);
-        }
-        try (Drift drift = new Drift(turn.directory())) {
-            final WorkloadOutcome outcome = WorkloadRunner.run(store, workload(turn), threads, seeds);
-            findings.addAll(drift.findings(label, outcome.traces()));
+    /** Runs the workload, and adds to {@code fields} how often the store did its background work during the measurement. */
+    private WorkloadOutcome run(
+        final Turn turn, final int threads, final SplittableRandom seeds, final String label, final Map<String, Object> fields)
+        throws InterruptedException {
+        try (Drift drift = isRemote || workload(turn).durationNs() < Drift.RUN_NS_MIN ? null : new Drift(turn.directory())) {
+            final WorkloadRunner runner = WorkloadRunner.start(store, workload(turn), threads, seeds);
+            final Map<String, Long> before = store.backgroundWork();
+            final WorkloadOutcome outcome = runner.finish();
+            store.backgroundWork().forEach((kind, count) -> fields.put(kind, count - before.get(kind)));
+            if (drift != null) {
+                findings.addAll(drift.findings(label, outcome.traces()));
+            }
             return outcome;
         }
     }

@@ -1,9 +1,6 @@
-package io.cairn.bench.peers.service;
+package io.cairn.bench.peers.store;
 
 import io.cairn.bench.peers.LmdbEnvironment;
-import io.cairn.bench.workload.ServiceData;
-import io.cairn.bench.workload.SharedStore;
-import io.cairn.bench.workload.ValueSizes;
 import io.cairn.bench.workload.Workload;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.BitUtil;
@@ -17,21 +14,24 @@ import org.lmdbjava.Env;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
+import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * LMDB with one read transaction and one cursor per thread, renewed for each operation.
  */
-final class SharedLmdb implements SharedStore {
+public final class SharedLmdb implements PeerStore {
+    private static final int KEY_BYTES_MAX = 511;
+
     private final long stateBytes;
-    private final int valueBytesMax;
     private Env<DirectBuffer> environment;
     private Dbi<DirectBuffer> database;
 
-    SharedLmdb(final long stateBytes, final ValueSizes sizes) {
-        valueBytesMax = sizes.boundBytes();
+    public SharedLmdb(final long stateBytes) {
         this.stateBytes = stateBytes;
     }
 
@@ -41,13 +41,21 @@ final class SharedLmdb implements SharedStore {
     }
 
     @Override
+    public Optional<String> unsupported(final Workload workload) {
+        if (workload.timeToLive() != null) {
+            return Optional.of("LMDB has no times to live");
+        }
+        return workload.keyBytesMax() > KEY_BYTES_MAX ? Optional.of("LMDB's keys have at most " + KEY_BYTES_MAX + " bytes") : Optional.empty();
+    }
+
+    @Override
     public void open(final Path directory, final boolean isSynced) {
         environment = LmdbEnvironment.open(directory, isSynced, stateBytes, 2 * Workload.THREADS_MAX);
         database = LmdbEnvironment.database(environment);
     }
 
     @Override
-    public Client newClient() {
+    public PeerClient newClient() {
         return new LmdbCalls();
     }
 
@@ -65,25 +73,25 @@ final class SharedLmdb implements SharedStore {
 
     /** Copies a key or value to native memory, which LMDB requires for its arguments. */
     private static final class NativeArgument {
-        private final UnsafeBuffer memory;
+        private final UnsafeBuffer memory = new UnsafeBuffer(0, 0);
         private final UnsafeBuffer view = new UnsafeBuffer(0, 0);
 
-        NativeArgument(final int capacity) {
-            memory = new UnsafeBuffer(BufferUtil.allocateDirectAligned(capacity + BitUtil.CACHE_LINE_LENGTH, BitUtil.CACHE_LINE_LENGTH));
-        }
-
         DirectBuffer of(final byte[] bytes) {
+            if (memory.capacity() < bytes.length) {
+                memory.wrap(BufferUtil.allocateDirectAligned(2 * bytes.length, BitUtil.CACHE_LINE_LENGTH));
+            }
             memory.putBytes(0, bytes);
             view.wrap(memory.addressOffset(), bytes.length);
             return view;
         }
     }
 
-    private final class LmdbCalls implements Client {
-        private final NativeArgument nativeKey = new NativeArgument(ServiceData.KEY_BYTES_MAX);
-        private final NativeArgument nativeValue = new NativeArgument(valueBytesMax);
+    private final class LmdbCalls implements PeerClient {
+        private final NativeArgument nativeKey = new NativeArgument();
+        private final NativeArgument nativeValue = new NativeArgument();
         private final Txn<DirectBuffer> reading = environment.txnRead();
         private final Cursor<DirectBuffer> cursor = database.openCursor(reading);
+        private boolean isPinned;
 
         LmdbCalls() {
             reading.reset();
@@ -114,6 +122,19 @@ final class SharedLmdb implements SharedStore {
         }
 
         @Override
+        public byte[] replace(final byte[] key, final byte[] value, final Duration ignored) {
+            try (Txn<DirectBuffer> writing = environment.txnWrite()) {
+                final DirectBuffer found = database.get(writing, nativeKey.of(key));
+                final byte[] old = found == null ? null : copy(found);
+                if (old != null) {
+                    database.put(writing, nativeKey.of(key), nativeValue.of(value));
+                    writing.commit();
+                }
+                return old;
+            }
+        }
+
+        @Override
         public void deleteAll(final List<byte[]> keys) {
             try (Txn<DirectBuffer> writing = environment.txnWrite()) {
                 keys.forEach(key -> database.delete(writing, nativeKey.of(key)));
@@ -136,6 +157,51 @@ final class SharedLmdb implements SharedStore {
                 reading.reset();
             }
             return rows;
+        }
+
+        @Override
+        public long firstLong(final byte[] key, final int valueBytes) {
+            beginRead();
+            try {
+                final DirectBuffer found = database.get(reading, nativeKey.of(key));
+                return found != null && found.capacity() == valueBytes ? found.getLong(0, ByteOrder.LITTLE_ENDIAN) : ABSENT;
+            } finally {
+                endRead();
+            }
+        }
+
+        @Override
+        public long sum(final byte[] from, final int rowsMax, final int valueBytes) {
+            long sum = ABSENT;
+            beginRead();
+            try {
+                cursor.renew(reading);
+                boolean hasRow = cursor.get(nativeKey.of(from), GetOp.MDB_SET_RANGE);
+                for (int row = 0; row < rowsMax && hasRow; row++, hasRow = cursor.next()) {
+                    sum = Math.abs(sum + cursor.key().capacity() + cursor.val().getLong(0, ByteOrder.LITTLE_ENDIAN));
+                }
+            } finally {
+                endRead();
+            }
+            return sum;
+        }
+
+        @Override
+        public void pin() {
+            reading.renew();
+            isPinned = true;
+        }
+
+        private void beginRead() {
+            if (!isPinned) {
+                reading.renew();
+            }
+        }
+
+        private void endRead() {
+            if (!isPinned) {
+                reading.reset();
+            }
         }
 
         @Override

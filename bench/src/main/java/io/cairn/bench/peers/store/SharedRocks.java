@@ -1,0 +1,254 @@
+package io.cairn.bench.peers.store;
+
+import io.cairn.bench.peers.RocksDatabase;
+import io.cairn.bench.workload.Mix;
+import io.cairn.bench.workload.Workload;
+import io.cairn.engine.client.KeyValueTable.Row;
+import org.agrona.CloseHelper;
+import org.rocksdb.CompressionType;
+import org.rocksdb.OptimisticTransactionDB;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
+import org.rocksdb.Transaction;
+import org.rocksdb.TtlDB;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** RocksDB through its byte array API. It is opened with transactions or a time to live only for a workload that needs them. */
+public final class SharedRocks implements PeerStore {
+    private static final int ATTEMPTS_MAX = 10_000;
+
+    private final long stateBytes;
+    private final long cacheBytesMax;
+    private final CompressionType compression;
+    private final Duration timeToLive;
+    private final boolean hasTransactions;
+    private RocksDatabase rocks;
+
+    public SharedRocks(final Workload workload) {
+        this(workload.stateBytes(), Long.MAX_VALUE, CompressionType.NO_COMPRESSION, workload.timeToLive(),
+            workload.mix().share(Mix.Operation.TRANSACTION) > 0);
+    }
+
+    public SharedRocks(final long stateBytes) {
+        this(stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION);
+    }
+
+    public SharedRocks(final long stateBytes, final long cacheBytesMax, final CompressionType compression) {
+        this(stateBytes, cacheBytesMax, compression, null, false);
+    }
+
+    private SharedRocks(
+        final long stateBytes, final long cacheBytesMax, final CompressionType compression, final Duration timeToLive,
+        final boolean hasTransactions) {
+        this.timeToLive = timeToLive;
+        this.hasTransactions = hasTransactions;
+        this.compression = compression;
+        this.stateBytes = stateBytes;
+        this.cacheBytesMax = cacheBytesMax;
+    }
+
+    @Override
+    public String configuration() {
+        return RocksDatabase.configuration(stateBytes) + "; fully compacted before it is read"
+            + (timeToLive == null ? "" : "; TtlDB, which returns expired keys until a compaction removes them")
+            + (hasTransactions ? "; OptimisticTransactionDB" : "");
+    }
+
+    @Override
+    public Optional<String> unsupported(final Workload workload) {
+        return timeToLive != null && hasTransactions ? Optional.of("RocksDB's Java API has times to live or transactions, but not both at once") :
+            Optional.empty();
+    }
+
+    @Override
+    public void open(final Path directory, final boolean isSynced) throws RocksDBException {
+        rocks = new RocksDatabase(directory, isSynced, stateBytes, cacheBytesMax, compression, (options, path) -> {
+            if (timeToLive != null) {
+                return TtlDB.open(options, path, (int) timeToLive.plusMillis(999).toSeconds(), false);
+            }
+            return hasTransactions ? OptimisticTransactionDB.open(options, path) : RocksDB.open(options, path);
+        });
+    }
+
+    @Override
+    public PeerClient newClient() {
+        return new RocksCalls(rocks.db(), rocks.writeOptions());
+    }
+
+    @Override
+    public Map<String, Long> backgroundWork() {
+        return rocks.backgroundWork();
+    }
+
+    @Override
+    public void finishLoad() throws RocksDBException {
+        rocks.db().compactRange();
+    }
+
+    @Override
+    public void compact() throws RocksDBException {
+        rocks.db().compactRange();
+    }
+
+    @Override
+    public void prepareWrites() throws RocksDBException, IOException {
+        if (rocks.writeOptions().sync()) {
+            rocks.recycleLog();
+        }
+        rocks.awaitCompactions();
+    }
+
+    @Override
+    public void close() {
+        CloseHelper.close(rocks);
+        rocks = null;
+    }
+
+    /** The time to live of a write is ignored, because the database has one for all keys. */
+    private static final class RocksCalls implements PeerClient {
+        private final RocksDB db;
+        private final WriteOptions writeOptions;
+        private final ReadOptions readOptions = new ReadOptions();
+        private final WriteBatch batch = new WriteBatch();
+        private ByteBuffer readKey = ByteBuffer.allocateDirect(0);
+        private ByteBuffer readValue = ByteBuffer.allocateDirect(0);
+        private Snapshot pinned;
+
+        RocksCalls(final RocksDB db, final WriteOptions writeOptions) {
+            this.db = db;
+            this.writeOptions = writeOptions;
+        }
+
+        @Override
+        public byte[] get(final byte[] key) throws RocksDBException {
+            return db.get(key);
+        }
+
+        @Override
+        public void put(final byte[] key, final byte[] value) throws RocksDBException {
+            db.put(writeOptions, key, value);
+        }
+
+        @Override
+        public void put(final byte[] key, final byte[] value, final Duration ignored) throws RocksDBException {
+            put(key, value);
+        }
+
+        @Override
+        public void putAll(final List<Row> rows) throws RocksDBException {
+            batch.clear();
+            for (final Row row : rows) {
+                batch.put(row.key(), row.value());
+            }
+            db.write(writeOptions, batch);
+        }
+
+        @Override
+        public void putAll(final List<Row> rows, final Duration ignored) throws RocksDBException {
+            putAll(rows);
+        }
+
+        @Override
+        public byte[] replace(final byte[] key, final byte[] value, final Duration ignored) throws RocksDBException {
+            for (int attempt = 1; true; attempt++) {
+                try (Transaction transaction = ((OptimisticTransactionDB) db).beginTransaction(writeOptions)) {
+                    final byte[] old = transaction.getForUpdate(readOptions, key, true);
+                    if (old != null) {
+                        transaction.put(key, value);
+                        transaction.commit();
+                    }
+                    return old;
+                } catch (final RocksDBException ex) {
+                    final Status.Code code = ex.getStatus() == null ? null : ex.getStatus().getCode();
+                    if (attempt == ATTEMPTS_MAX || code != Status.Code.Busy && code != Status.Code.TryAgain) {
+                        throw ex;
+                    }
+                }
+            }
+        }
+
+        @Override
+        public void delete(final byte[] key) throws RocksDBException {
+            db.delete(writeOptions, key);
+        }
+
+        @Override
+        public void deleteAll(final List<byte[]> keys) throws RocksDBException {
+            batch.clear();
+            for (final byte[] key : keys) {
+                batch.delete(key);
+            }
+            db.write(writeOptions, batch);
+        }
+
+        @Override
+        public long firstLong(final byte[] key, final int valueBytes) throws RocksDBException {
+            prepareRead(key, valueBytes);
+            return db.get(readOptions, readKey, readValue) == valueBytes ? readValue.getLong(0) : ABSENT;
+        }
+
+        @Override
+        public long sum(final byte[] from, final int rowsMax, final int valueBytes) throws RocksDBException {
+            prepareRead(from, valueBytes);
+            long sum = ABSENT;
+            try (RocksIterator rows = db.newIterator(readOptions)) {
+                rows.seek(readKey);
+                for (int row = 0; row < rowsMax && rows.isValid(); row++, rows.next()) {
+                    sum = Math.abs(sum + rows.key(readKey.clear()) + rows.value(readValue.clear()) + readValue.getLong(0));
+                }
+                rows.status();
+            }
+            return sum;
+        }
+
+        private void prepareRead(final byte[] key, final int valueBytes) {
+            if (readKey.capacity() < key.length || readValue.capacity() < valueBytes) {
+                readKey = ByteBuffer.allocateDirect(key.length);
+                readValue = ByteBuffer.allocateDirect(valueBytes).order(ByteOrder.LITTLE_ENDIAN);
+            }
+            readKey.clear().put(key).flip();
+            readValue.clear();
+        }
+
+        @Override
+        public void pin() {
+            pinned = db.getSnapshot();
+            readOptions.setSnapshot(pinned);
+        }
+
+        @Override
+        public void close() {
+            CloseHelper.closeAll(batch, readOptions);
+            if (pinned != null) {
+                db.releaseSnapshot(pinned);
+            }
+        }
+
+        @Override
+        public List<Row> scan(final byte[] from, final int rowsMax) throws RocksDBException {
+            final List<Row> rows = new ArrayList<>(rowsMax);
+            try (RocksIterator iterator = db.newIterator()) {
+                for (iterator.seek(from); rows.size() < rowsMax && iterator.isValid(); iterator.next()) {
+                    rows.add(new Row(iterator.key(), iterator.value()));
+                }
+                iterator.status();
+            }
+            return rows;
+        }
+    }
+}
