@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** A Markdown table of measured figures, as {@code bench/figures/tables.txt} defines it. */
@@ -35,27 +36,35 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
         return tables;
     }
 
-    /** Renders the medians. A detailed table also has the ranges, and starts with the commands that measured it. */
+    /** Renders the medians. A detailed table also has the ranges, and starts with the commands and commits that measured it. */
     String render(final MeasuredRuns runs, final boolean isDetailed) {
         final StringBuilder out = new StringBuilder();
         if (isDetailed) {
-            out.append(rows.stream().map(row -> '`' + runs.sources.get(row.figure.benchmark()).command() + '`').distinct()
-                .collect(Collectors.joining(",\n", "", ":\n\n")));
+            out.append(rows.stream().map(row -> runs.sources.get(row.figure.benchmark())).distinct()
+                .map(source -> '`' + source.command() + "` on " + source.commit()).collect(Collectors.joining(",\n", "", ":\n\n")));
         }
         final boolean hasPeers = columns.stream().skip(1).anyMatch(FigureTable::isPeer);
         out.append("| ").append(heading);
         columns.forEach(column -> out.append(" | ").append(column.title));
         out.append(hasPeers ? " | result |\n" : " |\n").append("|---".repeat(columns.size() + (hasPeers ? 2 : 1))).append("|\n");
         for (final Row row : rows) {
-            final Map<String, List<Double>> products = runs.of(row.figure);
-            out.append("| ").append(row.label);
+            final Optional<MeasuredRuns.Figure> found = runs.find(row.figure);
+            if (found.isEmpty() && MeasuredRuns.BACKGROUND.equals(row.figure.metric())) {
+                continue;
+            }
+            final MeasuredRuns.Figure figure = found.orElseThrow(
+                () -> new IllegalArgumentException(row.figure + " was not measured: run bench/figures/measure " + row.figure.benchmark()));
+            final Map<String, List<Double>> products = runs.of(figure);
+            out.append("| ").append(row.label.replace("*", row.figure.match(figure).orElseThrow()));
             for (final Column column : columns) {
                 final Spread cell = cell(products, column);
                 out.append(cell == null ? " |" : " | " + text(cell, row.figure.metric(), isDetailed));
             }
             if (hasPeers) {
-                final String verdict = verdict(products, row.figure.metric());
-                out.append(verdict.isEmpty() ? " |" : " | " + verdict);
+                final Spread baseline = baseline(products, figure.metric());
+                final String verdict = verdict(products, figure.metric(), baseline);
+                out.append(verdict.isEmpty() ? " |" : " | " + verdict)
+                    .append(baseline == null ? "" : "; plain group commit " + text(baseline, figure.metric(), true));
             }
             out.append(" |\n");
         }
@@ -71,12 +80,19 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             .map(values -> Spread.of(values.stream().mapToDouble(Double::doubleValue))).orElse(null);
     }
 
+    /** Returns the plain group commit beside a tail, or null if there is none or it has a column. */
+    private Spread baseline(final Map<String, List<Double>> products, final String metric) {
+        return MetricComparison.isTail(metric) && columns.stream().noneMatch(column -> MeasuredRuns.GROUP_COMMIT.equals(column.productPattern)) ?
+            cell(products, new Column(MeasuredRuns.GROUP_COMMIT, "")) : null;
+    }
+
     /** A loss against any peer is a loss, and a win must hold against all. The factor is that of the peer with the best median. */
-    private String verdict(final Map<String, List<Double>> products, final String metric) {
+    private String verdict(final Map<String, List<Double>> products, final String metric, final Spread baseline) {
         final Spread cairn = cell(products, columns.get(0));
         final List<MetricComparison> peers = columns.stream().skip(1).filter(FigureTable::isPeer).map(column -> cell(products, column))
-            .filter(Objects::nonNull).map(peer -> MetricComparison.inTurns(metric, cairn, peer)).toList();
-        if (peers.isEmpty()) {
+            .filter(Objects::nonNull)
+            .map(peer -> new MetricComparison(metric, cairn, peer, baseline, MetricComparison.TOLERANCE_IN_TURNS_PERCENT)).toList();
+        if (peers.isEmpty() || MeasuredRuns.BACKGROUND.equals(metric)) {
             return "";
         }
         final MetricComparison best = peers.stream().min(Comparator.comparingDouble(MetricComparison::advantage)).orElseThrow();
@@ -98,6 +114,9 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
 
     /** Formats a cell with the unit that suits its median, such as {@code 1.70 ms (1.30–39.0)}. */
     private static String text(final Spread cell, final String metric, final boolean hasRange) {
+        if (MeasuredRuns.BACKGROUND.equals(metric)) {
+            return Figures.count(cell.min()) + (cell.max() > cell.min() ? '–' + Figures.count(cell.max()) : "");
+        }
         final double median = cell.median();
         final double scale;
         final String unit;

@@ -7,10 +7,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,12 +24,22 @@ final class MeasuredRuns {
     static final String TIME = "timeNs";
     static final String SIZE = "sizeBytes";
     static final String RATIO = "ratio";
+    /** The metric that counts Cairn's snapshots and RocksDB's flushes. */
+    static final String BACKGROUND = "background";
+    /** The product under which the runs of the plain group commit are stored. */
+    static final String GROUP_COMMIT = "group-commit";
 
     private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes");
     private static final Map<String, Double> NS_PER_UNIT = Map.of("us", 1e3, "ms", 1e6, "s", 1e9);
 
     /** One figure of a benchmark, for all products. */
     record Figure(String benchmark, String series, String metric) {
+        /** Matches a measured figure against this one, whose series may have one {@code *}. Returns the text that it stands for. */
+        Optional<String> match(final Figure measured) {
+            final Matcher matcher = Pattern.compile(Pattern.quote(series).replace("*", "\\E(.*)\\Q") + "()").matcher(measured.series);
+            return benchmark.equals(measured.benchmark) && metric.equals(measured.metric) && matcher.matches() ? Optional.of(matcher.group(1)) :
+                Optional.empty();
+        }
     }
 
     /** The arguments of {@code cairn-bench} for a benchmark, and the commit that it ran on. */
@@ -62,11 +77,12 @@ final class MeasuredRuns {
         return new BigDecimal(value, new MathContext(5)).stripTrailingZeros().toPlainString();
     }
 
+    Optional<Figure> find(final Figure pattern) {
+        return values.keySet().stream().filter(figure -> pattern.match(figure).isPresent()).findFirst();
+    }
+
     /** Returns the runs of each product. */
     Map<String, List<Double>> of(final Figure figure) {
-        if (!values.containsKey(figure)) {
-            throw new IllegalArgumentException(figure + " was not measured: run bench/figures/measure " + figure.benchmark());
-        }
         return values.get(figure);
     }
 
@@ -126,17 +142,21 @@ final class MeasuredRuns {
     private void load(final String benchmark, final String otherwise, final Document document) {
         document.runs().stream().flatMap(List::stream).forEach(result -> {
             final String product = result.more().getOrDefault(Result.VARIANT, otherwise).toString();
-            final String series = result.label().replace(", " + product, "");
+            final String series = result.series();
             add(benchmark, series, Summary.RATE, product, result.achievedRate());
             if (result.latency() != null) {
                 Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().figure(key)));
             }
             FIELDS.stream().filter(result.more()::containsKey).forEach(key -> add(benchmark, series, key, product, result.more().get(key)));
+            Stream.of("snapshots", "flushes").filter(result.more()::containsKey)
+                .forEach(key -> add(benchmark, series, BACKGROUND, product, result.more().get(key)));
         });
-        final Floor baseline = document.floor(Floor.GROUP_COMMIT);
-        if (baseline != null && baseline.more().get("runs") instanceof final List<?> runs) {
-            final String series = document.results().get(0).label();
-            runs.forEach(run -> Latency.KEYS.forEach(key -> add(benchmark, series, key, "group-commit", ((Map<?, ?>) run).get(key))));
+        final Set<String> withBaseline = new HashSet<>();
+        for (final Result result : document.results()) {
+            if (withBaseline.add(result.series())) {
+                Floor.groupCommitRuns(document.floors(), result, document.durability())
+                    .forEach(run -> Latency.KEYS.forEach(key -> add(benchmark, result.series(), key, GROUP_COMMIT, run.figure(key))));
+            }
         }
     }
 

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,7 +56,7 @@ class PublishedFiguresTest {
 
     private static void update(final Path directory) throws IOException {
         runs.load(directory);
-        runs.write(RUNS, tables.stream().flatMap(table -> table.rows().stream()).map(FigureTable.Row::figure).collect(Collectors.toSet())::contains);
+        runs.write(RUNS, figure -> tables.stream().flatMap(table -> table.rows().stream()).anyMatch(row -> row.figure().match(figure).isPresent()));
         if (Files.exists(directory.resolve("latency.json"))) {
             final Document all = document(directory.resolve("latency.json"));
             final List<Floor> baselines = all.floors().stream().filter(floor -> BASELINES.contains(floor.name())).toList();
@@ -85,10 +84,17 @@ class PublishedFiguresTest {
     }
 
     @Test
-    void shouldHaveMeasuredEverythingOnTheCommitThatThePageNames() throws IOException {
-        final List<String> commits = runs.sources.values().stream().map(MeasuredRuns.Source::commit).distinct().toList();
-        assertEquals(1, commits.size(), "measure all benchmarks on one commit: " + runs.sources);
-        assertTrue(Files.readString(ROOT.resolve(BENCHMARKS)).contains(commits.get(0)), BENCHMARKS + " must name the commit " + commits.get(0));
+    void shouldShowThePlainGroupCommitAndTheBackgroundWorkBesideATail() {
+        final MeasuredRuns sample = new MeasuredRuns();
+        Map.of("cairn", List.of(4e6, 5e6), "a", List.of(1e6, 2e6), MeasuredRuns.GROUP_COMMIT, List.of(1e6, 9e6))
+            .forEach((product, values) -> values.forEach(value -> sample.add("tail", "all, open 500/s", "p99", product, value)));
+        List.of(2, 3).forEach(times -> sample.add("tail", "all, open 500/s", MeasuredRuns.BACKGROUND, "cairn", times));
+
+        final String table = FigureTable.parse(List.of("t | tail | cairn=Cairn | a=A", "  at * | tail | all, open */s | p99",
+            "  snapshots | tail | all, open */s | background")).get(0).render(sample, false);
+
+        assertTrue(table.endsWith("| at 500 | 4.50 ms | 1.50 ms | undecided, **behind** by 3.00 ×; plain group commit 5.00 ms (1.00–9.00) |\n"
+            + "| snapshots | 2–3 | | |\n"), table);
     }
 
     @ParameterizedTest
