@@ -178,8 +178,7 @@ final class ClusterCommand implements Callable<Integer> {
                 progress.say("run " + run + " of " + runs + ": baselines");
                 rig.rest();
                 meter.measureSlice();
-                series.stream().map(Series::result).filter(result -> result.waitsForFsync(TuneReport.word(cluster.durability)))
-                    .map(Result::rate).distinct().forEach(perSecond -> meter.measureGroupCommit(perSecond, durationNs));
+                meter.groupCommits().measureBeside(series.stream().map(Series::result).toList(), TuneReport.word(cluster.durability), durationNs);
                 measureAeron(aeronRoundTrips);
                 rig.wake();
                 byRun.add(run(run, session, series));

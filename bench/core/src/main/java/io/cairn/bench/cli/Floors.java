@@ -2,13 +2,11 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.floor.ForceFloor;
 import io.cairn.bench.floor.ForcesTogether;
-import io.cairn.bench.floor.GroupCommitFloor;
 import io.cairn.bench.floor.JitterMeter;
 import io.cairn.bench.floor.RingFloor;
 import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Latency;
 import org.HdrHistogram.Histogram;
-import org.agrona.CloseHelper;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.io.IOException;
@@ -30,21 +28,15 @@ public final class Floors implements AutoCloseable {
     private static final long RING_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long RATE_SLICE_NS = TimeUnit.SECONDS.toNanos(1);
     /** Highest rate per second for the fixed-rate baselines. At higher rates the ring's two threads are never idle between messages. */
-    private static final long RATE_MAX = 1_000_000;
-    private static final long GROUP_COMMIT_NS_MAX = TimeUnit.SECONDS.toNanos(30);
+    static final long RATE_MAX = 1_000_000;
     private static final long JITTER_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(700);
 
     private final RingFloor ring = new RingFloor(RING_MESSAGE_BYTES);
     private final JitterMeter jitter = new JitterMeter(SystemNanoClock.INSTANCE);
     private final ForceFloor force;
     private final ForcesTogether together;
-    private final Path directory;
-    /** The plain group commits by rate; the key of the closed loop is null. */
-    private final Map<Long, GroupCommitRuns> groupCommits = new LinkedHashMap<>();
+    private final GroupCommits groupCommits;
     private long rate;
-
-    private record GroupCommitRuns(GroupCommitFloor floor, List<Latency> runs) {
-    }
 
     public Floors(final Path directory, final int recordBytes) {
         this(directory, recordBytes, 1);
@@ -52,7 +44,7 @@ public final class Floors implements AutoCloseable {
 
     /** With two or more members, also measures the baseline for concurrent fsyncs by all members. */
     Floors(final Path directory, final int recordBytes, final int members) {
-        this.directory = directory;
+        groupCommits = new GroupCommits(directory, recordBytes);
         try {
             force = new ForceFloor(directory, recordBytes);
             together = members < 2 ? null : new ForcesTogether(directory, recordBytes, members);
@@ -69,35 +61,8 @@ public final class Floors implements AutoCloseable {
         }
     }
 
-    /** Creates the file for {@link #measureGroupCommit} ahead of time, so that the disk is idle again before the first run. */
-    void prepareGroupCommit(final Long ratePerSecond, final long durationNs) {
-        if (groupCommits.containsKey(ratePerSecond) || ratePerSecond != null && ratePerSecond > RATE_MAX) {
-            return;
-        }
-        try {
-            groupCommits.put(ratePerSecond, new GroupCommitRuns(new GroupCommitFloor(
-                directory, force.recordBytes(), ratePerSecond == null ? 0 : ratePerSecond, Math.min(durationNs, GROUP_COMMIT_NS_MAX)),
-                new ArrayList<>()));
-        } catch (final IOException ex) {
-            throw new BenchException("the plain group commit cannot be prepared in " + directory + ": " + Failures.reason(ex), ex);
-        }
-    }
-
-    /**
-     * Measures one run of the plain group commit, for at most 30 s.
-     *
-     * @param ratePerSecond null for a closed loop. Nothing is measured above a million a second.
-     */
-    public void measureGroupCommit(final Long ratePerSecond, final long durationNs) {
-        prepareGroupCommit(ratePerSecond, durationNs);
-        final GroupCommitRuns groupCommit = groupCommits.get(ratePerSecond);
-        try {
-            if (groupCommit != null) {
-                groupCommit.runs.add(Latency.of(groupCommit.floor.measure()));
-            }
-        } catch (final IOException ex) {
-            throw new BenchException("the plain group commit failed in " + directory + ": " + Failures.reason(ex), ex);
-        }
+    public GroupCommits groupCommits() {
+        return groupCommits;
     }
 
     /** Measures one slice of the ring, jitter and fsync baselines. The engine must be idle. */
@@ -140,14 +105,7 @@ public final class Floors implements AutoCloseable {
             togetherMore.put("method", name(force.fastest()));
             floors.add(new Floor(Floor.FORCES_TOGETHER, Latency.of(together.histogram()), togetherMore));
         }
-        groupCommits.forEach((ratePerSecond, groupCommit) -> {
-            final Latency all = Latency.merge(groupCommit.runs);
-            final Map<String, Object> groupMore = facts(all.histogram());
-            groupMore.put("rate", ratePerSecond);
-            groupMore.put("runs", groupCommit.runs.stream().map(Latency::toJson).toList());
-            final boolean isFirst = floors.stream().noneMatch(floor -> Floor.GROUP_COMMIT.equals(floor.name()));
-            floors.add(new Floor(Floor.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond), all, groupMore));
-        });
+        floors.addAll(groupCommits.results());
         floors.add(jitter(Floor.JITTER, jitter));
         return floors;
     }
@@ -171,7 +129,7 @@ public final class Floors implements AutoCloseable {
     @Override
     public void close() {
         try {
-            CloseHelper.closeAll(groupCommits.values().stream().map(GroupCommitRuns::floor).toList());
+            groupCommits.close();
             force.close();
             if (together != null) {
                 together.close();

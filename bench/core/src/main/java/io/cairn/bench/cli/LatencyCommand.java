@@ -110,12 +110,12 @@ final class LatencyCommand implements Callable<Integer> {
         try (Floors meter = new Floors(setup.directory().path(), bench.recordBytes())) {
             final String durability = TuneReport.word(setup.engine().durability());
             final List<Result> synced = LoadRunner.series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
-            synced.forEach(put -> meter.prepareGroupCommit(put.rate(), durationNs));
+            synced.forEach(put -> meter.groupCommits().prepare(put.rate(), durationNs));
             warmUp(bench.session());
             final List<List<Result>> byRun = runner.repeat(bench, phases, () -> {
                 meter.measureSlice();
                 meter.measureRate(rate);
-                synced.forEach(put -> meter.measureGroupCommit(put.rate(), durationNs));
+                meter.groupCommits().measureBeside(synced, durability, durationNs);
             });
             final List<Floor> floors = meter.results();
             final List<String> findings = new ArrayList<>();

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Runs a benchmark of an embedded engine: opens the engine, loads the keys, repeats the command's phases and writes the report. Also a picocli mixin
@@ -64,6 +65,7 @@ final class LoadRunner {
     boolean hasTimelines;
 
     private TimelineRecorder timelines = TimelineRecorder.off();
+    private GroupCommits groupCommits;
 
     void check(final CommandSpec command) {
         data.check(command.commandLine());
@@ -86,12 +88,15 @@ final class LoadRunner {
             try (EmbeddedEngine engine = EmbeddedEngine.open(directory.path(), engineOptions.settings())) {
                 Bench.checkWindow(engine, inFlightMax);
                 final double loadRate = batch == 1 ? 0 : loadSingly(engine);
-                try (Bench bench = new Bench(engine, data, progress, batch)) {
+                try (Bench bench = new Bench(engine, data, progress, batch);
+                    GroupCommits baseline = new GroupCommits(directory.path(), bench.recordBytes())) {
+                    groupCommits = baseline;
                     bench.loadRate(batch == 1 ? bench.load() : loadRate);
                     final Measured measured = measurement.apply(new Setup(directory, engine, bench));
                     final List<Series> series = series(measured.phases());
+                    final List<Floor> floors = Stream.concat(measured.floors().stream(), baseline.results().stream()).toList();
                     final Document document = timelines.addTo(bench.document(
-                        command.name(), directory, measured.configuration(), series, measured.floors(), measured.byRun(), measured.findings()));
+                        command.name(), directory, measured.configuration(), series, floors, measured.byRun(), measured.findings()));
                     progress.done();
                     output.write(command.commandLine().getOut(), document);
                     return Bench.exitCode(series, bench.target());
@@ -111,6 +116,7 @@ final class LoadRunner {
      * Runs and records all phases {@code --runs} times.
      *
      * @param beforeRun measures the baselines before each run, or null. If it is given, the results also include the generator's jitter.
+     *     Otherwise only the plain group commit is measured.
      */
     List<List<Result>> repeat(final Bench bench, final List<Phase> phases, final Runnable beforeRun) {
         bench.begin();
@@ -130,8 +136,18 @@ final class LoadRunner {
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
             byRun.add(results);
+            if (beforeRun == null) {
+                measureGroupCommit(bench, results);
+            }
         }
         return byRun;
+    }
+
+    /** Measures the plain group commit beside the fsynced writes of one run, for as long as the longest series took. */
+    void measureGroupCommit(final Bench bench, final List<Result> run) {
+        final double seconds = run.stream().filter(result -> result.count() > 0).mapToDouble(result -> result.count() / result.achievedRate()).max()
+            .orElse(0);
+        groupCommits.measureBeside(run, bench.isSynced() ? "group" : "os", (long) (1e9 * seconds));
     }
 
     static List<Series> series(final List<Phase> phases) {

@@ -104,6 +104,7 @@ final class SnapshotCommand implements Callable<Integer> {
                 results[turn] = phase.series().get(0).add(phase.load().apply(runner.data.chooser()));
             }
             byRun.add(List.of(results));
+            runner.measureGroupCommit(bench, List.of(results));
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("stateBytes", runner.data.keys * (runner.data.keyBytes + runner.data.valueBytes));

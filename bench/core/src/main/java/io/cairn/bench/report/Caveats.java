@@ -13,7 +13,8 @@ final class Caveats {
     /** The field of {@link Document#more} that lists them. */
     static final String FIELD = "caveats";
     /** With fewer runs, ranges are too often apart by chance. */
-    static final int RUNS_MIN = 3;
+    private static final int RUNS_MIN = 3;
+    private static final String FEW_RUNS = "too few runs to tell a difference from chance; use --runs " + RUNS_MIN + " or more";
 
     private Caveats() {
     }
@@ -31,7 +32,7 @@ final class Caveats {
                 "compilation had not settled: it took %.0f %% of a core during %s; lengthen the warm-up", 100 * compilerCores(result),
                 result.label())));
         if (document.runs().size() < RUNS_MIN && !SeriesComparison.of(document).isEmpty()) {
-            caveats.add("too few runs to tell a difference from chance; use --runs " + RUNS_MIN + " or more");
+            caveats.add(FEW_RUNS);
         }
         return List.copyOf(caveats);
     }
@@ -48,6 +49,9 @@ final class Caveats {
         for (int i = 0; i < differences.documents().size(); i++) {
             final String prefix = differences.documents().size() > 1 ? differences.names().get(i) + ": " : "";
             of(differences.documents().get(i)).forEach(caveat -> caveats.add(prefix + caveat));
+        }
+        if (differences.documents().size() > 1 && differences.documents().stream().anyMatch(document -> document.runs().size() < RUNS_MIN)) {
+            caveats.add(FEW_RUNS);
         }
         return caveats;
     }

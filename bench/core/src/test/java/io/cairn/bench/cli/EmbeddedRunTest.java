@@ -107,6 +107,7 @@ final class EmbeddedRunTest {
     void shouldCountCommandsWhenThroughputRuns() throws IOException {
         final Document document = run("throughput --profile small --keys 500 --in-flight 1,50 --duration 50ms --warm-up 20ms --runs 1 --batch 4");
 
+        assertTrue(document.floor(Floor.GROUP_COMMIT + "Closed").latency().max() > 0);
         assertEquals(4, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals("put of 4", document.results().get(0).operation());

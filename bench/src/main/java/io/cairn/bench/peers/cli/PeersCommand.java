@@ -157,8 +157,7 @@ final class PeersCommand implements Callable<Integer> {
         final List<Floor> floors;
         try (Floors meter = new Floors(directory.path(), plan.recordBytes())) {
             run = new PeersRun(plan, place, progress::say, meter::measureSlice);
-            run.afterRound(results -> results.stream().filter(result -> result.latency() != null && result.waitsForFsync(null))
-                .map(Result::rate).distinct().forEach(perSecond -> meter.measureGroupCommit(perSecond, plan.durationNs())));
+            run.afterRound(results -> meter.groupCommits().measureBeside(results, null, plan.durationNs()));
             run.run(peers, selection.durabilities());
             floors = new ArrayList<>(meter.results());
         }

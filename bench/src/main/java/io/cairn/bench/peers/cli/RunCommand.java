@@ -174,7 +174,7 @@ final class RunCommand implements Callable<Integer> {
             if (workload.isSynced() && workload.hasWrites()) {
                 run.afterRound(results -> results.stream().filter(result -> result.waitsForFsync(null))
                     .map(result -> result.rate() == null || workload.writeRate() == 0 ? null : Long.valueOf(workload.writeRate())).distinct()
-                    .forEach(perSecond -> floors.measureGroupCommit(perSecond, workload.durationNs())));
+                    .forEach(perSecond -> floors.groupCommits().measure(perSecond, workload.durationNs())));
             }
             run.run(peers, List.of(workload.isSynced()));
             progress.done();

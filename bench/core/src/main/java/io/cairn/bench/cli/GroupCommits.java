@@ -1,0 +1,93 @@
+package io.cairn.bench.cli;
+
+import io.cairn.bench.floor.GroupCommitFloor;
+import io.cairn.bench.report.Floor;
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Result;
+import org.agrona.CloseHelper;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Measures the plain group commit beside fsynced writes, run by run, at each rate that a benchmark uses. Not thread-safe. */
+public final class GroupCommits implements AutoCloseable {
+    private static final long DURATION_NS_MAX = TimeUnit.SECONDS.toNanos(30);
+
+    private final Path directory;
+    private final int recordBytes;
+    /** The key of the closed loop is null. */
+    private final Map<Long, GroupCommitRuns> byRate = new LinkedHashMap<>();
+
+    private record GroupCommitRuns(GroupCommitFloor floor, List<Latency> runs) {
+    }
+
+    GroupCommits(final Path directory, final int recordBytes) {
+        this.directory = directory;
+        this.recordBytes = recordBytes;
+    }
+
+    /** Creates the file for {@link #measure} ahead of time, so that the disk is idle again before the first run. */
+    void prepare(final Long ratePerSecond, final long durationNs) {
+        if (byRate.containsKey(ratePerSecond) || ratePerSecond != null && ratePerSecond > Floors.RATE_MAX) {
+            return;
+        }
+        try {
+            byRate.put(ratePerSecond, new GroupCommitRuns(new GroupCommitFloor(
+                directory, recordBytes, ratePerSecond == null ? 0 : ratePerSecond, Math.min(durationNs, DURATION_NS_MAX)),
+                new ArrayList<>()));
+        } catch (final IOException ex) {
+            throw new BenchException("the plain group commit cannot be prepared in " + directory + ": " + Failures.reason(ex), ex);
+        }
+    }
+
+    /**
+     * Measures one run of the plain group commit, for at most 30 s.
+     *
+     * @param ratePerSecond null for a closed loop. Nothing is measured above a million a second.
+     */
+    public void measure(final Long ratePerSecond, final long durationNs) {
+        prepare(ratePerSecond, durationNs);
+        final GroupCommitRuns groupCommit = byRate.get(ratePerSecond);
+        try {
+            if (groupCommit != null) {
+                groupCommit.runs.add(Latency.of(groupCommit.floor.measure()));
+            }
+        } catch (final IOException ex) {
+            throw new BenchException("the plain group commit failed in " + directory + ": " + Failures.reason(ex), ex);
+        }
+    }
+
+    /**
+     * Measures one run for each rate at which one of the series writes with fsync.
+     *
+     * @param durability that of a series that does not name its own.
+     */
+    public void measureBeside(final List<Result> series, final String durability, final long durationNs) {
+        series.stream().filter(one -> one.latency() != null && one.waitsForFsync(durability)).map(Result::rate).distinct()
+            .forEach(ratePerSecond -> measure(ratePerSecond, durationNs));
+    }
+
+    List<Floor> results() {
+        final List<Floor> floors = new ArrayList<>();
+        byRate.forEach((ratePerSecond, groupCommit) -> {
+            final Latency all = Latency.merge(groupCommit.runs);
+            final Map<String, Object> more = new LinkedHashMap<>();
+            more.put("count", all.histogram().getTotalCount());
+            more.put("rate", ratePerSecond);
+            more.put("runs", groupCommit.runs.stream().map(Latency::toJson).toList());
+            final boolean isFirst = floors.stream().noneMatch(floor -> Floor.GROUP_COMMIT.equals(floor.name()));
+            floors.add(new Floor(Floor.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond), all, more));
+        });
+        return floors;
+    }
+
+    @Override
+    public void close() {
+        CloseHelper.closeAll(byRate.values().stream().map(GroupCommitRuns::floor).toList());
+    }
+}
