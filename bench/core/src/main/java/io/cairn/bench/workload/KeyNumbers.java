@@ -10,9 +10,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * at the head, and other calls choose among those between. Thread-safe.
  */
 final class KeyNumbers {
+    /** How far from the head a transaction claims a key. Nearer, a delete could overtake it, and the transaction would have nothing to write. */
+    private static final int CLAIM_DISTANCE = 1_000;
+
     private final Workload workload;
     private final AtomicLong head;
     private final AtomicLong tail;
+    private final AtomicLong claimed = new AtomicLong();
     /** Keys from this number on are added during the run, so their put may still be on its way. */
     private final long firstNew;
     private final boolean isRemoving;
@@ -58,8 +62,16 @@ final class KeyNumbers {
             case PUT, BATCH -> tail.getAndIncrement();
             // An empty queue deletes a key that is already gone, and not the one that the next put will add.
             case DELETE -> Math.max(0, head.updateAndGet(oldest -> Math.min(oldest + 1, tail.get())) - 1);
+            case TRANSACTION -> workload.readsOldest() ? claim() : amongNewest(drawn);
             default -> workload.readsOldest() ? head.get() : amongNewest(drawn);
         };
+    }
+
+    private long claim() {
+        final long oldest = head.get();
+        final long newest = Math.max(oldest, tail.get() - 1);
+        final long from = oldest + Math.min(CLAIM_DISTANCE, (newest - oldest) / 2);
+        return claimed.updateAndGet(last -> last < from || last >= newest ? from : last + 1);
     }
 
     private long amongNewest(final int drawn) {

@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -188,6 +189,14 @@ final class WorkloadRunnerTest {
         assertEquals(LongStream.range(counts.get("delete"), 600 + 10 * counts.get("batch of 10")).boxed().toList(),
             store.rows.keySet().stream().map(workload.newKeys()::number).toList());
         assertEquals(25, store.rows.keySet().stream().map(key -> key.length).distinct().count());
+    }
+
+    @Test
+    void shouldGiveEachTransactionOfAQueueItsOwnKeyAwayFromTheDeletes() throws Exception {
+        final KeyNumbers numbers = KeyNumbers.find(store, loaded("key.order = ascending\ndistribution = oldest\nmix = transaction"));
+
+        assertEquals(List.of(299L, 300L, 0L, 301L), Stream.of("TRANSACTION", "TRANSACTION", "DELETE", "TRANSACTION")
+            .map(name -> numbers.next(Mix.Operation.valueOf(name), 0)).toList());
     }
 
     @Test
