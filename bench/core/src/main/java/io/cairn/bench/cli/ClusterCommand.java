@@ -173,7 +173,7 @@ final class ClusterCommand implements Callable<Integer> {
             cluster.durability == Durability.GROUP ? (int) cluster.members : 1)) {
             rig.wake();
             load(session, target);
-            WarmUp.untilCompiled(() -> warmUp(session));
+            WarmUp.untilCompiled(warmUpNs, () -> warmUp(session));
             for (int run = 1; run <= runs; run++) {
                 progress.say("run " + run + " of " + runs + ": baselines");
                 rig.rest();

@@ -141,7 +141,7 @@ final class LatencyCommand implements Callable<Integer> {
     private void warmUp(final LoadSession session) {
         for (final int operation : rows.stream().map(row -> row.operation).distinct().toList()) {
             runner.progress.say("warming up: " + LoadOperation.name(operation));
-            WarmUp.untilCompiled(() -> {
+            WarmUp.untilCompiled(warmUpNs, () -> {
                 session.closed(OperationMix.only(operation), runner.data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
                 session.open(OperationMix.only(operation), runner.data.chooser(), rate, warmUpNs);
             });

@@ -83,7 +83,7 @@ final class SnapshotCommand implements Callable<Integer> {
     private Measured measure(final DataDirectory directory, final EmbeddedEngine engine, final Bench bench) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
         runner.progress.say("warming up");
-        WarmUp.untilCompiled(() -> bench.session().open(mix, runner.data.chooser(), rate, warmUpNs));
+        WarmUp.untilCompiled(warmUpNs, () -> bench.session().open(mix, runner.data.chooser(), rate, warmUpNs));
         final SnapshotLoop snapshots = new SnapshotLoop(engine);
         runner.progress.say("first snapshot");
         whileRunning(bench, snapshots, runner.data.chooser());

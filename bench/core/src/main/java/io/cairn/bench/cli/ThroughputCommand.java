@@ -82,7 +82,8 @@ final class ThroughputCommand implements Callable<Integer> {
             }
             runner.progress.say("warming up: " + name);
             final int window = inFlight.get(inFlight.size() - 1).intValue();
-            WarmUp.untilCompiled(() -> bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax));
+            WarmUp.untilCompiled(warmUpNs,
+                () -> bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax));
         }
         final List<List<Result>> byRun = runner.repeat(bench, phases, null);
         return new Measured(phases, byRun, configuration(), List.of(), findings(LoadRunner.series(phases)));

@@ -94,7 +94,7 @@ final class YcsbCommand implements Callable<Integer> {
             final OperationMix mix = OperationMix.weighted(weights, runner.data.seed);
             final Phase phase = closed.phase(bench, "mix " + letter, series, mix, inFlight, durationNs);
             runner.progress.say("warming up: " + phase.name());
-            WarmUp.untilCompiled(() -> phase.load().apply(runner.data.chooser()));
+            WarmUp.untilCompiled(durationNs, () -> phase.load().apply(runner.data.chooser()));
             phases.add(phase);
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();

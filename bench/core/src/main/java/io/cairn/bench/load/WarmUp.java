@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 
 /** Repeats unrecorded load until JIT compilation has settled, up to a bound. */
 public final class WarmUp {
-    /** A shorter round is not repeated, because a single compilation can outlast it. */
-    private static final long ROUND_NS_MIN = TimeUnit.MILLISECONDS.toNanos(200);
+    /** A shorter warm-up is not repeated, because a single compilation can outlast it. */
+    private static final long REPEATED_NS_MIN = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int ROUNDS_MAX = 10;
     private static final long TOTAL_NS_MAX = TimeUnit.MINUTES.toNanos(2);
 
@@ -23,10 +23,17 @@ public final class WarmUp {
         void run() throws E;
     }
 
-    /** Runs the round at least once. Reports tell from {@link Result#COMPILER_CORES} whether that was enough. */
-    public static <E extends Exception> void untilCompiled(final Round<E> round) throws E {
-        final CompilerTime compilers = new CompilerTime();
-        untilCompiled(round, SystemNanoClock.INSTANCE, compilers::totalNs);
+    /**
+     * Runs the round at least once. Reports tell from {@link Result#COMPILER_CORES} whether that was enough.
+     *
+     * @param warmUpNs the warm-up that was asked for, from which the round takes its length.
+     */
+    public static <E extends Exception> void untilCompiled(final long warmUpNs, final Round<E> round) throws E {
+        if (warmUpNs < REPEATED_NS_MIN) {
+            round.run();
+        } else {
+            untilCompiled(round, SystemNanoClock.INSTANCE, new CompilerTime()::totalNs);
+        }
     }
 
     static <E extends Exception> void untilCompiled(final Round<E> round, final NanoClock clock, final LongSupplier compilerNs) throws E {
@@ -36,7 +43,7 @@ public final class WarmUp {
             final long beforeNs = clock.nanoTime();
             round.run();
             final long roundNs = clock.nanoTime() - beforeNs;
-            if (roundNs < ROUND_NS_MIN || compilerNs.getAsLong() - compiledBeforeNs <= Result.COMPILER_CORES_SETTLED * roundNs) {
+            if (compilerNs.getAsLong() - compiledBeforeNs <= Result.COMPILER_CORES_SETTLED * roundNs) {
                 return;
             }
         }

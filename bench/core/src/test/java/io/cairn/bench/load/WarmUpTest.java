@@ -13,7 +13,7 @@ final class WarmUpTest {
     private int rounds;
 
     @ParameterizedTest
-    @CsvSource({"1000, 0, 1", "1000, 3, 4", "1000, 99, 10", "50000, 99, 3", "20, 99, 1"})
+    @CsvSource({"1000, 0, 1", "1000, 3, 4", "1000, 99, 10", "50000, 99, 3"})
     void shouldRepeatUntilARoundCompilesLittleOrABoundIsReached(final int roundMs, final int compilingRounds, final int expected) {
         final long roundNs = TimeUnit.MILLISECONDS.toNanos(roundMs);
 

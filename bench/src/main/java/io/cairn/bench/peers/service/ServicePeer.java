@@ -113,7 +113,7 @@ final class ServicePeer implements Peer {
             for (final int threads : suite.threads().isEmpty() ? workload.threads() : suite.threads()) {
                 if (!turn.isWarmUp() && !isCompiled) {
                     // Only now has every store been called, which makes the JVM compile the shared code again.
-                    WarmUp.untilCompiled(() -> WorkloadRunner.run(store, workload.lasting(0, 1 + warmUpNs), threads, warmUpSeeds));
+                    WarmUp.untilCompiled(warmUpNs, () -> WorkloadRunner.run(store, workload.lasting(0, 1 + warmUpNs), threads, warmUpSeeds));
                 }
                 results.addAll(ServiceSuite.measure(store, workload, threads, seeds));
             }

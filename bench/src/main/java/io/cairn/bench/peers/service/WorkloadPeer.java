@@ -121,7 +121,7 @@ public final class WorkloadPeer implements Peer {
             if (runs == 1 && workload.warmUpNs() > 0) {
                 // Only now has every store been called, which makes the JVM compile the shared code again.
                 final Workload round = workload.lasting(0, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX));
-                WarmUp.untilCompiled(() -> WorkloadRunner.run(store, round, threads, warmUpSeeds));
+                WarmUp.untilCompiled(round.durationNs(), () -> WorkloadRunner.run(store, round, threads, warmUpSeeds));
             }
             final Map<String, Object> fields = new LinkedHashMap<>();
             fields.put(Comparison.DURABILITY, isRemote ? "unknown" : workload.settings().get("durability"));
