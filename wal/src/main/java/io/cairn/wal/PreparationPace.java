@@ -5,6 +5,7 @@ import io.cairn.wal.io.IoBudget;
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 
 /** Throttles the preallocation of a log segment, unless the appender will need it soon. Used by the {@link SegmentAllocator}. */
 final class PreparationPace {
@@ -25,6 +26,7 @@ final class PreparationPace {
     private final PreTouch preTouch;
     private final Queue<Segment> ready;
     private final BooleanSupplier hasSpaceToFree;
+    private final IntSupplier freeDeleted;
     private long sliceStartNs;
     private long unsyncedBytes;
     private long preparedBytes;
@@ -32,9 +34,18 @@ final class PreparationPace {
     private long roomAtBeginBytes;
     private volatile boolean isHurried;
 
-    /** @param hasSpaceToFree returns true if the allocator has files to delete, which must wait until this segment is finished. */
+    /**
+     * @param hasSpaceToFree returns true if the allocator has files to delete, which must wait until this segment is finished.
+     * @param freeDeleted frees the next piece of a file that is already deleted, if one is due.
+     */
     PreparationPace(
-        final boolean isGentle, final IoBudget budget, final PreTouch preTouch, final Queue<Segment> ready, final BooleanSupplier hasSpaceToFree) {
+        final boolean isGentle,
+        final IoBudget budget,
+        final PreTouch preTouch,
+        final Queue<Segment> ready,
+        final BooleanSupplier hasSpaceToFree,
+        final IntSupplier freeDeleted) {
+        this.freeDeleted = freeDeleted;
         this.hasSpaceToFree = hasSpaceToFree;
         this.isGentle = isGentle;
         this.budget = budget;
@@ -73,6 +84,12 @@ final class PreparationPace {
      * the appender, which spreads the load over the lifetime of a segment.
      */
     void rest() {
+        // A busy allocator prepares one segment after another, so deleted files would pile up if they were freed only in between.
+        final long freeingStartNs = System.nanoTime();
+        if (freeDeleted.getAsInt() > 0) {
+            // Freeing charges the I/O budget itself.
+            sliceStartNs += System.nanoTime() - freeingStartNs;
+        }
         if (!isGentle || isUrgent()) {
             return;
         }

@@ -29,6 +29,8 @@ public final class SegmentAllocator implements Agent {
      * release a recyclable segment, so that a stalled reader cannot block them forever.
      */
     static final int FULL_CYCLES = 256;
+    /** This many spare and prepared segments may be kept on any volume. More need a load that will use them, and ample free space. */
+    private static final int SPARES_ON_ANY_VOLUME = 8;
     private static final long MEASURE_FULL_MS = 20;
     private static final long MEASURE_MS = 1_000;
     private static final long PARK_BUSY_NS = 5_000_000L;
@@ -93,7 +95,7 @@ public final class SegmentAllocator implements Agent {
         removal = new GradualRemoval(storageIo, dir);
         sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
-        pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree);
+        pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
         factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true, this::onNoDescriptor);
     }
 
@@ -138,13 +140,14 @@ public final class SegmentAllocator implements Agent {
         if (ready.size() >= context.segmentsAhead()) {
             work += trimOne();
         }
+        work += deleteSurplus();
         work += takeBackOversized();
         work += preTouch.doWork();
         if (isShrinking && context.acknowledgesUnforced()) {
             // Delete at full speed, because a compaction is waiting for the space and no commit waits for an fsync.
             removal.hurry();
         }
-        work += removal.doWork(System.nanoTime(), budget);
+        work += freeDeleted();
         oversizedTail = findOversizedTail();
         waitingCycles = isShrinking && !waiting.isEmpty() ? Math.min(FULL_CYCLES, waitingCycles + 1) : 0;
         isTrimmed = isGivingBack() && oversizedTail == null && !appender.isSealDue() && retired.isEmpty() && pool.isEmpty() &&
@@ -284,6 +287,34 @@ public final class SegmentAllocator implements Agent {
             pool.add(file);
         }
         return 0;
+    }
+
+    /** A snapshot releases the log of a whole cycle at once, and a steady load needs just as many segments until the next one. */
+    private boolean fitsInPool(final int length) {
+        final int count = pool.size() + ready.size();
+        return count < context.recycledMax() && (count < SPARES_ON_ANY_VOLUME || isLargePoolUseful() && sizing.suits(length));
+    }
+
+    private boolean isLargePoolUseful() {
+        return !isGivingBack() && !diskFull && !prefersNewFiles() && sizing.hasRoomForSpares(diskBytes.get());
+    }
+
+    private boolean prefersNewFiles() {
+        return factory.canCreateUntouched() && (isSparingMemory || !sizing.isFast());
+    }
+
+    /** Shrinks a large pool that has lost its use or its room. Unlike {@link #trimOne}, this does not wait until the allocator is ahead. */
+    private int deleteSurplus() {
+        int count = 0;
+        while (pool.size() > SPARES_ON_ANY_VOLUME && !isLargePoolUseful()) {
+            delete(pool.pollLast());
+            count++;
+        }
+        return count;
+    }
+
+    private int freeDeleted() {
+        return removal.doWork(System.nanoTime(), budget);
     }
 
     private boolean isWorthKeeping(final int length) {
@@ -438,7 +469,7 @@ public final class SegmentAllocator implements Agent {
             if (segment.path() == null) {
                 segment.close();
                 diskBytes.addAndGet(-segment.length());
-            } else if (segment.length() >= context.segmentBytesMin() && pool.size() + ready.size() < context.recycledMax()) {
+            } else if (segment.length() >= context.segmentBytesMin() && fitsInPool(segment.length())) {
                 pool.add(SpareFile.of(segment));
                 // This file is still open, so recycling it needs no descriptor.
                 lacksDescriptors = false;
@@ -507,7 +538,7 @@ public final class SegmentAllocator implements Agent {
         }
         measure();
         final int length = sizing.nextLength();
-        final boolean isUntouched = factory.canCreateUntouched() && (isSparingMemory || !sizing.isFast());
+        final boolean isUntouched = prefersNewFiles();
         SpareFile spare = isUntouched ? null : pollSuitable();
         Segment segment = spare == null && mayCreate ? create(length, !isUntouched, ignoresReservation) : null;
         if (segment == null && spare == null) {

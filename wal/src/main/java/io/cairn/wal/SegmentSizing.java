@@ -109,6 +109,11 @@ final class SegmentSizing {
         return exceedsLoad(length) || length > lengthMin && length > 2 * (roomBytes() / ROOM_SHARE);
     }
 
+    /** Returns true if the volume has room for a log of this size several times over, so that its spares take space from nobody. */
+    boolean hasRoomForSpares(final long logDiskBytes) {
+        return roomBytes() / SLACK >= logDiskBytes;
+    }
+
     boolean exceedsLoad(final int length) {
         return length > lengthFor(SLACK * peakBytes);
     }

@@ -27,7 +27,7 @@ final class PreparationPaceTest {
         final WalContext context = new LogFixture(Path.of("/log")).context();
         // Without an appender every segment is urgent.
         final PreparationPace pace =
-            new PreparationPace(true, new IoBudget(), new PreTouch(context, new CursorRegistry()), new ArrayDeque<>(), () -> false);
+            new PreparationPace(true, new IoBudget(), new PreTouch(context, new CursorRegistry()), new ArrayDeque<>(), () -> false, () -> 0);
         pace.beginSegment(16 * MIB);
 
         assertEquals(16, IntStream.range(0, 16 * MIB / PreparationPace.SLICE_LENGTH).filter(slice -> pace.endSlice(true)).count());

@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.junit.jupiter.api.AfterEach;
@@ -25,6 +26,7 @@ final class SegmentSizingTest {
     private WriteAheadLog log;
     private long nowMs;
     private int recordBytesMax = 2000;
+    private int recycledMax = 8;
 
     @AfterEach
     void verifyAndClose() {
@@ -37,7 +39,7 @@ final class SegmentSizingTest {
 
     private void open(final boolean isUnforced) {
         log = new WriteAheadLog(fixture.context().segmentBytes(MAX).recordBytesMax(recordBytesMax).sizingByLoad(true).segmentsAhead(2)
-            .recycledMax(8).preparingGently(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
+            .recycledMax(recycledMax).preparingGently(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
         fixture.log = log;
         settle();
     }
@@ -87,6 +89,36 @@ final class SegmentSizingTest {
         assertTrue(write(10, 10_000));
         log.force();
         assertEquals(MIN, longest("spare"));
+    }
+
+    @Test
+    void shouldRecycleAllThatASnapshotReleasesAndYieldItToAFullVolume() {
+        recycledMax = 96;
+        open(false);
+        assertTrue(write(200, 1_000));
+        final long[] created = {0};
+        disk.observer((number, operation, path) -> created[0] += operation == SimulatedOperation.CREATE ? 1 : 0);
+        for (int round = 0; round < 4; round++) {
+            created[0] = 0;
+            // The allocator runs only when the appender has no segment left, so it never gets ahead.
+            for (int i = 0; i < 1_800; i++) {
+                assertTrue(fixture.append(RecordDescriptor.COMMAND, log.lastIndex() + 1, 1, PAYLOAD_BYTES) > 0);
+                log.publish();
+                log.forceFull();
+            }
+            log.force();
+            log.releasePrefix(log.lastIndex() + 1);
+        }
+        assertEquals(0, created[0], "files created in the last round");
+        log.allocator().doWork();
+        assertTrue(log.diskBytes() > 13 * MAX, () -> log.diskBytes() + " bytes are no large pool");
+
+        log.allocator().leaveFree(disk.usableSpaceBytes(DIR) - 30 * MAX);
+        log.allocator().doWork();
+        assertTrue(log.diskBytes() < 12 * MAX, () -> log.diskBytes() + " bytes on a volume that is short of space");
+        nowMs += 600_000;
+        settle();
+        assertTrue(log.diskBytes() < MAX + 5 * MIN, () -> log.diskBytes() + " bytes at rest");
     }
 
     @Test

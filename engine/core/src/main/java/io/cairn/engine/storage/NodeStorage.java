@@ -37,6 +37,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * and no stored data is lost.
  */
 public final class NodeStorage implements AutoCloseable {
+    /** Enough to recycle the log of one snapshot cycle at the default sizes. Each spare holds a file descriptor and a mapping. */
+    private static final int SPARE_SEGMENTS_MAX = 96;
     /** The default name of the log's directory within the data directory. */
     public static final String WAL_DIRECTORY = "wal";
     /** The default name of the snapshot directory within the data directory. */
@@ -155,6 +157,7 @@ public final class NodeStorage implements AutoCloseable {
             .recordBytesMax((int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX))
             .trailingBytes(configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES))
             .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))
+            .recycledMax(SPARE_SEGMENTS_MAX)
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
             .preparingGently(settings.backgroundThreads())
             .forceMethod(ForceMethods.of(configuration))
