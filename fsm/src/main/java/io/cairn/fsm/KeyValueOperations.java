@@ -53,11 +53,15 @@ final class KeyValueOperations {
         if (!expiries.isEmpty()) {
             forgetExpiry(tree, key, entry);
         }
-        if (ttlMs == 0) {
-            putPlain(tree, key, value);
-        } else {
+        if (ttlMs != 0) {
             putExpiring(tree, key, value, ExpiryIndex.expiryMs(entry.timestampMs(), ttlMs), ExpiryIndex.expiryId(entry.index(), position));
+            return;
         }
+        final int stored = value.offset() - StoredValue.PLAIN_HEADER;
+        if (value.buffer().getByte(stored) != StoredValue.PLAIN) {
+            throw new IllegalStateException("a value of " + value.length() + " bytes does not follow its length field");
+        }
+        tree.put(key.buffer(), key.offset(), key.length(), value.buffer(), stored, StoredValue.PLAIN_HEADER + value.length());
     }
 
     /** Deletes a key. Returns true if the key existed and had not expired. */
@@ -221,15 +225,6 @@ final class KeyValueOperations {
             count += StoredValue.isExpired(view.head(), 0, timestampMs) ? 0 : 1;
         }
         return count == expected;
-    }
-
-    private void putPlain(final BTree tree, final Bytes key, final Bytes value) {
-        final int stored = value.offset() - StoredValue.PLAIN_HEADER;
-        if (value.buffer().getByte(stored) != StoredValue.PLAIN) {
-            throw new IllegalStateException("a value of " + value.length() + " bytes does not follow its length field");
-        }
-        tree.put(
-            key.buffer(), key.offset(), key.length(), value.buffer(), stored, StoredValue.PLAIN_HEADER + value.length());
     }
 
     private void putExpiring(final BTree tree, final Bytes key, final Bytes value, final long expiryMs, final long expiryId) {

@@ -73,7 +73,12 @@ public final class KeyValueStateMachine implements StateMachine {
         flush();
         switch (templateId) {
             case PutDecoder.TEMPLATE_ID:
-                put(entry, reply);
+                final BTree tree = tables.tree(reader.tableId());
+                if (tree == null) {
+                    reply.only(ApplyStatus.UNKNOWN_TABLE);
+                } else {
+                    operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
+                }
                 break;
             case DeleteDecoder.TEMPLATE_ID:
                 delete(entry, reply);
@@ -280,15 +285,6 @@ public final class KeyValueStateMachine implements StateMachine {
         if (tree != null) {
             lookups.add(tree, key.buffer(), key.offset(), key.length());
         }
-    }
-
-    private void put(final LogEntry entry, final Reply reply) {
-        final BTree tree = tables.tree(reader.tableId());
-        if (tree == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-            return;
-        }
-        operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
     }
 
     private void delete(final LogEntry entry, final Reply reply) {

@@ -89,7 +89,7 @@ public final class ReadViews {
      * @param headroomPages the pages that admission control keeps free. Flushes allocate from them, so buffering stays off if there are too few.
      */
     public void share(final long index, final long timestampMs, final KeyValueStateMachine machine, final long headroomPages) {
-        final LiveState shared = new LiveState(tables, index, timestampMs, headroomPages >= 2 * WriteBuffer.PAGES_BOUND);
+        final LiveState shared = new LiveState(tables, index, timestampMs,  headroomPages >= 2 * WriteBuffer.PAGES_BOUND);
         buffer = shared.buffer;
         machine.bufferPuts(buffer);
         live = shared;
@@ -111,6 +111,13 @@ public final class ReadViews {
      */
     @Deprecated
     public void flushReplies() {
+    }
+
+    /** Switches buffering off, or on again. Puts that are already buffered stay until the next flush. Applier thread only. */
+    public void bufferPuts(final boolean isEnabled) {
+        if (buffer != null) {
+            buffer.enable(isEnabled);
+        }
     }
 
     /** Returns true if the write buffer holds any puts. Applier thread only. */

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Holds the most recent puts of the live state before they are inserted into their trees. A put into a large tree causes several dependent cache
- * misses. Buffering lets a {@link LookupBatch} overlap the misses of several puts.
+ * Holds the most recent puts of the live state before they are inserted into their trees. A put into a state that exceeds the page cache may
+ * have to read its leaf from disk. Buffering lets the reads of several puts overlap.
  *
  * <p>The logical state is the trees overlaid with this buffer. Every other command, query and freeze flushes the buffer first, so only
  * {@link LiveState} readers see it. Nothing on disk depends on it: after a crash, its puts are replayed from the log like any others.
@@ -69,6 +69,7 @@ final class WriteBuffer {
     private final UnsafeBuffer buffer;
     private final int[] hashes = new int[CAPACITY];
     private final Slot[] slots = new Slot[CAPACITY];
+    private boolean isEnabled = true;
     private boolean isSuspended;
     private int end;
     private int count;
@@ -108,7 +109,13 @@ final class WriteBuffer {
      * late.
      */
     boolean suits(final int keyLength, final int valueLength) {
-        return !isSuspended && keyLength <= keyBytesMax && valueLength <= putBytesMax - keyLength - StoredValue.PLAIN_HEADER;
+        return isEnabled && !isSuspended && keyLength <= keyBytesMax && valueLength <= putBytesMax - keyLength - StoredValue.PLAIN_HEADER;
+    }
+
+    void enable(final boolean value) {
+        if (value != isEnabled) {
+            isEnabled = value;
+        }
     }
 
     void suspend(final boolean value) {

@@ -166,6 +166,16 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
+    public long put(final byte[] key, final byte[] value) {
+        return store.put(key, value);
+    }
+
+    @Override
+    public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return store.put(key, value, timeToLive);
+    }
+
+    @Override
     public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         return store.putAsync(key, value, timeToLive);
     }

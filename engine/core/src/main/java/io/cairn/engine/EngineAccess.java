@@ -5,6 +5,7 @@ import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.node.backup.BackupSession;
+import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.replication.MemberControl;
@@ -106,6 +107,20 @@ public final class EngineAccess {
         return new ClientLink(
             pipeline.ingress(), channel, inFlightMax, isOpen, () -> !isOpen.getAsBoolean(), () -> { }, driver,
             () -> pipeline.clients().unregister(channel));
+    }
+
+    /**
+     * Returns a writer that runs a single node's commands on the calling thread, as {@code callers} mode does.
+     *
+     * @param isOpen returns false once the writer should see the engine as closed.
+     */
+    public static LocalWriter localWriter(final StorageEngine engine, final BooleanSupplier isOpen, final LocalWriter.Scheduler scheduler) {
+        return engine.pipeline().localWriter(isOpen, scheduler);
+    }
+
+    /** Returns the number of writes that stores have run on their callers' threads, refused ones included. */
+    public static long localWriteCount(final StorageEngine engine) {
+        return engine.pipeline().localWriteCount();
     }
 
     /**

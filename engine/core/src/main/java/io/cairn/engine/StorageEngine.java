@@ -25,6 +25,7 @@ import io.cairn.engine.node.changes.LogChanges;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.LifeEvents;
 import io.cairn.engine.node.events.SecurityEvents;
+import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.EngineFailure;
@@ -158,7 +159,8 @@ public final class StorageEngine implements AutoCloseable {
             new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
             new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));
         localReads = newLocalReads(cluster != null);
-        stores = newStoreGroup(cluster != null);
+        stores = newStoreGroup(cluster != null)
+            .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, LocalWriter.Scheduler.THREADS) : null);
         shutdown = new AutoCloseable[] {
             pipeline::handOver, administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
         launched = true;
@@ -235,7 +237,7 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /**
-     * Returns a thread-safe key-value store, which the caller must close. Stores are cheap: all stores of an engine share ring buffers and a session.
+     * Returns a thread-safe key-value store, which the caller must close. Stores are cheap: all stores of an engine share their buffers and threads.
      */
     public KeyValueStore keyValueStore() {
         return stores.keyValueStore();

@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.junit.jupiter.api.Tag;
@@ -36,7 +37,17 @@ final class BufferedPutsTest {
     private Path dir;
 
     private StorageEngine launch(final String mode) {
-        return StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", mode).set("durability", "os"));
+        // Only a state that exceeds the cache uses the write buffer.
+        final StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", mode)
+            .set("durability", "os").set("state.cache.size", "1m"));
+        try (KeyValueStore store = engine.keyValueStore()) {
+            final KeyValueTable ballast = store.createTable("ballast");
+            IntStream.range(0, 24).forEach(number -> ballast.put(key(number), new byte[50_000]));
+            ballast.put(key(-1), key(0));
+        }
+        engine.takeSnapshot().join();
+        assertTrue(engine.storage().state().views().live().wouldBuffer(Integer.BYTES, 100));
+        return engine;
     }
 
     private static byte[] key(final int number) {

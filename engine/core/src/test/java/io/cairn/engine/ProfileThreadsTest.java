@@ -45,7 +45,7 @@ final class ProfileThreadsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"low-latency,2,CALLERS", "low-latency,8,DEDICATED", "balanced,4,SHARED"})
+    @CsvSource({"low-latency,2,CALLERS", "low-latency,8,DEDICATED", "balanced,4,CALLERS"})
     void shouldRunTheResolvedThreadsWithoutAWarning(final String profile, final int cores, final ThreadingMode expected) {
         assertEquals(List.of(), warnings(context(profile, cores), expected));
     }

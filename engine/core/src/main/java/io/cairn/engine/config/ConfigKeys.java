@@ -12,7 +12,7 @@ public final class ConfigKeys {
     /** Selects which threads run the agents; see {@link ThreadingMode}. */
     public static final ConfigKey THREADING_MODE = register(ConfigKey.choice("threading.mode", ThreadingMode.class, ThreadingMode.AUTO)
         .doc("Which threads run the Sequencer, Syncer and Applier. With invoker the application calls doWork() itself; with callers the threads that "
-            + "wait for a result do the work; auto chooses by the number of cores.")
+            + "wait for a result do the work; auto is callers for a single key-value node, and otherwise shared or single.")
         .cost("dedicated takes a core for each busy agent; shared adds the apply time to the write path; single, callers and invoker fsync inline."));
 
     /** Selects which failures an acknowledged write survives; see {@link Durability}. */

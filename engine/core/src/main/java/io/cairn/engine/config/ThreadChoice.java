@@ -22,8 +22,9 @@ import static io.cairn.engine.config.ConfigKeys.THREADING_MODE;
  * Decides which threads a node runs. It resolves {@code auto} for the available cores, and determines which threads spin. The engine, its warnings
  * and the tools all use this class. Immutable.
  *
- * <p>Threads that outnumber the cores wait milliseconds for a time slice. So on one or two cores the waiting caller runs the engine, fsync included.
- * With more cores, and on a cluster member, the Syncer has its own thread, so that commands and messages are handled during an fsync.
+ * <p>On a single node with the key-value machine, callers do their own writes, which saves a thread switch on any number of cores. Otherwise the
+ * Syncer has its own thread, so that commands and messages are handled during an fsync. The exception is a custom machine on one or two cores, where
+ * threads that outnumber the cores would wait milliseconds for a time slice.
  *
  * @hidden
  */
@@ -43,7 +44,10 @@ public final class ThreadChoice {
         this.configuration = configuration;
         this.isMember = isMember;
         durability = configuration.choice(DURABILITY, Durability.class);
-        mode = of(configuration.choice(THREADING_MODE, ThreadingMode.class), durability, configuration.limits().cores(), isMember, isMovable);
+        final ThreadingMode configured = configuration.choice(THREADING_MODE, ThreadingMode.class);
+        // A spinning Sequencer asks for the pipeline. In callers mode it would only compete with the callers for the writer's lock.
+        final boolean wantsPipeline = configured == ThreadingMode.AUTO && spins(IDLE_SEQUENCER) && cores() >= DEDICATED_CORES_MIN;
+        mode = wantsPipeline ? ThreadingMode.SHARED : of(configured, durability, cores(), isMember, isMovable);
     }
 
     /**
@@ -72,10 +76,13 @@ public final class ThreadChoice {
         if (configured != ThreadingMode.AUTO) {
             return configured;
         }
-        if (isMember || cores >= DEDICATED_CORES_MIN) {
+        if (isMember) {
             return ThreadingMode.SHARED;
         }
-        return isMovable ? ThreadingMode.CALLERS : durability == Durability.GROUP ? ThreadingMode.SINGLE : ThreadingMode.SHARED;
+        if (isMovable) {
+            return ThreadingMode.CALLERS;
+        }
+        return cores < DEDICATED_CORES_MIN && durability == Durability.GROUP ? ThreadingMode.SINGLE : ThreadingMode.SHARED;
     }
 
     /**

@@ -10,11 +10,11 @@ public enum ThreadingMode {
     SINGLE,
     /** The application runs the engine, including fsyncs, by calling {@code doWork()} on its own thread. */
     INVOKER,
-    /** {@link ThreadChoice} selects a mode from the number of cores, the durability level and whether the node is in a cluster. */
+    /** {@link ThreadChoice} selects a mode: {@link #CALLERS} for a single node with the key-value machine. */
     AUTO,
     /**
-     * Callers run the engine while they wait for replies, and an engine thread runs it when no caller is waiting. A cluster member must also serve
-     * its peers, so it uses {@link #SINGLE} instead.
+     * A store's write runs on its caller's thread, under a lock. Other callers run the engine while they wait for replies, and an engine thread does
+     * the rest. A cluster member must also serve its peers, so it uses {@link #SINGLE} instead.
      */
     CALLERS
 }

@@ -34,6 +34,18 @@ final class Call<T> {
         long send(CallWindow to);
     }
 
+    /** A request that changes the state. It only encodes itself, so that either a connection or {@link LocalCommands} can run it. */
+    @FunctionalInterface
+    interface Command extends Request {
+        void encode(CommandEncoder to);
+
+        @Override
+        default long send(final CallWindow to) {
+            encode(to.encoder());
+            return to.client().command(to.encoder().buffer(), 0, to.encoder().length());
+        }
+    }
+
     /** Turns a reply into a result. */
     @FunctionalInterface
     interface Decoder<T> {
@@ -65,8 +77,6 @@ final class Call<T> {
 
     final Kind kind;
     final Request request;
-    /** True if the caller may run the engine for this command itself, bypassing the ingress ring. Applies only if the call is not queued. */
-    boolean isDirect;
     /** A copy of an asynchronous call's encoded request, used for retries; null until the first encoding. */
     byte[] encoded;
     int attempts;

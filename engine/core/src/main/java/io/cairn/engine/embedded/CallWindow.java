@@ -15,6 +15,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -42,7 +43,8 @@ final class CallWindow implements ReplyHandler {
         NONE, OPENING, OPEN
     }
 
-    private final Outlined<Call<?>> encoder = (call, direct) -> encode(call, direct != 0);
+    private final Outlined<Call<?>> encoding = (call, unused) -> encode(call);
+    private final CommandEncoder encoder;
     private final EmbeddedClient client;
     private final Call<?>[] inFlight;
     private final KeyValueReplies replies = new KeyValueReplies();
@@ -63,6 +65,7 @@ final class CallWindow implements ReplyHandler {
 
     CallWindow(final EmbeddedClient client, final long sessionTimeoutNs) {
         this.client = client;
+        encoder = new CommandEncoder(client.requestBytesMax(), new AtomicReference<>());
         final long timeoutMs = TimeUnit.NANOSECONDS.toMillis(sessionTimeoutNs);
         sessionOpening = new Call<>(Call.Kind.OPEN_SESSION, out -> client.openSession(timeoutMs, Limits.SESSION_WINDOW_MAX, EMPTY), null, null);
         inFlight = new Call<?>[client.inFlightMax()];
@@ -74,6 +77,10 @@ final class CallWindow implements ReplyHandler {
     /** Returns the client that a {@link Call.Request} sends with. */
     EmbeddedClient client() {
         return client;
+    }
+
+    CommandEncoder encoder() {
+        return encoder;
     }
 
     /** Wraps an array in one of four reusable flyweights, for a {@link Call.Request}. */
@@ -99,7 +106,7 @@ final class CallWindow implements ReplyHandler {
         if (isRecovering && commandsInFlight == 0) {
             retryCommands();
         }
-        while (!queryRetries.isEmpty() && !isRecovering && client.inFlight() == 0 && send(queryRetries.peekFirst(), false)) {
+        while (!queryRetries.isEmpty() && !isRecovering && client.inFlight() == 0 && send(queryRetries.peekFirst())) {
             queryRetries.removeFirst();
         }
     }
@@ -107,15 +114,10 @@ final class CallWindow implements ReplyHandler {
     /**
      * Sends a call, unless retries are pending or there is back pressure.
      *
-     * @param isDirect true if this thread is the caller of a blocking command, and may run the engine for it if nothing else is in flight.
      * @return true if the call was sent or has failed; false if it must be offered again.
      */
-    boolean offer(final Call<?> call, final boolean isDirect) {
-        final boolean isTaken = !hasRetries() && send(call, isDirect);
-        if (isDirect) {
-            client.readDirectReply(this);
-        }
-        return isTaken;
+    boolean offer(final Call<?> call) {
+        return !hasRetries() && send(call);
     }
 
     boolean hasRetries() {
@@ -135,7 +137,7 @@ final class CallWindow implements ReplyHandler {
         }
         while (!commandRetries.isEmpty()) {
             final Call<?> call = commandRetries.peekFirst();
-            if (call.attempts >= PIPELINED_ATTEMPTS_MAX && commandsInFlight > 0 || !send(call, false)) {
+            if (call.attempts >= PIPELINED_ATTEMPTS_MAX && commandsInFlight > 0 || !send(call)) {
                 return;
             }
             commandRetries.removeFirst();
@@ -143,10 +145,10 @@ final class CallWindow implements ReplyHandler {
         isRecovering = false;
     }
 
-    private boolean send(final Call<?> call, final boolean isDirect) {
+    private boolean send(final Call<?> call) {
         final long correlationId;
         try {
-            correlationId = Outlined.call(encoder, call, isDirect ? 1 : 0);
+            correlationId = Outlined.call(encoding, call, 0);
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             call.fail(ex);
             wakeLater(call);
@@ -179,7 +181,7 @@ final class CallWindow implements ReplyHandler {
         }
     }
 
-    private long encode(final Call<?> call, final boolean isDirect) {
+    private long encode(final Call<?> call) {
         if (call.kind == Call.Kind.COMMAND && sessionState != SessionState.OPEN) {
             return openSession();
         }
@@ -190,7 +192,7 @@ final class CallWindow implements ReplyHandler {
             // Hold the sync back: a command in flight may need a retry, which would be logged after the sync.
             return ReplyStatus.BACK_PRESSURED;
         }
-        return client.send(call, this, isDirect);
+        return client.send(call, this);
     }
 
     /** Starts to open the session if necessary. Returns {@code BACK_PRESSURED} while that is in progress, or the status with which it failed. */
@@ -199,7 +201,7 @@ final class CallWindow implements ReplyHandler {
             return sessionFailure;
         }
         if (sessionState == SessionState.NONE) {
-            final long correlationId = client.send(sessionOpening, this, false);
+            final long correlationId = client.send(sessionOpening, this);
             if (correlationId < 0) {
                 return correlationId;
             }

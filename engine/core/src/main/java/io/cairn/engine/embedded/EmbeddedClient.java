@@ -6,7 +6,6 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.ClientChannel;
-import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -46,8 +45,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private static final int NO_FLAGS = 0;
     private static final int NO_INDEX = -1;
     private static final long ANSWERED = -1;
-    /** The scratch offset at which single-key commands are encoded, which leaves room for a session header before them. */
-    private static final int BODY = EntryDescriptor.SESSION_HEADER_LENGTH;
     private static final int SLOT_BITS = 20;
     private static final int SLOT_MASK = (1 << SLOT_BITS) - 1;
 
@@ -77,7 +74,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private int inFlight;
     private boolean closed;
     private boolean isAwaited;
-    private boolean isDirect;
     private int queryFlags;
     private boolean isStackChecked;
     private Call<?> copyTarget;
@@ -153,29 +149,29 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long delete(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
-        return command(scratch, BODY, commands.encodeDelete(scratch, BODY, tableId, key, keyOffset, keyLength));
+        return command(scratch, 0, commands.encodeDelete(scratch, 0, tableId, key, keyOffset, keyLength));
     }
 
     @Override
     public long put(final int tableId, final Bytes key, final Bytes value, final long ttlMs) {
-        return command(scratch, BODY, commands.encodePut(
-            scratch, BODY, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
+        return command(scratch, 0, commands.encodePut(
+            scratch, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
     }
 
     @Override
     public long putIfAbsent(final int tableId, final Bytes key, final Bytes value, final long ttlMs) {
-        return command(scratch, BODY, commands.encodePutIfAbsent(
-            scratch, BODY, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
+        return command(scratch, 0, commands.encodePutIfAbsent(
+            scratch, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
     }
 
     @Override
     public long compareAndSet(final int tableId, final Bytes key, final Bytes expected, final Bytes value, final long ttlMs) {
-        return command(scratch, BODY, commands.encodeCompareAndSet(scratch, BODY, tableId, key, expected, value, ttlMs));
+        return command(scratch, 0, commands.encodeCompareAndSet(scratch, 0, tableId, key, expected, value, ttlMs));
     }
 
     @Override
     public long increment(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength, final long delta) {
-        return command(scratch, BODY, commands.encodeIncrement(scratch, BODY, tableId, key, keyOffset, keyLength, delta));
+        return command(scratch, 0, commands.encodeIncrement(scratch, 0, tableId, key, keyOffset, keyLength, delta));
     }
 
     @Override
@@ -265,13 +261,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final SessionIdentity within = identity();
         command.boundsCheck(offset, length);
         final int total = EntryDescriptor.SESSION_HEADER_LENGTH + length;
-        if (isDirect && command == scratch && offset == BODY && inFlight == 0 && total <= requestBytesMax && !closed && isOpen.getAsBoolean()) {
-            EntryDescriptor.encodeSessionHeader(scratch, 0, within.sessionId(), serial, acknowledgedSerial);
-            if (channel.direct().tryRun(nextCorrelationId(), scratch, total)) {
-                return occupySlot(serial);
-            }
-        }
-
         final int claim = claim(IngressDescriptor.COMMAND, total);
         if (claim < 0) {
             return claim;
@@ -296,20 +285,14 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return request(IngressDescriptor.QUERY, queryFlags, query, offset, length);
     }
 
-    /**
-     * Sends a call of a store. The call's request invokes one of this client's public methods, and the options set here last for that method only.
-     *
-     * @param mayRunDirectly true if a single-key command may run as a {@link DirectCommand}. {@link #readDirectReply} must then follow.
-     */
-    long send(final Call<?> call, final CallWindow window, final boolean mayRunDirectly) {
+    /** Sends a call of a store. The call's request invokes one of this client's public methods, and the options set here last for that one only. */
+    long send(final Call<?> call, final CallWindow window) {
         isAwaited = call.isBlocking();
-        isDirect = mayRunDirectly;
         queryFlags = call.kind == Call.Kind.UNORDERED_QUERY ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
         copyTarget = isAwaited || call.encoded != null ? null : call;
         try {
             return call.encode(window);
         } finally {
-            isDirect = false;
             queryFlags = NO_FLAGS;
             copyTarget = null;
         }
@@ -419,18 +402,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return correlationId;
     }
 
-    void readDirectReply(final ReplyHandler replyHandler) {
-        final DirectCommand direct = channel.direct();
-        if (direct.takeReply() && settle(direct.correlationId(), direct.status(), direct.replyIndex())) {
-            replyHandler.onReply(direct.correlationId(), direct.status(), direct.replyIndex(), scratch, 0, 0);
-        }
-    }
-
-    /** Returns true if waiting callers run the engine's duty cycle. */
-    boolean runsEngine() {
-        return lender != null;
-    }
-
     /**
      * Runs a duty cycle of the engine if the threading mode lets callers do so, and returns the amount of work done. Any waiting thread may call it.
      */
@@ -506,6 +477,14 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     ClientChannel channel() {
         return channel;
+    }
+
+    int requestBytesMax() {
+        return requestBytesMax;
+    }
+
+    int ingressBytes() {
+        return ingress.capacity();
     }
 
     int inFlightMax() {

@@ -15,7 +15,7 @@ import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
-import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.DirectBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,7 +51,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     EmbeddedKeyValueStore(final StoreGroup group) {
         this.group = group;
-        calls = group.join();
+        calls = group.joinAsStore();
         defaultTable = new EmbeddedTable(group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
     }
 
@@ -103,7 +103,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         final byte[] nameBytes = bytes(name);
         return calls.command(
             isAwaited,
-            out -> out.client().createTable(out.wrap(NAME, nameBytes)),
+            to -> to.createTable(nameBytes),
             (status, index, answer) -> new EmbeddedTable(group, calls, name, answer.tableId()));
     }
 
@@ -121,7 +121,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         final byte[] nameBytes = bytes(name);
         return calls.command(
             isAwaited,
-            out -> out.client().dropTable(out.wrap(NAME, nameBytes)),
+            to -> to.dropTable(nameBytes),
             (status, index, answer) -> status == ApplyStatus.OK);
     }
 
@@ -163,14 +163,23 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     private CompletableFuture<BatchResult> write(final boolean isAwaited, final WriteBatch batch) {
-        final byte[] command = new byte[batch.lengthBytes()];
-        batch.buffer().getBytes(0, command);
-        final UnsafeBuffer buffer = new UnsafeBuffer(command);
+        final int length = batch.lengthBytes();
+        final DirectBuffer command = batch.buffer();
         return calls.command(
             isAwaited,
-            out -> out.client().command(buffer, 0, command.length),
+            to -> to.copy(command, length),
             (status, index, answer) -> status == ApplyStatus.OK ? new BatchResult(true, index, -1) :
                 new BatchResult(false, index, answer.failedCondition()));
+    }
+
+    @Override
+    public long put(final byte[] key, final byte[] value) {
+        return defaultTable.put(key, value);
+    }
+
+    @Override
+    public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return defaultTable.put(key, value, timeToLive);
     }
 
     @Override

@@ -45,7 +45,7 @@ public final class EmbeddedMachineClient implements MachineClient {
 
     private CompletableFuture<Answer> command(final boolean isAwaited, final byte[] command) {
         final UnsafeBuffer buffer = new UnsafeBuffer(command);
-        return calls.command(isAwaited, out -> out.client().command(buffer, 0, buffer.capacity()), DECODER);
+        return calls.command(isAwaited, to -> to.copy(buffer, buffer.capacity()), DECODER);
     }
 
     @Override

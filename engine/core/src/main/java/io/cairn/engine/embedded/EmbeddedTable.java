@@ -59,8 +59,8 @@ final class EmbeddedTable implements KeyValueTable {
         awaited = this;
     }
 
-    private <T> CompletableFuture<T> command(final Call.Request request, final Call.Decoder<T> decoder) {
-        return calls.command(isAwaited, request, decoder);
+    private <T> CompletableFuture<T> command(final Call.Command command, final Call.Decoder<T> decoder) {
+        return calls.command(isAwaited, command, decoder);
     }
 
     private void preload(final byte[] key) {
@@ -69,9 +69,8 @@ final class EmbeddedTable implements KeyValueTable {
 
     /** Loads a key's pages into the cache before a blocking write. Asynchronous callers skip this, because it may wait for the disk. */
     private void preload(final byte[] key, final byte[] plainValue) {
-        final LocalReads reads = isAwaited ? calls.localReads() : null;
-        if (reads != null) {
-            reads.preload(id, key, plainValue);
+        if (isAwaited) {
+            calls.preload(id, key, plainValue);
         }
     }
 
@@ -95,13 +94,27 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     @Override
-    public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+    public long put(final byte[] key, final byte[] value) {
+        return calls.put(id, key, value, awaited.preparePut(key, value, Duration.ZERO));
+    }
+
+    @Override
+    public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return calls.put(id, key, value, awaited.preparePut(key, value, timeToLive));
+    }
+
+    /** Checks the arguments of a put and loads its leaf. Returns its time to live in milliseconds. */
+    private long preparePut(final byte[] key, final byte[] value, final Duration timeToLive) {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
         preload(key, ttlMs == 0 ? value : null);
-        return command(
-            out -> out.client().put(id, out.wrap(KEY, key), out.wrap(VALUE, value), ttlMs),
-            (status, index, answer) -> index);
+        return ttlMs;
+    }
+
+    @Override
+    public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+        final long ttlMs = preparePut(key, value, timeToLive);
+        return command(to -> to.put(id, key, value, ttlMs), (status, index, answer) -> index);
     }
 
     @Override
@@ -109,9 +122,7 @@ final class EmbeddedTable implements KeyValueTable {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
         preload(key);
-        return command(
-            out -> out.client().putIfAbsent(id, out.wrap(KEY, key), out.wrap(VALUE, value), ttlMs),
-            (status, index, answer) -> status == ApplyStatus.OK);
+        return command(to -> to.putIfAbsent(id, key, value, ttlMs), (status, index, answer) -> status == ApplyStatus.OK);
     }
 
     /** Returns the reader for a linearizable read on this thread, or null if the read must go through the pipeline. */
@@ -224,9 +235,7 @@ final class EmbeddedTable implements KeyValueTable {
     public CompletableFuture<Boolean> deleteAsync(final byte[] key) {
         Objects.requireNonNull(key, "key");
         preload(key);
-        return command(
-            out -> out.client().delete(id, out.wrap(KEY, key).buffer(), 0, key.length),
-            (status, index, answer) -> status == ApplyStatus.OK);
+        return command(to -> to.delete(id, key), (status, index, answer) -> status == ApplyStatus.OK);
     }
 
     @Override
@@ -237,7 +246,7 @@ final class EmbeddedTable implements KeyValueTable {
             throw new IllegalArgumentException("at least one key is removed at a time, not " + keysMax + "; 0 for all");
         }
         return command(
-            out -> out.client().deleteRange(id, out.wrap(KEY, from), out.wrap(VALUE, to), keysMax),
+            encoder -> encoder.deleteRange(id, from, to, keysMax),
             (status, index, answer) -> new RangeRemoval(answer.removed(), answer.removeHasMore()));
     }
 
@@ -250,19 +259,14 @@ final class EmbeddedTable implements KeyValueTable {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
         preload(key);
-        return command(
-            out -> out.client().compareAndSet(
-                id, out.wrap(KEY, key), out.wrap(EXPECTED, expected), out.wrap(VALUE, value), ttlMs),
-            (status, index, answer) -> status == ApplyStatus.OK);
+        return command(to -> to.compareAndSet(id, key, expected, value, ttlMs), (status, index, answer) -> status == ApplyStatus.OK);
     }
 
     @Override
     public CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
         Objects.requireNonNull(key, "key");
         preload(key);
-        return command(
-            out -> out.client().increment(id, out.wrap(KEY, key).buffer(), 0, key.length, delta),
-            (status, index, answer) -> answer.number());
+        return command(to -> to.increment(id, key, delta), (status, index, answer) -> answer.number());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 
@@ -14,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Routes the calls of one store to a connection, and turns them into futures. Thread-safe.
+ * Routes the calls of one store to a connection or, for commands, to the local writer, and turns them into futures. Thread-safe.
  *
  * <p>A blocking call returns a future that is already complete, so dependent stages run on the caller's thread. The {@link CallbackExecutor}
  * completes the futures of asynchronous calls.
@@ -28,6 +29,8 @@ final class StoreCalls {
 
     private final StoreGroup group;
     private final StoreConnection commands;
+    /** Null if commands use the connection. */
+    private final LocalCommands local;
     private final LocalReads localReads;
     private final boolean isInvoker;
     private final AtomicInteger asyncCommands = new AtomicInteger();
@@ -36,7 +39,9 @@ final class StoreCalls {
     private final AtomicBoolean usesSession = new AtomicBoolean();
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
-    StoreCalls(final StoreGroup group, final StoreConnection commands, final LocalReads localReads, final boolean isInvoker) {
+    StoreCalls(
+        final StoreGroup group, final StoreConnection commands, final LocalCommands local, final LocalReads localReads, final boolean isInvoker) {
+        this.local = local;
         this.group = group;
         this.commands = commands;
         this.localReads = localReads;
@@ -53,9 +58,49 @@ final class StoreCalls {
         return localReads != null && asyncCommands.get() == 0 && !isClosed.get() && localReads.isAvailable() ? localReads : null;
     }
 
-    <T> CompletableFuture<T> command(final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
+    /** Loads a key's pages before a blocking write; see {@link LocalReads#preload}. */
+    void preload(final int tableId, final byte[] key, final byte[] plainValue) {
+        if (localReads != null) {
+            localReads.preload(tableId, key, plainValue);
+        }
+    }
+
+    <T> CompletableFuture<T> command(final boolean isBlocking, final Call.Command command, final Call.Decoder<T> decoder) {
         OptimisticTransaction.onCommand(group);
-        return submit(commands, Call.Kind.COMMAND, isBlocking, request, decoder);
+        return submit(commands, Call.Kind.COMMAND, isBlocking, command, decoder);
+    }
+
+    /** Runs a blocking put, and returns its log index. With a local writer it allocates nothing. */
+    long put(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
+        if (local == null) {
+            return await(command(true, to -> to.put(tableId, key, value, ttlMs), (status, index, answer) -> index));
+        }
+        OptimisticTransaction.onCommand(group);
+        if (!enter(Call.Kind.COMMAND)) {
+            throw new KeyValueException(ReplyStatus.CLOSED);
+        }
+        try {
+            final WriteSlots.Slot slot = local.slots.take();
+            try {
+                slot.encoder.put(tableId, key, value, ttlMs);
+                local.writer.write(slot.write.prepare(slot.encoder.length()), slot.waiter, slot.useCount++);
+                return indexOf(slot.write);
+            } finally {
+                local.slots.release(slot);
+            }
+        } finally {
+            openCalls.getAndDecrement();
+        }
+    }
+
+    private static long indexOf(final LocalWrite write) {
+        if (!write.isDone()) {
+            throw unknown();
+        }
+        if (write.status() < 0) {
+            throw new KeyValueException(write.status());
+        }
+        return write.index();
     }
 
     <T> CompletableFuture<T> query(final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
@@ -87,23 +132,23 @@ final class StoreCalls {
 
     private <T> CompletableFuture<T> submit(
         final StoreConnection connection, final Call.Kind kind, final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
-        final boolean isDirect = isBlocking && kind == Call.Kind.COMMAND && connection.allowsDirect();
-        if (!isDirect) {
-            connection.requireStack();
-        }
+        connection.requireStack();
         if (!isBlocking) {
             return submitAsync(connection, kind, request, decoder);
         }
         final Call<T> call = new Call<>(kind, request, decoder, null);
-        call.isDirect = isDirect;
         if (!enter(kind)) {
             return closed();
         }
         try {
-            return connection.submit(call) ? call.toFuture() : CompletableFuture.failedFuture(interrupted());
+            return route(connection, call) ? call.toFuture() : CompletableFuture.failedFuture(unknown());
         } finally {
             openCalls.getAndDecrement();
         }
+    }
+
+    private boolean route(final StoreConnection connection, final Call<?> call) {
+        return local != null && call.kind == Call.Kind.COMMAND ? local.submit(call) : connection.submit(call);
     }
 
     /** Counts a call as open. Returns false if the store is closed. */
@@ -114,7 +159,7 @@ final class StoreCalls {
             openCalls.getAndDecrement();
             return false;
         }
-        if (kind == Call.Kind.COMMAND && !usesSession.get() && !usesSession.getAndSet(true)) {
+        if (kind == Call.Kind.COMMAND && local == null && !usesSession.get() && !usesSession.getAndSet(true)) {
             group.useSession();
         }
         return true;
@@ -139,7 +184,7 @@ final class StoreCalls {
             return closed();
         }
         asyncCommands.addAndGet(kind == Call.Kind.COMMAND ? 1 : 0);
-        connection.submit(call);
+        route(connection, call);
         return result.future;
     }
 
@@ -245,6 +290,11 @@ final class StoreCalls {
                 LockSupport.parkNanos(this, AWAIT_CHECK_NS);
             }
         }
+    }
+
+    /** Returns the failure of a call whose caller stopped waiting, because of an interrupt or because the engine failed. */
+    private static KeyValueException unknown() {
+        return Thread.currentThread().isInterrupted() ? interrupted() : new KeyValueException(ReplyStatus.UNKNOWN);
     }
 
     private static KeyValueException interrupted() {

@@ -84,14 +84,13 @@ final class StoreConnection {
         }
     }
 
+    EmbeddedClient client() {
+        return client;
+    }
+
     /** Probes the stack, so that an overflow happens here and not in the middle of a round that other callers depend on. */
     void requireStack() {
         StackGuard.requireForRound(submittedCount++);
-    }
-
-    /** Returns true if this thread may run a blocking command as a direct command. A true result implies the check of {@link #requireStack}. */
-    boolean allowsDirect() {
-        return !areRepliesSlow && client.runsEngine() && client.channel().direct() != null && StackGuard.isEnoughForDirect(submittedCount++);
     }
 
     /**
@@ -173,11 +172,11 @@ final class StoreConnection {
         window.receive();
         Call<?> next = queued.peek();
         // Skip calls that are already sent or done: an error can end a round between sending a call and dequeuing it.
-        while (next != null && (next.isSent || next.isDone || window.offer(next, false))) {
+        while (next != null && (next.isSent || next.isDone || window.offer(next))) {
             queued.remove();
             next = queued.peek();
         }
-        if (own != null && (next != null || !window.offer(own, own.isDirect))) {
+        if (own != null && (next != null || !window.offer(own))) {
             enqueue(own);
             next = own;
         }

@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.versions.Version;
 
 import java.util.concurrent.Semaphore;
@@ -32,6 +33,8 @@ public final class StoreGroup implements AutoCloseable {
     private final Version.Source versions;
     private final Semaphore pins;
     private volatile LongSupplier historyId = () -> 0;
+    private LocalWriter localWriter;
+    private LocalCommands localCommands;
     private volatile StoreConnection commands;
     private volatile StoreConnection queries;
 
@@ -111,6 +114,16 @@ public final class StoreGroup implements AutoCloseable {
         return this;
     }
 
+    /**
+     * Makes the stores run their commands through this writer, without a session. Call it before the first store is created.
+     *
+     * @param writer null to send commands through the connection.
+     */
+    public synchronized StoreGroup writingWith(final LocalWriter writer) {
+        localWriter = writer;
+        return this;
+    }
+
     /** Returns a new store. */
     public KeyValueStore keyValueStore() {
         return new EmbeddedKeyValueStore(this);
@@ -126,11 +139,23 @@ public final class StoreGroup implements AutoCloseable {
         return callbacks;
     }
 
+    /** Returns the calls of a new machine client, whose replies can have any length and therefore need the connection. */
     synchronized StoreCalls join() {
+        return new StoreCalls(this, commands(), null, localReads, isInvoker);
+    }
+
+    synchronized StoreCalls joinAsStore() {
+        if (localWriter != null && localCommands == null) {
+            localCommands = new LocalCommands(localWriter, commands().client());
+        }
+        return new StoreCalls(this, commands(), localCommands, localReads, isInvoker);
+    }
+
+    private StoreConnection commands() {
         if (commands == null) {
             commands = connect();
         }
-        return new StoreCalls(this, commands, localReads, isInvoker);
+        return commands;
     }
 
     /** Called on a store's first command. The session is closed when the last store that has used it is closed. */

@@ -42,7 +42,8 @@ final class CombinerAgent implements Agent {
         park.standBy(wasLent && !isCalled && idleStrategy.parks());
         aloneCount = wasLent ? 0 : aloneCount;
         isResting = !isCalled && (wasLent || isResting && aloneCount < ALONE_MIN);
-        if (isResting) {
+        // Polling would keep taking the lock from callers that apply their own writes.
+        if (isResting || park.areCallersApplying()) {
             idleStrategy.rest();
         }
         if (wasLent && !isCalled) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline;
 
+import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.SimulationHooks;
 import org.agrona.concurrent.Agent;
@@ -16,10 +17,12 @@ final class HandDrivenAgents implements Agent {
     private final SplittableRandom random;
     private final int slow;
     private final SimulationHooks hooks;
+    private final LocalWrites localWrites;
     private final Agent[] agents;
 
     /** @param settings supplies the seed, and which agents are slow or blocked. */
-    HandDrivenAgents(final NodeSettings settings, final Agent... agents) {
+    HandDrivenAgents(final NodeSettings settings, final LocalWrites localWrites, final Agent... agents) {
+        this.localWrites = localWrites;
         random = new SplittableRandom(settings.scheduleSeed());
         slow = settings.slowAgent();
         hooks = settings.hooks();
@@ -29,7 +32,9 @@ final class HandDrivenAgents implements Agent {
     @Override
     public int doWork() throws Exception {
         final int chosen = random.nextInt(agents.length);
-        return chosen == slow && random.nextInt(SLOW_ONE_OF) != 0 || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
+        final int work = chosen == slow && random.nextInt(SLOW_ONE_OF) != 0 || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
+        localWrites.deliver();
+        return work;
     }
 
     @Override
@@ -41,6 +46,7 @@ final class HandDrivenAgents implements Agent {
 
     @Override
     public void onClose() {
+        localWrites.end();
         for (final Agent agent : agents) {
             agent.onClose();
         }

@@ -20,9 +20,7 @@ import java.util.function.LongSupplier;
  */
 final class IdlePark implements LongSupplier {
     private static final long SHORT_MS = 1;
-    /**
-     * The timeout while callers submit direct commands, which leave no work for this thread. It is longer because each wake-up may preempt a caller.
-     */
+    /** The timeout while callers apply their own writes, which leaves no work for this thread. Each wake-up takes the lock from them. */
     private static final long STANDBY_MS = 4;
     private static final long LONG_MS = 250;
     private static final int GROWTH = 4;
@@ -36,7 +34,7 @@ final class IdlePark implements LongSupplier {
     private long seenRequests;
     private boolean isStandingBy;
     private volatile boolean isLong;
-    private volatile boolean wasDirect;
+    private long seenWrites;
 
     IdlePark(final NodeSettings settings, final CommandPath path, final PipelineCounts counts, final CombinerLock combinerLock) {
         this.combinerLock = combinerLock;
@@ -51,10 +49,11 @@ final class IdlePark implements LongSupplier {
     /** Returns the timeout of the next park, in nanoseconds. */
     @Override
     public long getAsLong() {
-        if (isStandingBy) {
+        final boolean isUnneeded = areCallersApplying();
+        seenWrites = path.localWrites().appliedByCallersCount();
+        if (isStandingBy || isUnneeded) {
             isStandingBy = false;
             isLong = false;
-            final boolean isUnneeded = wasDirect && path.remote() == null;
             return TimeUnit.MILLISECONDS.toNanos(isUnneeded ? Math.max(SHORT_MS, Math.min(STANDBY_MS, limitMs)) : SHORT_MS);
         }
 
@@ -63,7 +62,7 @@ final class IdlePark implements LongSupplier {
         final boolean isFree = combinerLock.isFree();
         final long requests = requests();
         final boolean isIdle = isFree && requests == seenRequests && path.ingress().producerPosition() == positions.taken.get() &&
-            positions.serving.get() != 0 && path.isEverythingApplied();
+            path.localWrites().unfinishedCount() == 0 && positions.serving.get() != 0 && path.isEverythingApplied();
         seenRequests = requests;
         final long logTimeMs = Math.max(0, clock.time() + counts.clockOffsetMs.get());
         final long untilTimerMs = Math.max(logTimeMs, positions.nextTimerMs.get()) - logTimeMs;
@@ -72,9 +71,14 @@ final class IdlePark implements LongSupplier {
         return TimeUnit.MILLISECONDS.toNanos(parkMs);
     }
 
-    /** Returns a counter that grows with every request, including direct commands that bypass the ring. */
+    /** Returns a counter that grows with every request, including local writes. */
     private long requests() {
-        return path.ingress().producerPosition() + combinerLock.lentCount();
+        return path.ingress().producerPosition() + combinerLock.lentCount() + path.localWrites().finishedCount();
+    }
+
+    /** Returns true if a caller has applied its own write since the last park began. */
+    boolean areCallersApplying() {
+        return path.localWrites().appliedByCallersCount() != seenWrites;
     }
 
     /** Returns true if this thread leaves the engine to its callers until its next park ends. */
@@ -84,13 +88,6 @@ final class IdlePark implements LongSupplier {
 
     void standBy(final boolean value) {
         isStandingBy = value;
-    }
-
-    /** Records whether the caller that is running a duty cycle has submitted a direct command. */
-    void onLent(final boolean isDirect) {
-        if (wasDirect != isDirect) {
-            wasDirect = isDirect;
-        }
     }
 
     /** Returns true if the thread may park for more than a millisecond. Any thread may call this. */

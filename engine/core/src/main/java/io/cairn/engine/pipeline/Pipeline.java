@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline;
 import io.cairn.engine.client.CompactionStatus;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.pipeline.applier.ApplierAgent;
@@ -13,13 +14,11 @@ import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.replication.MemberControl;
@@ -48,6 +47,7 @@ import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * Connects a node's Sequencer, Syncer, Applier and Snapshotter with rings and positions, and runs them. Clients submit requests through
@@ -75,10 +75,10 @@ public final class Pipeline implements AutoCloseable {
     private final SequencerAgent sequencer;
     /** The agent that the application runs in invoker mode; null in other modes. */
     private final FailStopAgent invoked;
-    /** The agent that waiting callers run in {@code callers} mode; null in other modes. */
-    private final FailStopAgent lent;
+    private final CallerCycle callerCycle;
+    /** The stores' callers that group commit waits for; null if it waits for none. */
+    private final BlockedCallers localCallers;
     private final CombinerLock combinerLock;
-    private final IdlePark park;
     private final Shutdown shutdown;
     private volatile boolean isOpen = true;
     private volatile boolean isStarted;
@@ -114,20 +114,19 @@ public final class Pipeline implements AutoCloseable {
         snapshotter = new SnapshotterAgent(
             settings, storage, member.transport(), member.selfId(), path.positions(), syncerRequests, applierRequests, reports);
         sequencer = new SequencerAgent(settings, core, path, syncerRequests, applierRequests, snapshotter.transferMailbox(), reports);
-        park = new IdlePark(settings, path, reports.counts(), combinerLock);
-        final FailStopAgent callerAgent = threading.compose(
-            path,
-            park,
-            sequencer,
-            new ApplierAgent(settings, storage, core.stateConfiguration(), path, applierRequests, syncerRequests, reports),
-            new SyncerAgent(settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded(), path.clients()),
-            snapshotter,
-            storage.log().allocator());
-        final boolean isLent = backgroundThreads && threading.mode == ThreadingMode.CALLERS;
-        invoked = isLent ? null : callerAgent;
-        lent = isLent ? callerAgent : null;
+        final IdlePark park = new IdlePark(settings, path, reports.counts(), combinerLock);
+        final ApplierAgent applier = new ApplierAgent(settings, storage, core.stateConfiguration(), path, applierRequests, syncerRequests, reports);
+        localCallers = threading.gathersCallers() && backgroundThreads ? new BlockedCallers() : null;
+        final SyncerAgent syncer = new SyncerAgent(
+            settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded(), this::blockedCallerCount);
+        callerCycle = new CallerCycle(sequencer, applier, threading.isSyncerThreaded() ? null : syncer, path, failure, threading, park);
+        invoked = threading.compose(path, park, callerCycle, syncer, snapshotter, storage.log().allocator());
         final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);
         shutdown = new Shutdown(path, storage.log(), snapshotter, failure, member.transport() != null, timeoutNs, this::doWork);
+    }
+
+    private int blockedCallerCount() {
+        return path.clients().blockedCallerCount() + (localCallers == null ? 0 : localCallers.count());
     }
 
     private CommandPath newPath(final int pendingMax) {
@@ -140,6 +139,7 @@ public final class Pipeline implements AutoCloseable {
         positions.committed.set(storage.committedFloor());
         return new CommandPath(
             new ManyToOneRingBuffer(newRingMemory(ingressBytes)),
+            threading.localWrites,
             member.remoteClients() == null ? null : member.remoteClients().open(clients, reports.counts()),
             new OneToOneRingBuffer(newRingMemory(ingressBytes)),
             new PendingCommands(pendingMax),
@@ -223,20 +223,25 @@ public final class Pipeline implements AutoCloseable {
         if (invoked == null || hasEnded() || !combinerLock.take()) {
             return 0;
         }
+        final boolean interrupted = Thread.interrupted();
         try {
-            return cycle(invoked);
+            // Check again: the engine may have been closed and its memory freed before this thread got the lock.
+            return hasEnded ? 0 : invoked.doWork();
         } catch (final AgentTerminationException ex) {
             // The failure is already recorded, so isOpen() is false. Fail the pending control requests.
             control().end();
             return 0;
         } finally {
             combinerLock.leave();
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
     /** Returns true if waiting callers run the engine themselves, through {@link #lend()}. */
     public boolean isLent() {
-        return lent != null;
+        return threading.mode == ThreadingMode.CALLERS;
     }
 
     /**
@@ -246,58 +251,27 @@ public final class Pipeline implements AutoCloseable {
      * @return the amount of work done.
      */
     public int lend() {
-        return lend(null);
+        return isLent() && isStarted ? callerCycle.tryRun() : 0;
+    }
+
+    /**
+     * Returns a writer for the stores of a single node with the key-value machine, in {@code callers} mode or without background threads.
+     *
+     * @param isServing returns false once writes must be refused.
+     */
+    public LocalWriter localWriter(final BooleanSupplier isServing, final LocalWriter.Scheduler scheduler) {
+        final boolean commitsWaitForFsync = configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
+        return new LocalWriter(callerCycle, path.localWrites(), failure, isServing, commitsWaitForFsync, localCallers, scheduler);
     }
 
     /** Registers a client in this process and returns its channel. */
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
         channel.loadGauge(threading.callerGauge());
-        if (lent != null) {
-            channel.direct(new DirectCommand(channel.id(), this::lend));
+        if (isLent()) {
             channel.blockedCallers(threading.gathersCallers() ? new BlockedCallers() : null);
         }
         return channel;
-    }
-
-    private int lend(final DirectCommand command) {
-        if (lent == null || !combinerLock.isFree() || !isStarted || hasEnded()) {
-            return 0;
-        }
-        if (command == null && !StackGuard.isEnough(combinerLock.lentCount())) {
-            sequencerWakeup.signal();
-            return 0;
-        }
-        if (!combinerLock.borrow()) {
-            return 0;
-        }
-        try {
-            park.onLent(command != null);
-            path.pending().direct(command);
-            return cycle(lent);
-        } catch (final AgentTerminationException ex) {
-            // The failure is already recorded. The engine's thread will see it and terminate.
-            return 0;
-        } finally {
-            path.pending().direct(null);
-            if (combinerLock.giveBack() && !(path.isEveryRequestTaken() && path.isEverythingApplied()) || park.isLong() || hasEnded()) {
-                sequencerWakeup.signal();
-            }
-            path.clients().signalReplies();
-        }
-    }
-
-    /** Runs one duty cycle on the calling thread, which must hold the lock, and preserves its interrupt status. */
-    private int cycle(final FailStopAgent agent) {
-        final boolean interrupted = Thread.interrupted();
-        try {
-            // Check again: the engine may have been closed and its memory freed before this thread got the lock.
-            return hasEnded ? 0 : agent.doWork();
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
     }
 
     /** Returns true until closing begins or an agent fails. */
@@ -334,7 +308,7 @@ public final class Pipeline implements AutoCloseable {
 
     /** Returns true if {@link #close()} would wait for the current thread, so that another thread must close the engine. */
     public boolean isOnAgentsThread() {
-        return threading.isCurrent() || combinerLock.isMine();
+        return threading.isCurrent() || combinerLock.isMine() || path.localWrites().lock.isMine();
     }
 
     /** Returns a bit mask of the members that this leader has not heard from recently. */
@@ -361,6 +335,11 @@ public final class Pipeline implements AutoCloseable {
     /** Returns the log time of the snapshot from which the current state was restored. */
     public long restoredTimestampMs() {
         return storage.state().timestampMs();
+    }
+
+    /** Returns the number of local writes accepted so far. It is exact only while no other thread writes. */
+    public long localWriteCount() {
+        return path.localWrites().finishedCount() + path.localWrites().unfinishedCount();
     }
 
     public long ingressDepthBytes() {

@@ -14,6 +14,7 @@ import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.GaugingIdleStrategy;
 import io.cairn.engine.pipeline.link.LoadGauge;
+import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.link.WakeupIdleStrategy;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
@@ -38,6 +39,7 @@ final class Threading {
 
     final ThreadingMode mode;
     final CombinerLock combinerLock = new CombinerLock();
+    final LocalWrites localWrites = new LocalWrites();
     final Wakeup sequencerWakeup;
     final Wakeup applierWakeup;
     final Wakeup syncerWakeup;
@@ -60,7 +62,7 @@ final class Threading {
         choice = settings.threads();
         mode = choice.mode();
         final boolean isParking = mode != ThreadingMode.INVOKER && parks(ConfigKeys.IDLE_SEQUENCER);
-        sequencerWakeup = mode == ThreadingMode.CALLERS && isParking ? new Wakeup(combinerLock) :
+        sequencerWakeup = mode == ThreadingMode.CALLERS && isParking ? new Wakeup(combinerLock, localWrites.lock) :
             new Wakeup(isParking, transport == null ? null : transport.sleeper());
         applierWakeup = isOneWriter() ? sequencerWakeup : new Wakeup(parks(ConfigKeys.IDLE_APPLIER));
         syncerWakeup = new Wakeup(isSyncerThreaded() && parks(ConfigKeys.IDLE_SYNCER));
@@ -93,18 +95,19 @@ final class Threading {
      * Assigns the agents to threads, without starting them. The threads are later started and stopped in the order of their creation.
      *
      * @param park supplies the park timeout of the Sequencer's thread.
-     * @return the agent that application threads run; null if they run none.
+     * @return the agent that the application runs in invoker mode; null in other modes.
      */
     FailStopAgent compose(
         final CommandPath path,
         final IdlePark park,
-        final SequencerAgent sequencer,
-        final ApplierAgent applier,
+        final CallerCycle callerCycle,
         final SyncerAgent syncer,
         final SnapshotterAgent snapshotter,
         final SegmentAllocator allocator) {
+        final SequencerAgent sequencer = callerCycle.sequencer;
+        final ApplierAgent applier = callerCycle.applier;
         if (!settings.backgroundThreads()) {
-            return invoked(new HandDrivenAgents(settings, sequencer, applier, syncer, allocator, snapshotter));
+            return invoked(new HandDrivenAgents(settings, localWrites, sequencer, applier, syncer, allocator, snapshotter));
         }
         add(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
             new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
@@ -123,11 +126,10 @@ final class Threading {
             new GaugingIdleStrategy(sequencerIdle, gauge, path.positions(), SystemNanoClock.INSTANCE, settings.member()) : sequencerIdle;
         final Agent combined = new CombinedAgents(
             mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer, applier, isSyncerThreaded() ? null : syncer);
-        final FailStopAgent callerAgent = mode == ThreadingMode.INVOKER || mode == ThreadingMode.CALLERS ? invoked(combined) : null;
         switch (mode) {
             case INVOKER -> { }
             case SINGLE, SHARED -> addReplying(failStop(combined, AgentKind.SEQUENCER), path, gauging);
-            case CALLERS -> addReplying(new CombinerAgent(callerAgent, combinerLock, sequencerIdle, park), path, gauging);
+            case CALLERS -> addReplying(new CombinerAgent(invoked(callerCycle), combinerLock, sequencerIdle, park), path, gauging);
             default -> {
                 addReplying(failStop(applier, AgentKind.APPLIER), path, new WakeupIdleStrategy(
                     applierWakeup,
@@ -136,7 +138,7 @@ final class Threading {
                 addReplying(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
             }
         }
-        return callerAgent;
+        return mode == ThreadingMode.INVOKER ? invoked(combined) : null;
     }
 
     void start() {

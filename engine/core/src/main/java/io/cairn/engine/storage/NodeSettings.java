@@ -2,6 +2,7 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
+import io.cairn.engine.config.ThreadingMode;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.StorageIo;
@@ -60,5 +61,10 @@ public record NodeSettings(
     /** Resolves the threading mode of this node from its configuration. */
     public ThreadChoice threads() {
         return ThreadChoice.of(configuration, member, stateMachineSupplier == KEY_VALUE_MACHINE);
+    }
+
+    /** Returns true if stores write on their callers' threads, without a session. */
+    public boolean writesLocally() {
+        return stateMachineSupplier == KEY_VALUE_MACHINE && threads().mode() == ThreadingMode.CALLERS;
     }
 }

@@ -40,7 +40,7 @@ class ProfileFitTest {
         "throughput,1,CALLERS,backoff,SHARED,INVOKER,0", "throughput,2,CALLERS,backoff,SHARED,INVOKER,0",
         "throughput,4,DEDICATED,yield,DEDICATED,SHARED,3", "throughput,8,DEDICATED,yield,DEDICATED,SHARED,3",
         "balanced,1,CALLERS,backoff,SHARED,INVOKER,0", "balanced,2,CALLERS,backoff,SHARED,INVOKER,0",
-        "balanced,4,SHARED,backoff,SHARED,INVOKER,0", "balanced,8,SHARED,backoff,SHARED,INVOKER,0"})
+        "balanced,4,CALLERS,backoff,SHARED,INVOKER,0", "balanced,8,CALLERS,backoff,SHARED,INVOKER,0"})
     void shouldSpinOnlyWhereCoresAllow(
         final String profile,
         final int cores,

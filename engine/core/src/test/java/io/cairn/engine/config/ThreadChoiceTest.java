@@ -16,7 +16,7 @@ class ThreadChoiceTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1,AUTO,GROUP,false,CALLERS", "2,AUTO,GROUP,false,CALLERS", "4,AUTO,GROUP,false,SHARED", "16,AUTO,GROUP,false,SHARED",
+        "1,AUTO,GROUP,false,CALLERS", "2,AUTO,GROUP,false,CALLERS", "4,AUTO,GROUP,false,CALLERS", "16,AUTO,GROUP,false,CALLERS",
         "2,AUTO,OS,false,CALLERS", "2,AUTO,INTERVAL,false,CALLERS", "2,CALLERS,GROUP,true,SINGLE", "2,AUTO,GROUP,true,SHARED",
         "16,SINGLE,GROUP,true,SINGLE", "1,DEDICATED,GROUP,false,DEDICATED", "1,INVOKER,OS,false,INVOKER"})
     void shouldFitTheThreadsToTheCoresUnlessTheyWereChosen(
@@ -24,10 +24,19 @@ class ThreadChoiceTest {
         assertEquals(expected, ThreadChoice.of(mode, durability, cores, isMember, true));
     }
 
+    @ParameterizedTest
+    @CsvSource({"4,busy-spin,SHARED", "4,yield,SHARED", "4,park,CALLERS", "2,busy-spin,CALLERS"})
+    void shouldChooseThePipelineForASequencerThatSpinsOnACoreOfItsOwn(final int cores, final String idle, final ThreadingMode expected) {
+        final EffectiveConfiguration configuration =
+            EffectiveConfiguration.builder().systemProperties(new Properties()).cores(cores).set("idle.sequencer", idle).conclude();
+        assertEquals(expected, ThreadChoice.of(configuration, false, true).mode());
+    }
+
     @Test
     void shouldKeepAMachineThatMayCountOnItsThreadOnOneOfTheEngine() {
         assertEquals(ThreadingMode.SINGLE, ThreadChoice.of(ThreadingMode.AUTO, Durability.GROUP, 2, false, false));
         assertEquals(ThreadingMode.SHARED, ThreadChoice.of(ThreadingMode.AUTO, Durability.OS, 2, false, false));
+        assertEquals(ThreadingMode.SHARED, ThreadChoice.of(ThreadingMode.AUTO, Durability.GROUP, 4, false, false));
         assertEquals(ThreadingMode.CALLERS, ThreadChoice.of(ThreadingMode.CALLERS, Durability.OS, 2, false, false));
     }
 
@@ -47,7 +56,8 @@ class ThreadChoiceTest {
         assertEquals("default; on 4 cores: shared", with(4, "dedicated", "group").setting(ConfigKeys.CLUSTER_DRIVER).origin());
         assertEquals("code; on 2 cores: callers; in a cluster shared, with a state machine of one's own single",
             with(2, "auto", "group").setting(ConfigKeys.THREADING_MODE).origin());
-        assertEquals("code; on 4 cores: shared", with(4, "auto", "group").setting(ConfigKeys.THREADING_MODE).origin());
+        assertEquals("code; on 4 cores: callers; in a cluster shared, with a state machine of one's own shared",
+            with(4, "auto", "group").setting(ConfigKeys.THREADING_MODE).origin());
         assertEquals("code", with(4, "single", "group").setting(ConfigKeys.THREADING_MODE).origin());
     }
 }

@@ -6,6 +6,7 @@ import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.InstallHandover;
+import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -53,12 +54,14 @@ import org.agrona.concurrent.UnsafeBuffer;
  * replying, and serves no reads until it has caught up.
  */
 public final class ApplierAgent implements Agent {
+    /** For {@link #applyCommitted}, if the calling thread has appended no entry of its own. */
+    public static final long NO_ENTRY = 0;
+
     private static final int APPLY_LIMIT = 256;
     /** The most ticks requested at once to work off a backlog of expired keys. Commands queue behind those ticks. */
     private static final int TICK_BURST_MAX = 16;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
-    private static final Outlined<ApplierAgent> SERVE = (applier, unused) -> applier.serve();
     private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
     /**
      * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
@@ -66,7 +69,6 @@ public final class ApplierAgent implements Agent {
      */
     private static final Outlined<ApplierAgent> RECLAIM =
         (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().tidy();
-    private static final Outlined<ApplierAgent> APPLY = (applier, unused) -> applier.applyNext() ? 1 : 0;
 
     private final NodeStorage storage;
     private final InstallHandover installs;
@@ -80,6 +82,7 @@ public final class ApplierAgent implements Agent {
     /** True in a cluster, where damaged entries can be fetched from peers. */
     private final boolean isMember;
     private final PendingCommands pending;
+    private final LocalWrites localWrites;
     private final ReplyPublisher replies;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
@@ -149,6 +152,7 @@ public final class ApplierAgent implements Agent {
         cursor = storage.applierCursor();
         lookAhead = new LookAhead(cursor);
         pending = path.pending();
+        localWrites = path.localWrites();
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
         applied = positions.applied.get();
@@ -180,10 +184,55 @@ public final class ApplierAgent implements Agent {
 
     @Override
     public int doWork() {
+        final int work = applyCommitted(NO_ENTRY);
+        return work + serveRequests(work == 0);
+    }
+
+    /**
+     * Applies one batch of committed entries, unless the throttle demands a pause. Returns the amount of work done.
+     *
+     * @param ownIndex the entry that this thread has just appended, which needs neither verifying nor prefetching.
+     */
+    public int applyCommitted(final long ownIndex) {
+        final long committed = positions.committed.get();
+        final PageMemory used = memory;
+        if (applied >= committed || !mayApply() || !throttle.tryBeginBatch(appliedBytes)) {
+            return 0;
+        }
+        used.beginBatch();
+        try {
+            // In memory the write buffer gains too little to justify that every sixteenth put pays for all.
+            views.bufferPuts(used.exceedsCache());
+            final int work = applyUpTo(Math.min(committed, applied + APPLY_LIMIT), ownIndex);
+            if (views.isBufferFull() || throttle.isPacing()) {
+                flush();
+            }
+            throttle.endBatch(appliedBytes);
+            Outlined.call(RECLAIM, this, 0);
+            return work;
+        } catch (final RuntimeException ex) {
+            rethrowUnlessDamaged(ex);
+            return 1;
+        } finally {
+            used.endBatch();
+        }
+    }
+
+    /** When a node with a custom state machine closes, no entry may be applied after its last snapshot. */
+    private boolean mayApply() {
+        return !isBlocked && !memory.isDamaged() && (isCatchingUp() || !handover.isLastExpected());
+    }
+
+    /**
+     * Answers queries, freezes the state on request, and replaces it if another is offered. Returns the amount of work done.
+     *
+     * @param isIdle true if there was nothing to apply, so that there is time to free pages.
+     */
+    public int serveRequests(final boolean isIdle) {
         final PageMemory used = memory;
         used.beginBatch();
         try {
-            return used.isDamaged() ? awaitOtherState() : (int)Outlined.call(SERVE, this, 0);
+            return used.isDamaged() ? awaitOtherState() : serve(isIdle);
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
             return 1;
@@ -219,19 +268,9 @@ public final class ApplierAgent implements Agent {
         return 1;
     }
 
-    private int serve() {
+    private int serve(final boolean isIdle) {
         int work = 0;
-        final long committed = positions.committed.get();
-        // When a node with a custom state machine closes, no entry may be applied after its last snapshot.
-        final boolean mayApply = !isBlocked && (isCatchingUp() || !handover.isLastExpected());
-        if (applied < committed && mayApply && throttle.tryBeginBatch(appliedBytes)) {
-            work += applyUpTo(Math.min(committed, applied + APPLY_LIMIT));
-            if (views.isBufferFull() || throttle.isPacing()) {
-                flush();
-            }
-            throttle.endBatch(appliedBytes);
-            Outlined.call(RECLAIM, this, 0);
-        } else if (!views.hasBufferedPuts() || !throttle.hasMissedLately()) {
+        if (isIdle && (!views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
             work += (int)Outlined.call(TIDY, this, 0);
         }
@@ -369,7 +408,7 @@ public final class ApplierAgent implements Agent {
         publishCounts(0);
     }
 
-    private int applyUpTo(final long limit) {
+    private int applyUpTo(final long limit, final long ownIndex) {
         if (!isPositioned) {
             if (!cursor.seek(applied + 1)) {
                 throw new EngineException("the log does not continue the snapshot that was restored at entry " + applied);
@@ -382,11 +421,15 @@ public final class ApplierAgent implements Agent {
         while (applied < limit) {
             if (applied == lookedAt) {
                 final long left = limit - applied;
-                // Even one entry may be a batch of many keys, whose disk reads can overlap. A direct command has only one key.
-                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && !pending.isDirect(limit);
+                // Even one entry may be a batch of many keys, whose disk reads can overlap.
+                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && limit != ownIndex;
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
-            if (Outlined.call(APPLY, this, 0) == 0 || throttle.isBatchFull(appliedBytes)) {
+            if (!isReadable(ownIndex)) {
+                break;
+            }
+            applyEntry();
+            if (throttle.isBatchFull(appliedBytes)) {
                 break;
             }
         }
@@ -397,25 +440,16 @@ public final class ApplierAgent implements Agent {
         return (int)(applied - first);
     }
 
-    private boolean applyNext() {
-        if (!isReadable()) {
-            return false;
-        }
-        applyEntry();
-        return true;
-    }
-
     /**
      * Moves the cursor to the next entry and verifies it. If the entry is damaged, a member returns false and applies nothing until its peers have
      * repaired it. A single node stops.
      */
-    private boolean isReadable() {
+    private boolean isReadable(final long ownIndex) {
         if (!cursor.next() && !isRepairedMeanwhile()) {
             syncerRequests.wakeup().signal();
             return false;
         }
-        // This thread has just computed the checksums of a direct command.
-        if (pending.isDirect(cursor.index()) || cursor.verifyRecord()) {
+        if (cursor.index() == ownIndex || cursor.verifyRecord()) {
             return true;
         }
         if (!isMember) {
@@ -511,9 +545,9 @@ public final class ApplierAgent implements Agent {
         if (reserved != 0) {
             admission.release(reserved);
         }
-        if (pending.isDirect(index) && reply.length() == 0) {
-            pending.direct().onReply(application.replyIndex(), reply.status());
-        } else if (clientId >= 0) {
+        if (clientId < 0) {
+            localWrites.onApplied(index, reply);
+        } else {
             replies.outcome(
                 clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length());
         }

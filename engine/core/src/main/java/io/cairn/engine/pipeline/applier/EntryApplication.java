@@ -61,7 +61,13 @@ public final class EntryApplication {
         replyIndex = index;
         entry.wrap(index, term, timestampMs, null, 0, 0);
         switch (type) {
-            case RecordDescriptor.COMMAND -> applyCommand(flags, payload, offset, length, reply);
+            case RecordDescriptor.COMMAND -> {
+                if ((flags & IngressDescriptor.FLAG_SESSION) == 0) {
+                    execute(payload, offset, length, reply);
+                } else {
+                    applyInSession(payload, offset, length, reply);
+                }
+            }
             case RecordDescriptor.SESSION -> applySession(flags, payload, offset, length, reply);
             case RecordDescriptor.CONFIGURATION -> applyConfiguration(flags, ConfigurationCodec.decode(payload, offset, length));
             default -> applyTick(flags, payload, offset, length);
@@ -103,13 +109,8 @@ public final class EntryApplication {
         }
     }
 
-    private void applyCommand(final int flags, final DirectBuffer payload, final int offset, final int length, final Reply reply) {
+    private void applyInSession(final DirectBuffer payload, final int offset, final int length, final Reply reply) {
         tookEffect = false;
-        if ((flags & IngressDescriptor.FLAG_SESSION) == 0) {
-            entry.wrap(entry.index(), entry.term(), entry.timestampMs(), payload, offset, length);
-            execute(reply);
-            return;
-        }
         if (length < EntryDescriptor.SESSION_HEADER_LENGTH) {
             reply.only(ApplyStatus.BAD_COMMAND);
             return;
@@ -119,14 +120,7 @@ public final class EntryApplication {
         final long acknowledged = EntryDescriptor.acknowledgedSerial(payload, offset);
         final int verdict = sessions.check(sessionId, serial, acknowledged, reply);
         if (verdict == SessionTable.NEW) {
-            entry.wrap(
-                entry.index(),
-                entry.term(),
-                entry.timestampMs(),
-                payload,
-                offset + EntryDescriptor.SESSION_HEADER_LENGTH,
-                length - EntryDescriptor.SESSION_HEADER_LENGTH);
-            execute(reply);
+            execute(payload, offset + EntryDescriptor.SESSION_HEADER_LENGTH, length - EntryDescriptor.SESSION_HEADER_LENGTH, reply);
             sessions.record(sessionId, serial, acknowledged, entry.index(), entry.timestampMs(), reply);
         } else {
             machine.tick(entry);
@@ -137,7 +131,8 @@ public final class EntryApplication {
         }
     }
 
-    private void execute(final Reply reply) {
+    private void execute(final DirectBuffer command, final int offset, final int length, final Reply reply) {
+        entry.wrap(entry.index(), entry.term(), entry.timestampMs(), command, offset, length);
         machine.apply(entry, reply);
         tookEffect = reply.status() == ApplyStatus.OK || reply.status() >= ApplyStatus.USER_FIRST;
         if (reply.hasOverflowed()) {

@@ -44,7 +44,7 @@ public final class BlockedCallers {
         return true;
     }
 
-    int count() {
+    public int count() {
         return count.get();
     }
 }

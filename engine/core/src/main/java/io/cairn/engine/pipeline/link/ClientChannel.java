@@ -6,6 +6,8 @@ import org.agrona.BitUtil;
 import org.agrona.concurrent.ringbuffer.RecordDescriptor;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 /**
  * The engine's side of a client connection, including the reply ring. The Sequencer writes refusals to the ring, the Applier writes results, and the
  * client reads both.
@@ -26,11 +28,10 @@ public final class ClientChannel {
     /** Set by the registry before the channel is published. Null if the channel was created outside a registry. */
     private ClientRegistry registry;
     private boolean isSignalled = true;
-    private DirectCommand direct;
     private BlockedCallers blockedCallers;
     private LoadGauge loadGauge;
 
-    private final Position backPressured = new Position(0);
+    private final AtomicLong backPressured = new AtomicLong();
 
     /** Creates a channel outside a registry. Its producer is not required to call {@link #signal()}. */
     public ClientChannel(final int id, final RingBuffer replies, final int smallReservedBytes) {
@@ -69,9 +70,9 @@ public final class ClientChannel {
         RingMemory.release(replies.buffer());
     }
 
-    /** Counts a request that was rejected because the ingress ring or the in-flight window was full. Called by the client. */
+    /** Counts a request that was rejected because the ingress ring or the in-flight window was full. Any thread may call this. */
     public void onBackPressured() {
-        backPressured.set(backPressured.getPlain() + 1);
+        backPressured.getAndIncrement();
     }
 
     long backPressuredCount() {
@@ -121,16 +122,6 @@ public final class ClientChannel {
     /** Returns false for a channel created by the application, whose producer may never call {@link #signal()}. */
     public boolean isSignalled() {
         return isSignalled;
-    }
-
-    /** Returns the client's reusable direct command, or null if its threads may not run the engine. */
-    public DirectCommand direct() {
-        return direct;
-    }
-
-    /** Call before the channel is published. */
-    public void direct(final DirectCommand value) {
-        direct = value;
     }
 
     /** Returns the count of blocked callers, or null unless the client's threads run the fsync and group commit waits for them. */

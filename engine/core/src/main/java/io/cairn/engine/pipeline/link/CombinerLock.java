@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Lets one thread at a time run the engine when application threads can run it. Each duty cycle takes and releases the lock, normally with one
- * uncontended compare-and-set. Closing the engine takes the lock permanently before any memory is unmapped.
+ * Lets one thread at a time run a duty cycle when application threads can run one. Unlike the {@link WriterLock} it is held during an fsync, and no
+ * caller waits for it. Closing the engine takes the lock permanently before any memory is unmapped.
  *
  * <p>If the engine also has its own thread, that thread parks while callers run the engine, until a {@link Wakeup} signals it. If it then finds the
  * lock taken, it parks again. A caller that releases the lock therefore checks whether the engine's thread was signalled, and signals it again if

@@ -8,6 +8,7 @@ import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
  * The structures that carry a request from a client through the Sequencer and the Applier, and the reply back.
  *
  * @param ingress carries requests from all clients in this process to the Sequencer.
+ * @param localWrites holds the writes that stores make on their callers' threads.
  * @param remote supplies requests from other processes; null if the node serves none.
  * @param pending records which client waits for each entry that is appended but not yet applied.
  * @param admission reserves state pages for those entries.
@@ -15,15 +16,16 @@ import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
  */
 public record CommandPath(
     ManyToOneRingBuffer ingress,
+    LocalWrites localWrites,
     RequestSource remote,
     OneToOneRingBuffer queries,
     PendingCommands pending,
     StateAdmission admission,
     ClientRegistry clients,
     PipelinePositions positions) {
-    /** True if the Sequencer has processed the whole ingress ring and the Applier has answered all queries. */
+    /** True if the Sequencer has processed the whole ingress ring, and the Applier has answered all queries and local writes. */
     public boolean isEveryRequestTaken() {
-        return positions.taken.get() == ingress.producerPosition() && queries.size() == 0;
+        return localWrites.unfinishedCount() == 0 && positions.taken.get() == ingress.producerPosition() && queries.size() == 0;
     }
 
     public boolean isEverythingApplied() {

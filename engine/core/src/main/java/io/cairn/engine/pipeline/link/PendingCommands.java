@@ -15,8 +15,6 @@ public final class PendingCommands {
     private final long[] correlationId;
     private final int[] clientId;
     private final int[] reservedPages;
-    /** Non-null only while the command's caller runs a duty cycle. */
-    private DirectCommand direct;
 
     /** @param capacity the most entries that may be appended but unapplied; a power of two. */
     public PendingCommands(final int capacity) {
@@ -54,20 +52,6 @@ public final class PendingCommands {
     public int reservedPages(final long entryIndex, final long entryTerm) {
         final int slot = (int)entryIndex & mask;
         return index[slot] == entryIndex && term[slot] == entryTerm ? reservedPages[slot] : 0;
-    }
-
-    /** Returns the direct command of the caller that runs this duty cycle, or null. */
-    public DirectCommand direct() {
-        return direct;
-    }
-
-    public void direct(final DirectCommand command) {
-        direct = command;
-    }
-
-    /** Returns true if the current direct command was appended at this index. */
-    public boolean isDirect(final long entryIndex) {
-        return direct != null && direct.entryIndex() == entryIndex;
     }
 
     /** Forgets the client that waits for this entry. */

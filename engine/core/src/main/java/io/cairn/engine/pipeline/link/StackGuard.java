@@ -19,17 +19,8 @@ public final class StackGuard {
      * @param call any number that varies between calls.
      */
     public static boolean isEnough(final long call) {
-        return tryEnter(CYCLE_FRAMES, call);
-    }
-
-    /** Returns true if the stack has room for a store's connection to submit a direct command, including its duty cycle. */
-    public static boolean isEnoughForDirect(final long call) {
-        return tryEnter(CYCLE_FRAMES + 1, call);
-    }
-
-    private static boolean tryEnter(final int frames, final long call) {
         try {
-            StackProbe.require(frames, call);
+            StackProbe.require(CYCLE_FRAMES, call);
             return true;
         } catch (final StackOverflowError expected) {
             return false;

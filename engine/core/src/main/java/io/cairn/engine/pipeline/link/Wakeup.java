@@ -27,27 +27,29 @@ public final class Wakeup {
     private final boolean waiterParks;
     private final Sleeper sleeper;
     private final CombinerLock combinerLock;
+    private final WriterLock writerLock;
     private volatile Thread waiter;
 
     /** @param waiterParks false if the waiter never parks, which makes signalling free. */
     public Wakeup(final boolean waiterParks) {
-        this(waiterParks, null, null);
+        this(waiterParks, null, null, null);
     }
 
     /** @param sleeper blocks the waiter until a signal or a network message arrives; null to use an ordinary park. */
     public Wakeup(final boolean waiterParks, final Sleeper sleeper) {
-        this(waiterParks, sleeper, null);
+        this(waiterParks, sleeper, null, null);
     }
 
     /**
-     * Creates the wake-up of the engine's thread when callers also run the engine. Signals from the holder of the lock are ignored, because that
-     * thread does the work itself.
+     * Creates the wake-up of the engine's thread when callers also run the engine. Signals from the holder of either lock are ignored, because
+     * that thread does the work itself, or signals afterwards.
      */
-    public Wakeup(final CombinerLock combinerLock) {
-        this(true, null, combinerLock);
+    public Wakeup(final CombinerLock combinerLock, final WriterLock writerLock) {
+        this(true, null, combinerLock, writerLock);
     }
 
-    private Wakeup(final boolean waiterParks, final Sleeper sleeper, final CombinerLock combinerLock) {
+    private Wakeup(final boolean waiterParks, final Sleeper sleeper, final CombinerLock combinerLock, final WriterLock writerLock) {
+        this.writerLock = writerLock;
         this.waiterParks = waiterParks;
         this.sleeper = sleeper;
         this.combinerLock = combinerLock;
@@ -86,7 +88,7 @@ public final class Wakeup {
         if (!waiterParks) {
             return;
         }
-        if (combinerLock != null && combinerLock.isMine()) {
+        if (combinerLock != null && (writerLock.isMine() || combinerLock.isMine())) {
             return;
         }
         VarHandle.fullFence();

@@ -6,8 +6,9 @@ import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.DirectCommand;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -40,6 +41,8 @@ import org.agrona.concurrent.ControlledMessageHandler;
  * request cannot be accepted yet and must be offered again. Owner: the Sequencer.
  */
 final class RequestAdmission implements ControlledMessageHandler, RequestSource.Sink {
+    private static final int NO_CLIENT = -1;
+
     private final RaftCore core;
     private final Configurations configurations;
     private final SyncBarrier syncBarrier;
@@ -49,6 +52,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final QueryForwarder queries;
     private final StateAdmission admission;
     private final PendingCommands pending;
+    private final LocalWrites localWrites;
     private final ClientRegistry clients;
     private final ReplyPublisher replies;
     private final PipelinePositions positions;
@@ -59,6 +63,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final int baseRecordBytesMax;
     private StateMachine machine;
     private long appliedCache;
+    private int lastRefusal;
+    /** True while the request at the head of the ring waits. Local writes that arrive meanwhile wait behind it, so neither kind starves. */
+    private boolean isRingBlocked;
 
     RequestAdmission(
         final NodeSettings settings,
@@ -78,6 +85,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         syncBarrier = member.syncBarrier;
         admission = path.admission();
         pending = path.pending();
+        localWrites = path.localWrites();
         clients = path.clients();
         replies = new ReplyPublisher(clients);
         positions = path.positions();
@@ -102,7 +110,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     @Override
     public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
-        final boolean isTaken = take(
+        // A query or sync must follow the local writes that its store made before it.
+        takeLocalWrites();
+        final boolean isTaken = localWrites.peek() == null && take(
             typeId,
             IngressDescriptor.clientId(buffer, offset),
             IngressDescriptor.correlationId(buffer, offset),
@@ -111,25 +121,46 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             buffer,
             offset + IngressDescriptor.HEADER_LENGTH,
             length - IngressDescriptor.HEADER_LENGTH);
+        isRingBlocked = !isTaken;
         return isTaken ? Action.CONTINUE : Action.ABORT;
     }
 
-    /** Returns true if the caller that runs this duty cycle has a direct command. */
-    boolean hasDirect() {
-        return pending.direct() != null;
+    /** Admits a caller's own write, or queues it behind the requests that wait. Returns true if it was appended or refused. */
+    boolean takeOrQueue(final LocalWrite write) {
+        takeLocalWrites();
+        if (!isRingBlocked && localWrites.peek() == null && take(write)) {
+            return true;
+        }
+        localWrites.offer(write);
+        return false;
     }
 
-    /** Processes the direct command. Returns 1 if it was appended or refused, and 0 if it cannot be accepted yet. */
-    int takeDirect() {
-        final DirectCommand direct = pending.direct();
-        final long before = tail.lastIndex();
-        if (!direct.offerTo(this)) {
-            return 0;
+    /** Admits the waiting local writes in order, up to the first that cannot be accepted yet. Returns how many it appended or refused. */
+    int takeLocalWrites() {
+        if (!isRingBlocked) {
+            localWrites.collect();
         }
-        if (tail.lastIndex() != before) {
-            direct.onLogged(before + 1);
+        int count = 0;
+        while (localWrites.peek() != null && take(localWrites.peek())) {
+            count++;
         }
-        return 1;
+        return count;
+    }
+
+    private boolean take(final LocalWrite write) {
+        final long index = tail.lastIndex() + 1;
+        if (!onCommand(NO_CLIENT, 0, 0, write.crc(), write.buffer(), 0, write.length())) {
+            return false;
+        }
+        if (tail.lastIndex() < index) {
+            localWrites.refuse(write, lastRefusal);
+            return true;
+        }
+        localWrites.onLogged(write, index);
+        if (write.readers() != null) {
+            write.readers().lastAppendedIndex(index);
+        }
+        return true;
     }
 
     @Override
@@ -327,6 +358,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     @Override
     public void refuse(final int clientId, final long correlationId, final int status) {
+        lastRefusal = status;
         counts.refused.set(counts.refused.getPlain() + 1);
         replies.refuse(clientId, correlationId, status);
     }

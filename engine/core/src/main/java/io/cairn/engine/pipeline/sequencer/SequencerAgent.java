@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.clock.LogClock;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.RebuildHandover;
@@ -39,7 +40,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The log's single writer. It takes requests from the ingress ring, assigns each command an index, a term and a timestamp, and appends it to the
- * mapped segment. It also drives the Raft core and publishes the commit index.
+ * mapped segment. It also drives the Raft core and publishes the commit index. In {@code callers} mode it belongs to the holder of the writer's lock.
  *
  * <p>It never blocks; the Syncer performs blocking I/O. A request that cannot be accepted yet stays in the ring, which creates back pressure. A
  * request that cannot be accepted at all is refused at once.
@@ -177,9 +178,8 @@ public final class SequencerAgent implements Agent {
             work += (int)Outlined.call(LOOK, this, 0);
         }
         work += peers.receive();
-        // A direct command never overtakes one that waits in the ring.
-        final boolean isDirect = requests.hasDirect() && ingress.producerPosition() == taken;
-        work += isDirect ? requests.takeDirect() : (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
+        work += requests.takeLocalWrites();
+        work += (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
         if (remoteClients != null) {
             work += remoteClients.doWork(requests);
         }
@@ -188,6 +188,25 @@ public final class SequencerAgent implements Agent {
         publishTaken();
         work += advanceCommit();
         return work + peers.send(committed, positions.applied);
+    }
+
+    /**
+     * Admits and appends a write of a single node's store, without publishing it. The caller holds the writer's lock.
+     *
+     * @return true if the write was appended or refused; false if it is queued, because it or an earlier request cannot be accepted yet.
+     */
+    public boolean append(final LocalWrite write) {
+        if (isNewMillisecond()) {
+            Outlined.call(LOOK, this, 0);
+        }
+        return requests.takeOrQueue(write);
+    }
+
+    /** Publishes what {@link #append} has appended, and commits it unless it must wait for an fsync. */
+    public void commitAppended() {
+        appendBurst();
+        tail.publish();
+        advanceCommit();
     }
 
     /**
@@ -236,6 +255,8 @@ public final class SequencerAgent implements Agent {
 
     /** Performs the periodic work: advances the clocks, persists the hard state, publishes the status, and appends no-ops and ticks. */
     private int look() {
+        // Local writes may be unpublished, and the Raft core must learn of them before any entry that is appended here.
+        tail.publish();
         lastLookMs = epochClock.time();
         lastLookNs = nanoClock.nanoTime();
         tail.timestampMs(logClock.update(lastLookMs, lastLookNs + counts.sleptNs.get(), core.acceptsCommands()));

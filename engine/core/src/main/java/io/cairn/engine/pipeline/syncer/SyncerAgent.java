@@ -5,7 +5,6 @@ import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.BackgroundPark;
 import io.cairn.engine.pipeline.link.Backoff;
-import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
@@ -28,6 +27,7 @@ import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 
 /**
  * Performs the blocking log I/O: fsyncs appended records, stores the hard state, and truncates and compacts the log.
@@ -65,7 +65,7 @@ public final class SyncerAgent implements Agent {
      *
      * @param sequencerWakeup is signalled after each request and each fsync.
      * @param isForcedInline true if the Sequencer's thread runs this agent.
-     * @param clients supplies the blocked callers that group commit waits for.
+     * @param blockedCallers supplies the number of callers that group commit waits for.
      */
     public SyncerAgent(
         final NodeSettings settings,
@@ -74,7 +74,7 @@ public final class SyncerAgent implements Agent {
         final Wakeup sequencerWakeup,
         final EngineStatistics statistics,
         final boolean isForcedInline,
-        final ClientRegistry clients) {
+        final IntSupplier blockedCallers) {
         this.requests = requests;
         this.sequencerWakeup = sequencerWakeup;
         this.statistics = statistics;
@@ -93,7 +93,7 @@ public final class SyncerAgent implements Agent {
         // Delay fsyncs only if they run inline. A Syncer thread blocks no appends, and without background threads the time between cycles is
         // arbitrary.
         gathering = new GroupCommit(
-            isForcedInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0, clients::blockedCallerCount);
+            isForcedInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0, blockedCallers);
     }
 
     @Override

@@ -1,0 +1,75 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.link.WriterLock;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+/**
+ * A pool of the objects that a local write needs, so that a warm write allocates nothing. A thread starts to look at a position given by its id, and
+ * so usually finds the slot that it used last. Thread-local storage would grow with virtual threads, and keep Cairn's class loader alive.
+ * Thread-safe.
+ */
+final class WriteSlots {
+    private static final int CAPACITY = 128;
+    private static final int NOT_POOLED = -1;
+
+    private final AtomicReferenceArray<Slot> slots = new AtomicReferenceArray<>(CAPACITY);
+    private final AtomicReference<byte[]> sharedArray = new AtomicReference<>();
+    private final int commandBytesMax;
+
+    /** Belongs to the thread that took it. */
+    static final class Slot {
+        final CommandEncoder encoder;
+        final LocalWrite write;
+        final WriterLock.Waiter waiter = new WriterLock.Waiter();
+        long useCount;
+        private final AtomicBoolean isTaken = new AtomicBoolean(true);
+        private final int position;
+
+        private Slot(final CommandEncoder encoder, final int position) {
+            this.encoder = encoder;
+            this.position = position;
+            write = new LocalWrite(encoder.buffer());
+        }
+    }
+
+    WriteSlots(final int commandBytesMax) {
+        this.commandBytesMax = commandBytesMax;
+    }
+
+    /** Takes a free slot, or creates one. */
+    @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
+    Slot take() {
+        final int start = (int)Thread.currentThread().getId();
+        for (int i = 0; i < CAPACITY; i++) {
+            final int position = start + i & CAPACITY - 1;
+            final Slot slot = slots.get(position);
+            if (slot == null) {
+                final Slot created = newSlot(position);
+                slots.compareAndSet(position, null, created);
+                return created;
+            }
+            if (!slot.isTaken.get() && slot.isTaken.compareAndSet(false, true)) {
+                return slot;
+            }
+        }
+        return newSlot(NOT_POOLED);
+    }
+
+    private Slot newSlot(final int position) {
+        return new Slot(new CommandEncoder(commandBytesMax, sharedArray), position);
+    }
+
+    /** Frees a slot. If the engine still holds its write, because the caller stopped waiting, the slot leaves the pool instead. */
+    void release(final Slot slot) {
+        if (!slot.write.isAccepted() || slot.write.isDone()) {
+            slot.encoder.release();
+            slot.isTaken.setRelease(false);
+        } else if (slot.position != NOT_POOLED) {
+            slots.compareAndSet(slot.position, slot, null);
+        }
+    }
+}

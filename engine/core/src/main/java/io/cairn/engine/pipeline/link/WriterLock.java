@@ -1,0 +1,209 @@
+package io.cairn.engine.pipeline.link;
+
+import org.agrona.UnsafeApi;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Guards the state of the Sequencer and the Applier while callers write on their own threads. Not reentrant.
+ *
+ * <p>The lock is unfair, because a running thread makes dozens of writes in the time that it takes to wake another. Waiters sleep in a queue. Only
+ * the first one polls, and after {@link #TURN_NS} it reserves the lock, which the holder then cannot take again. A duty cycle reserves it at once.
+ *
+ * <p>It is not a {@code ReentrantLock}, which allocates while it waits and never hands over. Waiting parks, so it does not pin a virtual thread. It
+ * uses Unsafe, because linking a VarHandle allocates, and an unlock must succeed on a full heap.
+ */
+public final class WriterLock {
+    private static final long TURN_NS = TimeUnit.MICROSECONDS.toNanos(500);
+    /** The longest wait of a caller. The first waiter may be a virtual thread that gets no carrier, so the queue alone promises no progress. */
+    private static final long WAIT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(12);
+    private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(50);
+    /** A few microseconds: the duration of a write or two. */
+    private static final int SPINS = 100;
+    private static final long OWNER = UnsafeApi.objectFieldOffset(WriterLock.class, "owner");
+    private static final long SUCCESSOR = UnsafeApi.objectFieldOffset(WriterLock.class, "successor");
+    private static final long TO_WAKE = UnsafeApi.objectFieldOffset(WriterLock.class, "toWake");
+
+    private final Object queueLock = new Object();
+    private volatile Thread owner;
+    /** The thread that has reserved the lock, or null. No other thread may take it meanwhile. */
+    private volatile Thread successor;
+    /** The first waiter if the next unlock must wake it, or null. */
+    private volatile Thread toWake;
+    private volatile Waiter first;
+    private Waiter last;
+
+    /** A reusable place in the queue, for one thread at a time. */
+    public static final class Waiter {
+        private Thread thread;
+        private Waiter previous;
+        private Waiter next;
+    }
+
+    /** Takes the lock if it is free and not reserved. */
+    public boolean tryLock() {
+        return successor == null && tryOwn();
+    }
+
+    private boolean tryOwn() {
+        return owner == null && UnsafeApi.compareAndSetReference(this, OWNER, null, Thread.currentThread());
+    }
+
+    /** Waits for the lock in turn. Returns false if the wait timed out or the thread is interrupted, whose status then stays set. */
+    public boolean lock(final Waiter waiter) {
+        return tryLock() || trySpin() || await(waiter);
+    }
+
+    private boolean trySpin() {
+        for (int spins = 0; spins < SPINS && first == null; spins++) {
+            Thread.onSpinWait();
+            if (tryLock()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean await(final Waiter waiter) {
+        final long deadlineNs = System.nanoTime() + WAIT_MAX_NS;
+        boolean isLocked = false;
+        enqueue(waiter);
+        try {
+            while (first != waiter && mayWait(deadlineNs)) {
+                LockSupport.parkNanos(this, deadlineNs - System.nanoTime());
+            }
+            isLocked = first == waiter && compete(deadlineNs);
+            return isLocked;
+        } finally {
+            dequeue(waiter, isLocked);
+        }
+    }
+
+    private static boolean mayWait(final long deadlineNs) {
+        return !Thread.currentThread().isInterrupted() && deadlineNs - System.nanoTime() > 0;
+    }
+
+    /** Polls as the first waiter. It asks for only one wake-up, or a busy holder would pay for a system call on every write. */
+    private boolean compete(final long deadlineNs) {
+        final Thread self = Thread.currentThread();
+        final long turnEndNs = System.nanoTime() + TURN_NS;
+        toWake = self;
+        try {
+            while (!isUnused() || !tryLock()) {
+                if (System.nanoTime() - turnEndNs >= 0 && tryTakeOver(self)) {
+                    return true;
+                }
+                if (!mayWait(deadlineNs)) {
+                    return false;
+                }
+                LockSupport.parkNanos(this, POLL_NS);
+            }
+            return true;
+        } finally {
+            UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);
+        }
+    }
+
+    /** Returns true if the lock stays free for a moment. Taking it between two writes of a busy thread would only end that thread's turn early. */
+    private boolean isUnused() {
+        for (int spins = 0; spins < SPINS; spins++) {
+            if (owner != null) {
+                return false;
+            }
+            Thread.onSpinWait();
+        }
+        return true;
+    }
+
+    /** Reserves the lock, and spins briefly for it. If this returns false, a reservation stays, and the next unlock wakes this thread. */
+    private boolean tryTakeOver(final Thread self) {
+        for (int spins = 0; spins < SPINS; spins++) {
+            if (successor == null) {
+                UnsafeApi.compareAndSetReference(this, SUCCESSOR, null, self);
+            }
+            if (successor == self && tryOwn()) {
+                return true;
+            }
+            Thread.onSpinWait();
+        }
+        return false;
+    }
+
+    /** Takes the lock ahead of the queue, even if interrupted. It overrides a reservation whose thread leaves the lock unused for a whole turn. */
+    public void lockFirst() {
+        if (tryLock()) {
+            return;
+        }
+        final Thread self = Thread.currentThread();
+        long overrideAtNs = System.nanoTime() + TURN_NS;
+        while (!tryTakeOver(self)) {
+            if (owner != null) {
+                overrideAtNs = System.nanoTime() + TURN_NS;
+            } else if (System.nanoTime() - overrideAtNs >= 0 && tryOwn()) {
+                break;
+            }
+            LockSupport.parkNanos(this, POLL_NS);
+        }
+        UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);
+    }
+
+    /** Releases the lock, with the effect of a full fence. */
+    public void unlock() {
+        owner = null;
+        final Thread reserving = successor;
+        if (reserving != null) {
+            LockSupport.unpark(reserving);
+            return;
+        }
+        final Thread sleeping = toWake;
+        if (sleeping != null && UnsafeApi.compareAndSetReference(this, TO_WAKE, sleeping, null)) {
+            LockSupport.unpark(sleeping);
+        }
+    }
+
+    /** Returns true if the current thread holds the lock. */
+    public boolean isMine() {
+        return owner == Thread.currentThread();
+    }
+
+    private void enqueue(final Waiter waiter) {
+        waiter.thread = Thread.currentThread();
+        synchronized (queueLock) {
+            waiter.previous = last;
+            if (last == null) {
+                first = waiter;
+            } else {
+                last.next = waiter;
+            }
+            last = waiter;
+        }
+    }
+
+    /** Leaves the queue. The new first waiter is woken at once, or by the unlock if this thread holds the lock. */
+    private void dequeue(final Waiter waiter, final boolean isLocked) {
+        final Thread promoted;
+        final boolean wasFirst;
+        synchronized (queueLock) {
+            wasFirst = waiter.previous == null;
+            promoted = wasFirst && waiter.next != null ? waiter.next.thread : null;
+            if (wasFirst) {
+                toWake = isLocked ? promoted : null;
+                first = waiter.next;
+            } else {
+                waiter.previous.next = waiter.next;
+            }
+            if (waiter.next == null) {
+                last = waiter.previous;
+            } else {
+                waiter.next.previous = waiter.previous;
+            }
+            waiter.previous = null;
+            waiter.next = null;
+            waiter.thread = null;
+        }
+        if (!isLocked) {
+            LockSupport.unpark(promoted);
+        }
+    }
+}
