@@ -33,6 +33,7 @@ final class LogTimeJudge {
     private final double[] seenMs;
     /** The term of each member's last log entry. */
     private final long[] seenTerm;
+    private long seenLocalWrites;
     private long term;
     private double ownOffsetMs;
     private double ownStartMs;
@@ -73,6 +74,12 @@ final class LogTimeJudge {
         seen[id] = log.appendedPosition();
         seenMs[id] = realMs;
         seenTerm[id] = log.lastTerm();
+        final long localWrites = EngineAccess.localWriteCount(engine);
+        if (localWrites != seenLocalWrites) {
+            // A store's caller appends between the member's steps, so the newest entry may be older than this step.
+            seenLocalWrites = localWrites;
+            return;
+        }
         final MemberStatus status = EngineAccess.control(engine).status();
         if (status.role() != Role.LEADER || status.term() < term) {
             return;
@@ -92,6 +99,7 @@ final class LogTimeJudge {
 
     /** Skips the entries that a single node logged during startup, because the times at which they were appended are unknown. */
     void onStartedAlone(final SimulatedMember member) {
+        seenLocalWrites = 0;
         seen[member.id()] = EngineAccess.log(member.engine()).appendedPosition();
     }
 

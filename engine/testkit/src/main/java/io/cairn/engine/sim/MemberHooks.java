@@ -34,6 +34,10 @@ final class MemberHooks implements NanoClock, SimulationHooks {
         blockedAgents = 0;
     }
 
+    boolean isAnyBlocked() {
+        return blockedAgents != 0 && clock.nanoTime() < blockedUntilNs;
+    }
+
     @Override
     public boolean isBlocked(final int agent) {
         return (blockedAgents >> agent & 1) != 0 && clock.nanoTime() < blockedUntilNs;

@@ -9,19 +9,22 @@ import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.embedded.StoreGroup;
+import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.wal.io.SimulatedCrash;
 import org.agrona.CloseHelper;
 
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Runs the production {@link KeyValueStore} against one member on the simulation's thread. The simulation advances while a blocking call waits. If
- * the member crashes or a call times out, the store sees its engine as closed. Single-threaded.
+ * the member crashes or a call times out, the store sees its engine as closed. On a single node its writes take the path
+ * of {@code callers} mode. Single-threaded.
  */
-final class StoreSession implements AutoCloseable {
+final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
     private final SimulatedMember member;
     private final StorageEngine engine;
     private final FeatureScenario.Host host;
@@ -29,6 +32,7 @@ final class StoreSession implements AutoCloseable {
     private final LocalReads reads;
     private final StoreGroup group;
     private final KeyValueStore store;
+    private final SplittableRandom turns;
     private EmbeddedClient client;
     private long deadlineNs;
     private boolean hasEnded;
@@ -41,7 +45,22 @@ final class StoreSession implements AutoCloseable {
         engine = member.engine();
         reads = EngineAccess.localReads(engine, this::isOpen, !mix.variant().isSingleNode(), localReadCount);
         group = new StoreGroup(() -> new EmbeddedClient(newLink(), null), mix.sessionTimeoutMs() * Timeline.MS, true, true, reads, this::version);
-        store = group.keyValueStore();
+        turns = new SplittableRandom(host.simulatedNs());
+        store = group.writingWith(mix.variant().isSingleNode() ? EngineAccess.localWriter(engine, this::isOpen, this) : null).keyValueStore();
+    }
+
+    /** Lets a waiting write run the group commit itself, or first lets the other agents and the faults go ahead. A hanging disk stops it too. */
+    @Override
+    public Step next() {
+        if (!isOpen()) {
+            return Step.GIVE_UP;
+        }
+        return turns.nextInt(3) == 0 && !member.hooks().isAnyBlocked() ? Step.RUN_CYCLE : Step.PARK;
+    }
+
+    @Override
+    public void park(final long timeoutNs) {
+        advance();
     }
 
     private ClientLink newLink() {
@@ -100,6 +119,7 @@ final class StoreSession implements AutoCloseable {
     boolean run(final Runnable calls, final long untilNs, final Coverage coverage) {
         deadlineNs = untilNs;
         boolean isAnswered = false;
+        final long writesBefore = EngineAccess.localWriteCount(engine);
         member.errors().productRuns(true);
         try {
             calls.run();
@@ -115,6 +135,7 @@ final class StoreSession implements AutoCloseable {
             throw new AssertionError(failure.getMessage(), failure);
         }
         coverage.add(Coverage.Event.CALLER_THREAD_READ, localReadCount.sumThenReset());
+        coverage.add(Coverage.Event.CALLER_THREAD_WRITE, EngineAccess.localWriteCount(engine) - writesBefore);
         return isAnswered;
     }
 

@@ -12,6 +12,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
@@ -30,12 +31,14 @@ final class StoredRows {
     private final int[] acknowledged;
     /** Maps the version of each write with an unknown outcome to its row. Such a write may still take effect after later writes. */
     private final Map<Integer, Integer> unknown = new HashMap<>();
+    private final boolean isSingleNode;
     private int loadedCount;
     private int lastVersion;
 
     StoredRows(final Variant variant, final SplittableRandom random, final Coverage coverage) {
         this.random = random;
         this.coverage = coverage;
+        isSingleNode = variant.isSingleNode();
         acknowledged = new int[!variant.isLargeState() ? ROWS_PER_BATCH : variant.isSingleNode() ? 1_400 : 210];
     }
 
@@ -52,7 +55,9 @@ final class StoredRows {
             unknown.put(++lastVersion, row);
             batch.put(key(row), value(row, lastVersion));
         }
-        if (count == 1) {
+        if (count == 1 && isSingleNode && lastVersion % 3 == 0) {
+            putAsyncAndRead(store, first);
+        } else if (count == 1) {
             store.put(key(first), value(first, lastVersion));
         } else {
             store.write(batch);
@@ -63,6 +68,17 @@ final class StoredRows {
         }
         // Read the row back at once, while a single put may still be in the write buffer.
         check(first, store.get(key(first)));
+    }
+
+    /** A read must see the store's earlier asynchronous write, even if that is not committed when the read begins. */
+    private void putAsyncAndRead(final KeyValueStore store, final int row) {
+        final CompletableFuture<Long> put = store.putAsync(key(row), value(row, lastVersion));
+        final int seen = Payloads.versionOf(store.get(key(row)));
+        store.await(put);
+        if (seen != lastVersion) {
+            throw new AssertionError("a read of row " + row + " found version " + seen + " after its store had written version " + lastVersion);
+        }
+        coverage.add(Coverage.Event.READ_AFTER_ASYNC_WRITE);
     }
 
     void read(final KeyValueStore store) {

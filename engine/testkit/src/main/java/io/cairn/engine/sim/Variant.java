@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
  * @param isLostPages whether, under {@code os} and {@code interval}, a member loses unsynced writes without a reboot.
  * @param isSickDisk whether disks hang during the faults and {@link SickMinority} runs afterwards.
  * @param isUpgrade whether the cluster runs a rolling upgrade of a custom machine ({@link UpgradeUnderTest}).
- * @param isPermanentKeys whether basic clients and floods write keys without a time to live. Only then do puts use the write buffer.
+ * @param isPermanentKeys whether basic clients and floods write keys without a time to live. Only then can puts use the write buffer.
  * @param volume each member's disk capacity in bytes, which a {@link VolumeFiller} fills; 0 for no limit. See {@link #hasVolume}.
  * @param isSnapshotDamage whether a bit flips in a single node's newest snapshot while it has a fallback.
  * @param isWindows whether disks follow the file rules of Windows. It is never drawn at random; only a {@link Reduction} sets it.

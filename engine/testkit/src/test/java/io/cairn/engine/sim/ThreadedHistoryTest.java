@@ -39,7 +39,7 @@ final class ThreadedHistoryTest {
 
     /** The number of cores decides the default threading and how callers wait, so this needs a JVM of its own. */
     @ParameterizedTest
-    @ValueSource(strings = {"auto", "callers"})
+    @ValueSource(strings = {"auto", "shared"})
     void shouldRecordLinearizableHistoriesWithEightCoresGroupCommitAndATinyCache(final String mode) throws Exception {
         final Path data = directory.resolve("data");
         final Path output = directory.resolve("output");
