@@ -128,7 +128,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
             return Long.toString(ProcessHandle.current().pid());
         }
         final String pid = file.text().lines().findFirst().orElse("").trim();
-        return pid.isEmpty() ? "unknown" : pid;
+        return pid.matches("\\d+") ? pid : "unknown";
     }
 
     private void discard() throws IOException {

@@ -11,6 +11,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /**
  * An exclusive lock on a file, held until the file is closed or the process ends. Not thread-safe.
@@ -26,6 +27,8 @@ public final class LockFile implements AutoCloseable {
      * overlaps any lock on the entire file.
      */
     private static final long LOCKED_FROM = 1 << 20;
+    /** A process id padded with spaces, and perhaps a {@link HolderRecord}; or zeros. */
+    private static final Pattern OWN_TEXT = Pattern.compile("\\x00*|\\d+ {8,}(\nholder [^\n]*\n?)?\\x00*");
 
     private final FileChannel channel;
     private final int fd;
@@ -57,7 +60,8 @@ public final class LockFile implements AutoCloseable {
      * Tries to take the lock without waiting.
      *
      * @param path the path from which the channel was opened.
-     * @param text the new contents of the file, for operators and error messages, or null to write nothing if the lock is held only briefly.
+     * @param text the new contents of the file, for operators and error messages, or null to write nothing if the lock is held only briefly. A
+     *     {@linkplain #isForeign foreign} file is locked but not changed.
      * @return false if another holder has the lock, in which case the caller must close this instance.
      */
     public boolean tryLock(final Path path, final String text) throws IOException {
@@ -69,10 +73,15 @@ public final class LockFile implements AutoCloseable {
         if (isHeld(state, path)) {
             return false;
         }
-        if (text != null) {
+        if (text != null && !isForeign(text())) {
             write(text, hasOpenFileLock ? "" : HolderRecord.ofThisProcess(path, fd));
         }
         return true;
+    }
+
+    /** Returns true if the contents of a lock file are not those that a holder writes, nor what a crash leaves of them. */
+    public static boolean isForeign(final String text) {
+        return !OWN_TEXT.matcher(text).matches();
     }
 
     /** Returns true if another holder has the lock. Without native code, this check briefly takes a shared lock. */

@@ -27,12 +27,12 @@ public final class ClockFile {
     public static final long UNKNOWN = Long.MIN_VALUE;
 
     static final String FILE_NAME = "clock";
+    static final int LENGTH = 20;
 
     private static final String TEMPORARY_NAME = "clock.tmp";
     private static final long MAGIC = 0x4B4C_434E_5249_4143L;
     private static final int OFFSET_OFFSET = 8;
     private static final int CRC_OFFSET = 16;
-    private static final int LENGTH = 20;
 
     private final StorageIo storageIo;
     private final Path dir;

@@ -75,6 +75,7 @@ public final class NodeStorage implements AutoCloseable {
 
     /** Opens and recovers a data directory, or formats it if it is empty. */
     public static NodeStorage open(final NodeSettings settings) {
+        ForeignFiles.check(settings);
         final List<String> damage = new ArrayList<>();
         final List<String> notes = new ArrayList<>();
         for (boolean isFirst = true; ; isFirst = false) {

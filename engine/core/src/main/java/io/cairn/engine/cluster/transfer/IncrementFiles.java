@@ -5,6 +5,7 @@ import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /**
  * Manages the temporary files of incremental snapshots that are being sent or received. The files are not needed after a restart, so they are never
@@ -18,12 +19,12 @@ public final class IncrementFiles {
     private final Path dir;
     private long count;
 
-    /** Deletes leftover files from {@code dir}, which must contain no other files named {@code increment-*.tmp}. */
+    /** Deletes leftover files from {@code dir}, which are named {@code increment-NUMBER.tmp}. */
     public IncrementFiles(final StorageIo io, final Path dir) {
         this.io = io;
         this.dir = dir;
         for (final String name : io.list(dir)) {
-            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+            if (name.matches(PREFIX + "\\d+" + Pattern.quote(SUFFIX))) {
                 io.delete(dir.resolve(name));
             }
         }
