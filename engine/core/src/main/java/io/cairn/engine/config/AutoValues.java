@@ -16,10 +16,6 @@ import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
  * {@link ProfileFit} does the same for threading and idle strategies.
  */
 final class AutoValues {
-    /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
-    private static final long OVERHEAD_BYTES = 256L << 20;
-    /** The page cache always gets at least 1 / SHARE_MIN of the memory limit. */
-    private static final int SHARE_MIN = 8;
     private static final int MIB_SHIFT = 20;
 
     private final Map<ConfigKey, Setting> settings;
@@ -42,12 +38,8 @@ final class AutoValues {
         defaults.yieldToUserRetention();
     }
 
-    /**
-     * Gives the page cache half of the memory left after the heap and the overhead. The rest is for the OS page cache of the log and snapshots, which
-     * also counts against the limit.
-     */
     private void limitCache(final long heapBytes) {
-        final long bytes = Math.max((limits.memoryBytes() - heapBytes - OVERHEAD_BYTES) / 2, limits.memoryBytes() / SHARE_MIN);
+        final long bytes = limits.cacheBytes(heapBytes);
         put(STATE_CACHE_SIZE, Math.max(1, bytes >> MIB_SHIFT) + "m", "memory limit of " + written(limits.memoryBytes()));
     }
 

@@ -14,12 +14,15 @@ import java.util.TreeSet;
  * @hidden
  */
 public final class ConfigurationFile {
-    static final ConfigurationFile NONE = new ConfigurationFile(null, new Properties());
+    static final ConfigurationFile NONE = new ConfigurationFile(null, new Properties(), new Properties());
 
     private final Path path;
     private final Properties properties;
+    /** The values without the backslashes that {@link LiteralBackslashes} keeps, as earlier releases read them. */
+    private final Properties unescaped;
 
-    private ConfigurationFile(final Path path, final Properties properties) {
+    private ConfigurationFile(final Path path, final Properties properties, final Properties unescaped) {
+        this.unescaped = unescaped;
         this.path = path;
         this.properties = properties;
     }
@@ -32,13 +35,24 @@ public final class ConfigurationFile {
     public static ConfigurationFile read(final Path path) {
         final Properties properties = new Properties();
         try {
-            properties.load(new StringReader(SavedText.read(path)));
+            final String text = SavedText.read(path);
+            properties.load(new StringReader(LiteralBackslashes.escape(text)));
+            return new ConfigurationFile(path, properties, unescaped(text));
         } catch (final NoSuchFileException ex) {
             throw new ConfigException("configuration file " + path + " does not exist");
         } catch (final IOException | IllegalArgumentException ex) {
             throw new ConfigException("configuration file " + path + " cannot be read: " + ex.getMessage());
         }
-        return new ConfigurationFile(path, properties);
+    }
+
+    private static Properties unescaped(final String text) throws IOException {
+        final Properties properties = new Properties();
+        try {
+            properties.load(new StringReader(text));
+            return properties;
+        } catch (final IllegalArgumentException neverAccepted) {
+            return new Properties();
+        }
     }
 
     /** Returns the keys in the file, sorted. */
@@ -49,7 +63,15 @@ public final class ConfigurationFile {
     /** Returns the raw value, including any quotes and comment, or null if the key is absent. */
     String written(final String name) {
         final String value = properties.getProperty(name);
-        return value == null ? null : value.strip();
+        if (value == null) {
+            return null;
+        }
+        final String former = unescaped.getProperty(name, "").strip().replaceAll("^[\"']|[\"']$", "");
+        final String hint = former.isEmpty() || value.equals(unescaped.getProperty(name)) ? "" : WrittenValue.earlier(former);
+        if (!hint.isEmpty()) {
+            throw new ConfigException("file " + path + ": " + name + "=" + value.strip() + " was read as " + former + " so far" + hint);
+        }
+        return value.strip();
     }
 
     /** Returns a value that is a number, a word or a list of them, without surrounding quotes or a trailing comment; null if the key is absent. */

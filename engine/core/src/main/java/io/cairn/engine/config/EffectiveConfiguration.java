@@ -164,9 +164,20 @@ public final class EffectiveConfiguration {
     /** Returns a human-readable report of one key, with its value, origin, meaning and cost. */
     public String explain(final ConfigKey key) {
         final Setting setting = settings.get(key);
-        return key.name() + " = " + (setting.value().isEmpty() ? "\"\"" : setting.value()) + "  (" + setting.origin() + ")\n" +
+        return key.name() + " = " + inEffect(key, setting) + ")\n" +
             "    " + key.doc() + "\n" +
             "    Cost: " + key.cost() + "\n" +
             "    Takes: " + key.allowed() + "; default " + key.defaultText() + "\n";
+    }
+
+    /** Returns the value and, after an opening parenthesis, its origin. For two keys 0 stands for a value that is computed later. */
+    private String inEffect(final ConfigKey key, final Setting setting) {
+        if (key == ConfigKeys.STATE_CACHE_SIZE && sizeBytes(key) == 0) {
+            final long heapBytes = Runtime.getRuntime().maxMemory();
+            return AutoValues.written(limits.cacheBytes(heapBytes)) + "  (" + setting.origin() + ": auto, for " +
+                AutoValues.written(limits.usableBytes()) + " of memory and this JVM's heap of " + AutoValues.written(heapBytes);
+        }
+        final boolean isAuto = key == ConfigKeys.CLUSTER_MTU && integer(key) == 0;
+        return (isAuto ? "auto" : setting.value().isEmpty() ? "\"\"" : setting.value()) + "  (" + setting.origin();
     }
 }

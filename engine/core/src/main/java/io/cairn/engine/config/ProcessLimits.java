@@ -27,6 +27,11 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     private static final int ROOT_FIELD = 3;
     private static final int POINT_FIELD = 4;
     private static final long KIB = 1_024;
+    /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
+    private static final long OVERHEAD_BYTES = 256L << 20;
+    /** The page cache always gets at least 1 / SHARE_MIN of the memory. */
+    private static final int SHARE_MIN = 8;
+    private static final long MACHINE_BYTES = totalBytes(Path.of("/"));
 
     /** Returns the limits of a dedicated machine with the given number of cores and no memory limit. */
     public static ProcessLimits none(final int cores) {
@@ -52,8 +57,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         // Round down only if the JVM's count came from the quota, and not from the affinity mask or -XX:ActiveProcessorCount.
         final int cores = Math.ceil(quota) == javaCores ? Math.max(1, (int)quota) : javaCores;
         final int machineCores = (int)lines(system.resolve("proc/cpuinfo")).stream().filter(line -> line.startsWith("processor")).count();
-        final long total = lines(system.resolve("proc/meminfo")).stream().filter(line -> line.startsWith("MemTotal:"))
-            .mapToLong(line -> number(line.replaceAll("[^0-9]", "")) * KIB).findFirst().orElse(UNLIMITED);
+        final long total = totalBytes(system);
         ProcessLimits limits = none(cores);
         for (final Path group : groups(system, "memory")) {
             limits = limits.narrowed(group);
@@ -61,6 +65,24 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         final boolean isLimited = limits.memoryBytes < total;
         return new ProcessLimits(
             isLimited ? limits.memoryBytes : UNLIMITED, isLimited ? limits.freeBytes : UNLIMITED, cores, Math.max(javaCores, machineCores));
+    }
+
+    private static long totalBytes(final Path system) {
+        return lines(system.resolve("proc/meminfo")).stream().filter(line -> line.startsWith("MemTotal:"))
+            .mapToLong(line -> number(line.replaceAll("[^0-9]", "")) * KIB).findFirst().orElse(UNLIMITED);
+    }
+
+    /** Returns the memory limit, or else the machine's memory. If that is unknown, it is taken to be four times the heap, as in a default JVM. */
+    public long usableBytes() {
+        return isMemoryLimited() ? memoryBytes : MACHINE_BYTES == UNLIMITED ? 4 * Runtime.getRuntime().maxMemory() : MACHINE_BYTES;
+    }
+
+    /**
+     * Returns the automatic size of the page cache: half of the memory left after the heap and the overhead. The rest is for the OS page cache of the
+     * log and snapshots, which also counts against a limit.
+     */
+    public long cacheBytes(final long heapBytes) {
+        return Math.max((usableBytes() - heapBytes - OVERHEAD_BYTES) / 2, usableBytes() / SHARE_MIN);
     }
 
     /** Returns the directories of the process's cgroups that may have this controller, and of their ancestors. */

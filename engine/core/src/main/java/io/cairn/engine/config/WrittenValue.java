@@ -101,7 +101,8 @@ final class WrittenValue {
         for (int i = 0; i < meant.length(); i++) {
             final int c = meant.codePointAt(i);
             if (c < ' ' || c == 0x7F || c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE) {
-                throw new IllegalArgumentException("contains a non-text character (at position " + (i + 1) + "); remove it");
+                throw new IllegalArgumentException("contains a non-text character (at position " + (i + 1) + "); remove it" +
+                    ("\t\n\r\f".indexOf(c) < 0 ? "" : ", or double the backslash if one was meant"));
             }
             i += Character.charCount(c) - 1;
         }
@@ -117,7 +118,7 @@ final class WrittenValue {
     }
 
     /** Returns a hint if a file exists under the literal, unparsed name, so that the user can move its data. Otherwise returns an empty string. */
-    private static String earlier(final String written) {
+    static String earlier(final String written) {
         try {
             final Path path = Path.of(written);
             return Files.exists(path) ? "; data written under that literal name is in " + path.toAbsolutePath() + ": move it first" : "";

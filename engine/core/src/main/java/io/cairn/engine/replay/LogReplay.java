@@ -5,6 +5,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.applier.EntryApplication;
 import io.cairn.engine.storage.BootstrapFile;
+import io.cairn.engine.storage.CacheSize;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.MachineVersions;
 import io.cairn.engine.storage.NodeStorage;
@@ -60,6 +61,7 @@ public final class LogReplay implements AutoCloseable {
     private String machineName;
     private LogReader reader;
     private SnapshotArchive archive;
+    private ReplayStart origin;
     private SnapshotManifest start;
     private Tables tables;
     private ReadViews views;
@@ -103,9 +105,10 @@ public final class LogReplay implements AutoCloseable {
             .storageIo(storageIo)
             .conclude());
         final Supplier<StateMachine> supplier = supplierFor(context);
-        final LoadedSnapshot loaded = new ReplayStart(archive, walDirectory, reader.firstIndex()).load(context.from(), to);
+        origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.of(configuration));
+        final LoadedSnapshot loaded = origin.load(context.from(), to);
         if (loaded == null) {
-            tables = new Tables(ReplayStart.newArena(pageSize(configuration)));
+            tables = new Tables(origin.newArena(pageSize(configuration)));
         } else {
             start = loaded.manifest();
             tables = loaded.tables();

@@ -1,8 +1,6 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.config.ProcessLimits;
-import io.cairn.engine.storage.CacheSize;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
@@ -19,16 +17,25 @@ final class ReplayStart {
     private final SnapshotArchive archive;
     private final Path walDirectory;
     private final long firstIndex;
+    private final long cacheBytes;
+    private PageCache cache;
 
     /** @param walDirectory used only in error messages. */
-    ReplayStart(final SnapshotArchive archive, final Path walDirectory, final long firstIndex) {
+    ReplayStart(final SnapshotArchive archive, final Path walDirectory, final long firstIndex, final long cacheBytes) {
         this.archive = archive;
         this.walDirectory = walDirectory;
         this.firstIndex = firstIndex;
+        this.cacheBytes = cacheBytes;
     }
 
-    static PageArena newArena(final int pageSize) {
-        return new PageCache(CacheSize.automatic(ProcessLimits.current()), pageSize).newArena(Integer.MAX_VALUE - 8);
+    PageArena newArena(final int pageSize) {
+        cache = new PageCache(cacheBytes, pageSize);
+        return cache.newArena(Integer.MAX_VALUE - 8);
+    }
+
+    /** Returns the cache of the arena that was created last. */
+    PageCache cache() {
+        return cache;
     }
 
     /**

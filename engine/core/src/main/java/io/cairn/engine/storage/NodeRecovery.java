@@ -235,7 +235,7 @@ final class NodeRecovery {
             .preloadBytes(configuration.bool(ConfigKeys.STATE_PRELOAD) ? Long.MAX_VALUE : settings.hooks().scaled(PRELOAD_BYTES))
             .spaceReserveBytes(settings.hooks().scaled(SPACE_RESERVE_BYTES))
             .smallStateBytes(settings.hooks().scaled(SMALL_STATE_BYTES))
-            .memory(CacheSize.memoryBytes(CacheSize.LIMITS), CacheSize.of(configuration))
+            .memory(CacheSize.LIMITS.usableBytes(), CacheSize.of(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
             .releasableLogBytes(this::releasableLogBytes);

@@ -237,7 +237,7 @@ class EffectiveConfigurationTest {
     @Test
     void shouldSayWhichFileWhenItCannotBeRead() throws IOException {
         assertEquals("configuration file " + dir.resolve("none") + " does not exist", refusal(builder().file(dir.resolve("none"))));
-        final String message = refusal(builder().file(file("a=\\u12")));
+        final String message = refusal(builder().file(Files.write(dir.resolve("cairn.properties"), new byte[] {'a', '=', (byte)0xE4})));
         assertTrue(message.startsWith("configuration file " + dir.resolve("cairn.properties") + " cannot be read: "), message);
     }
 

@@ -42,6 +42,37 @@ final class WrittenValueTest {
         assertEquals(Path.of("/data/wal"), builder().set("wal.dir", written).conclude().directory(ConfigKeys.WAL_DIR, dir));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', value = {
+        "D:\\cairn\\wal | D:\\cairn\\wal",
+        "D:\\temp\\new\\ | D:\\temp\\new\\",
+        "\"C:\\users\\a b\" | C:\\users\\a b",
+        "\\\\host\\share | \\\\host\\share",
+        "..\\wal | ..\\wal",
+        "D:\\\\cairn\\\\wal | D:\\cairn\\wal",
+        "D\\:\\\\cairn | D:\\cairn",
+        "/a\\ b/\\u0041 | /a b/A"
+    })
+    void shouldKeepTheBackslashesOfAWindowsPath(final String written, final String meant) throws IOException {
+        final EffectiveConfiguration configuration = read("wal.dir=" + written + "\r\ndurability=\\\r\n  os\r\n", UTF_8);
+        assertEquals(meant, configuration.text(ConfigKeys.WAL_DIR));
+        assertEquals("os", configuration.text(ConfigKeys.DURABILITY));
+    }
+
+    @Test
+    void shouldPointToDataUnderTheNameWithoutBackslashes() throws IOException {
+        final Path former = Files.createDirectory(dir.resolve("cairnwal"));
+        final String message = assertThrows(ConfigException.class, () -> read("wal.dir=" + dir + "/cairn\\wal", UTF_8)).getMessage();
+        assertTrue(message.endsWith(former + ": move it first"), message);
+    }
+
+    @Test
+    void shouldExplainTheCacheSizeThatIsInEffect() {
+        final EffectiveConfiguration configuration = builder().conclude();
+        final String size = AutoValues.written(configuration.limits().cacheBytes(Runtime.getRuntime().maxMemory()));
+        assertTrue(configuration.explain(ConfigKeys.STATE_CACHE_SIZE).startsWith("state.cache.size = " + size + "  ("));
+    }
+
     @Test
     void shouldReadNumbersAndWordsWithACommentBehindThem() throws IOException {
         final EffectiveConfiguration configuration = read(
