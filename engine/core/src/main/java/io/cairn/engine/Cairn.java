@@ -35,16 +35,20 @@ import java.util.function.Function;
 public final class Cairn implements KeyValueStore {
     private static final List<ConfigKey> DIRECTORIES =
         List.of(ConfigKeys.WAL_DIR, ConfigKeys.SNAPSHOT_DIR, ConfigKeys.STATE_DIR, ConfigKeys.COUNTERS_DIR);
+    private static final long EXIT_WAIT_MS = 5_000;
 
     private final StorageEngine engine;
     private final KeyValueStore store;
     /** Null unless the store is temporary. */
     private final Path temporaryDirectory;
+    /** Null unless the store is temporary. */
+    private final Thread exitHook;
 
     private Cairn(final StorageEngine engine, final KeyValueStore store, final Path temporaryDirectory) {
         this.engine = engine;
         this.store = store;
         this.temporaryDirectory = temporaryDirectory;
+        exitHook = temporaryDirectory == null ? null : new Thread(this::closeAtExit, "cairn-exit");
     }
 
     /**
@@ -63,8 +67,8 @@ public final class Cairn implements KeyValueStore {
     }
 
     /**
-     * Opens an empty store for tests, in a new directory under {@code java.io.tmpdir} that is deleted on close. It runs the normal engine with small
-     * files and without fsync, and ignores system properties that set directories or a port.
+     * Opens an empty store for tests, in a new directory under {@code java.io.tmpdir} that is deleted on close. A shutdown hook closes it
+     * when the JVM exits. It runs the normal engine with small files and without fsync, and ignores system properties that set directories or a port.
      */
     public static Cairn temporary() {
         final Path directory;
@@ -76,7 +80,13 @@ public final class Cairn implements KeyValueStore {
         final EngineContext context = new EngineContext().dataDirectory(directory).profile("small")
             .set(ConfigKeys.DURABILITY, "os").set(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT, "0").set(ConfigKeys.PROMETHEUS_PORT, "0");
         DIRECTORIES.forEach(key -> context.set(key, ""));
-        return launch(context, directory);
+        final Cairn cairn = launch(context, directory);
+        try {
+            Runtime.getRuntime().addShutdownHook(cairn.exitHook);
+        } catch (final IllegalStateException isExiting) {
+            // The caller is itself a shutdown hook, and must close the store.
+        }
+        return cairn;
     }
 
     private static Cairn launch(final EngineContext context, final Path temporaryDirectory) {
@@ -253,6 +263,29 @@ public final class Cairn implements KeyValueStore {
     /** Waits for requests in flight, then closes the engine. From a {@link EngineContext#failureHandler}, close only {@link #engine()}. */
     @Override
     public void close() {
-        CloseHelper.closeAll(store, engine, () -> delete(temporaryDirectory));
+        CloseHelper.closeAll(store, engine, () -> delete(temporaryDirectory), this::removeExitHook);
+    }
+
+    private void removeExitHook() {
+        try {
+            if (exitHook != null) {
+                Runtime.getRuntime().removeShutdownHook(exitHook);
+            }
+        } catch (final IllegalStateException isExiting) {
+            // The hook is running or about to, and closing twice is harmless.
+        }
+    }
+
+    /** The wait is bounded, because the thread that called {@code System.exit} may be one that closing waits for. */
+    private void closeAtExit() {
+        final Thread closer = new Thread(() -> CloseHelper.quietCloseAll(store, engine), "cairn-close");
+        closer.setDaemon(true);
+        closer.start();
+        try {
+            closer.join(EXIT_WAIT_MS);
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+        }
+        IoUtil.delete(temporaryDirectory.toFile(), true);
     }
 }

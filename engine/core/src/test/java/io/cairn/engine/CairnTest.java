@@ -8,7 +8,9 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.micrometer.CairnMetrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -73,6 +76,50 @@ final class CairnTest {
             final Class<?> ofCairn = Cairn.class.getMethod(method.getName(), method.getParameterTypes()).getDeclaringClass();
             assertEquals(ofStore.isInterface(), ofCairn.isInterface(), method.toString());
         }
+    }
+
+    /** Opens a temporary store and exits without closing it. */
+    public static void main(final String[] arguments) {
+        final Cairn cairn = Cairn.temporary();
+        cairn.put(KEY, KEY);
+        System.exit(Files.exists(cairn.temporaryDirectory()) ? 0 : 1);
+    }
+
+    @Test
+    @Tag("full")
+    @Timeout(60)
+    void shouldDeleteATemporaryStoreAtExit(@TempDir final Path dir) throws IOException, InterruptedException {
+        final Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + dir,
+            "-cp", System.getProperty("java.class.path"), CairnTest.class.getName()).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        try {
+            assertEquals(0, process.waitFor());
+        } finally {
+            process.destroyForcibly();
+        }
+        try (Stream<Path> files = Files.list(dir)) {
+            assertEquals(List.of(), files.filter(file -> file.getFileName().toString().startsWith("cairn-")).toList());
+        }
+    }
+
+    @Test
+    void shouldReportTheEngineThatWasBoundLast() {
+        final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        registry.config().commonTags("service", "shop");
+        final CairnMetrics first;
+        try (Cairn cairn = Cairn.temporary()) {
+            first = new CairnMetrics(cairn.engine());
+            first.bindTo(registry);
+        }
+        final int count = registry.getMeters().size();
+        try (Cairn cairn = Cairn.temporary(); CairnMetrics second = new CairnMetrics(cairn.engine())) {
+            second.bindTo(registry);
+            first.close();
+            assertEquals(count, registry.getMeters().size());
+            final long index = IntStream.range(0, 20).mapToLong(i -> cairn.put(KEY, KEY)).max().orElseThrow();
+            Members.await(() -> registry.get("cairn.applied.index").gauge().value() >= index);
+        }
+        assertEquals(List.of(), registry.getMeters());
     }
 
     @Test
