@@ -132,13 +132,13 @@ final class ByteLines implements AutoCloseable {
             return;
         }
         int rows = 0;
-        boolean hasTab = false;
+        boolean hasSeparator = false;
         for (int i = position; i <= limit; i++) {
             if (i == limit || buffer[i] == '\r') {
-                rows += hasTab ? 1 : 0;
-                hasTab = false;
+                rows += hasSeparator ? 1 : 0;
+                hasSeparator = false;
             } else {
-                hasTab |= buffer[i] == '\t';
+                hasSeparator |= buffer[i] == '\t' || buffer[i] == ',' || buffer[i] == ';';
             }
         }
         if (rows > 1) {

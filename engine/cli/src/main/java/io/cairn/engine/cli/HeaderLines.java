@@ -2,15 +2,18 @@ package io.cairn.engine.cli;
 
 import io.cairn.fsm.Bytes;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 
 /**
  * Detects title and header rows in the input of {@code kv load}. These are leading lines that lack a trait shared by all following lines, such as
- * being numeric. Not thread-safe.
+ * being numeric, or a first line of common column names. Not thread-safe.
  */
 final class HeaderLines {
     private static final int LINES_MAX = 100;
     private static final int HEADERS_MAX = 5;
+    private static final int NAME_BYTES_MAX = 40;
     /** At least this many data lines are needed to recognize a pattern. */
     private static final int DATA_LINES_MIN = 3;
     /** Bit flags for the traits of a field. A line's value uses the same flags shifted by {@code VALUE_SHIFT}. */
@@ -20,20 +23,37 @@ final class HeaderLines {
     private static final int JSON = 8;
     private static final int ADDRESS = 16;
     private static final int VALUE_SHIFT = 8;
+    private static final Pattern COLUMN_NAME = Pattern.compile("(?i)(\\w+[ _-])?(key|value|id|name|code|title|label|type|description|text|user|" +
+        "customer|product|item|sku|email|city|country|address|phone|status|date|price|amount|count|quantity|url)");
 
     private final int[] traits = new int[LINES_MAX];
     private final long[] numbers = new long[LINES_MAX];
     private int length;
     private String firstKey;
+    private String columnNames;
 
     void add(final long lineNumber, final Bytes key, final Bytes value) {
         if (length == 0) {
             firstKey = Escapes.start(key.toArray(), 0, key.length());
         }
+        if (lineNumber == 1 && isColumnName(key) && isColumnName(value)) {
+            columnNames = firstKey + " " + Escapes.start(value.toArray(), 0, value.length());
+        } else if (length == 1 && isColumnName(key) && isColumnName(value)) {
+            columnNames = null;
+        }
         if (length < LINES_MAX) {
             numbers[length] = lineNumber;
             traits[length++] = traitsOf(key.toArray()) | traitsOf(value.toArray()) << VALUE_SHIFT;
         }
+    }
+
+    private static boolean isColumnName(final Bytes field) {
+        return field.length() <= NAME_BYTES_MAX && COLUMN_NAME.matcher(new String(field.toArray(), StandardCharsets.ISO_8859_1)).matches();
+    }
+
+    /** Returns the cells of the first line if both are common names of columns, and those of the next line are not. Otherwise returns null. */
+    String columnNames() {
+        return columnNames;
     }
 
     private static int traitsOf(final byte[] field) {

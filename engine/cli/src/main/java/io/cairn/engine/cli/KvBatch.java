@@ -128,7 +128,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
                     input.put(lines.toArray());
                 }
             }
-            remarks = doubts.remarks(null, new HeaderLines());
+            remarks = doubts.remarks(new HeaderLines(), new DecorationLines());
         } catch (final IOException ex) {
             inputFailure = ex;
         } catch (final InterruptedException ex) {

@@ -58,6 +58,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private final Bytes keyBytes = new Bytes();
     private final Bytes valueBytes = new Bytes();
     private final HeaderLines header = new HeaderLines();
+    private final DecorationLines decorations = new DecorationLines();
     private long[] lineNumbers = new long[1 << 13];
     private long[] correlationIds = new long[1 << 13];
     private int tableId;
@@ -69,7 +70,6 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private long readBytes;
     private int refusal;
     private String objection;
-    private String firstPair;
     private long rowStart;
     private long refusedLine = Long.MAX_VALUE;
     private long startNs;
@@ -173,7 +173,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
 
     private void remark() {
         if (form.input().isText()) {
-            doubts.remarks(form.skip() == 0 ? firstPair : null, form.escaped() ? new HeaderLines() : header)
+            doubts.remarks(form.escaped() ? new HeaderLines() : header, form.escaped() ? new DecorationLines() : decorations)
                 .forEach(remark -> console.err().println("cairn: warning: " + name + ": " + remark));
         }
     }
@@ -215,7 +215,6 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         }
         final int valueOffset = Math.min(length, keyLength + 1);
         if (KvLimits.ofKey(keyLength) == ApplyStatus.OK && form.input().isText()) {
-            firstPair = firstPair == null ? Escapes.start(lines.buffer(), start, length) : firstPair;
             objection = doubts.objection(keyLength);
             if (objection != null) {
                 return UNCLEAR;
@@ -288,6 +287,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
             return problem != ApplyStatus.OK ? problem : ApplyStatus.VALUE_TOO_LONG;
         }
         header.add(lines.number(), keyBytes.wrap(key, keyOffset, keyLength), valueBytes.wrap(value, valueOffset, valueLength));
+        decorations.add(lines.number(), keyBytes);
         while (refusal == 0) {
             final long correlationId = client.put(tableId, keyBytes, valueBytes, ttlMs);
             if (correlationId >= 0) {

@@ -2,7 +2,6 @@ package io.cairn.engine.cli;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * Detects input lines that were probably saved in another format, such as a legacy encoding, CSV, or a file with a header. A problem that would store
@@ -87,7 +86,7 @@ final class LineDoubts {
                     title = Escapes.start(buffer, start, i - start - (i > start && buffer[i - 1] == '\r' ? 1 : 0));
                 }
                 // Skip an unterminated last line if there are enough others, because the buffer may hold only part of it.
-                if (i - start > 1 && (buffer[i] == '\n' || rows < 2)) {
+                if (i - start > 1 && !DecorationLines.isFence(buffer, start, i - start) && (buffer[i] == '\n' || rows < 2)) {
                     rows++;
                     same(commas);
                     same(semicolons);
@@ -162,10 +161,10 @@ final class LineDoubts {
     /**
      * Returns warnings, each with a remedy, about lines that were stored literally but may have been meant otherwise.
      *
-     * @param firstKey the first key and value that were loaded, or null.
      * @param header the header detector that has seen the first lines.
+     * @param decorations the detector that has seen all keys.
      */
-    List<String> remarks(final String firstKey, final HeaderLines header) {
+    List<String> remarks(final HeaderLines header, final DecorationLines decorations) {
         final List<String> remarks = new ArrayList<>();
         if (foreignLine > 0) {
             remarks.add("line " + foreignLine +
@@ -180,10 +179,13 @@ final class LineDoubts {
             remarks.add(header.remark());
         } else if (title != null && !isBinary && mayBeSheet) {
             remarks.add("the first line has no tab and the next ones have: '" + title + "' was loaded as a key; if it is a title, use --skip=1");
-        } else if (firstKey != null && "key\\tvalue".equals(firstKey.toLowerCase(Locale.ROOT))) {
-            remarks.add("the first line was loaded as a key, '" + firstKey.replace("\\t", " ") + "'; if it is a header, use --skip=1");
+        } else if (header.columnNames() != null) {
+            remarks.add("the first line was loaded as a key, '" + header.columnNames() + "'; if it is a header, use --skip=1");
         } else if (headerCount == 1) {
             remarks.add(header.remark());
+        }
+        if (!isBinary) {
+            remarks.addAll(decorations.remarks());
         }
         return remarks;
     }

@@ -195,4 +195,18 @@ final class SavedFilesTest {
         assertTrue(run.out.endsWith("\nVAL\tv\n"), run.out);
         assertTrue(CliRun.withInput("get\tk\nput\tk\tv\r\nget\tk\n", batch).out.endsWith("\nVAL\tv\\x0d\n"));
     }
+
+    @Test
+    void shouldWarnAboutLinesAroundTheData() {
+        final String data = dir.resolve("around").toString();
+        for (final List<String> sample : List.of(
+            List.of("name\tcity\nAda\tLondon\nGrace\tNew York\n", "none", "'name city'; if it is a header"),
+            List.of("apples,3\npears,4\nTotal,7\n", "comma", "line 3, 'Total', looks like a total row"),
+            List.of("```csv\napples,3\npears,4\n```\n", "comma", "line 1 looks like a code fence"),
+            List.of("apples,3\rpears,4\r", "comma", "use --line-ends=cr"))) {
+            final CliRun run = CliRun.withInput(sample.get(0), "kv", "--data-dir", data, "--profile=small", "load", "--cells=" + sample.get(1), "-");
+            assertTrue(run.err.contains(sample.get(2)), run.err);
+        }
+        assertEquals("", CliRun.withInput("total\t1\ntotally\t2\n", "kv", "--data-dir", data, "--profile=small", "load", "-").err);
+    }
 }
