@@ -52,6 +52,11 @@ public final class ReadViews {
      * @return a view that the caller must close, or null if no frozen state is available.
      */
     public ReadView open() {
+        return open(Long.MIN_VALUE);
+    }
+
+    /** Like {@link #open()}, but reads at the given log time if that is later than the state's. */
+    public ReadView open(final long logTimeMs) {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             final Pin pin = tables.pinNewest();
             if (pin == null) {
@@ -61,7 +66,7 @@ public final class ReadViews {
             final Moment seen = latest != null && latest.epoch == pin.root().epoch() ? latest : previousMoment;
             if (seen != null && seen.epoch == pin.root().epoch()) {
                 try {
-                    return new ReadView(tables.view(pin), tables.arena(), pin, seen.index, seen.timestampMs);
+                    return new ReadView(tables.view(pin), tables.arena(), pin, seen.index, Math.max(seen.timestampMs, logTimeMs));
                 } catch (final RuntimeException unreadable) {
                     pin.close();
                     throw unreadable;

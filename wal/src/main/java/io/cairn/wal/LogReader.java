@@ -38,6 +38,9 @@ public final class LogReader implements AutoCloseable {
     private final boolean isClosedInOrder;
     private final long releasedBelow;
     private final long cutIndex;
+    /** The first index of the last segment that the metadata knows, and that segment's file. */
+    private final long activeBase;
+    private final Path activeSegment;
     private final List<Path> segments = new ArrayList<>();
     private int namedCount;
     private int nextSegment;
@@ -67,6 +70,8 @@ public final class LogReader implements AutoCloseable {
         isClosedInOrder = metadata.getInt(LogMetadata.USE_OFFSET) == LogMetadata.CLOSED;
         releasedBelow = metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET);
         cutIndex = metadata.getLong(LogMetadata.CUT_INDEX_OFFSET);
+        activeBase = metadata.getLong(LogMetadata.ACTIVE_BASE_OFFSET);
+        activeSegment = dir.resolve(SegmentNames.active(activeBase, metadata.getLong(LogMetadata.ACTIVE_SEGMENT_ID_OFFSET)));
         findSegments(metadata.getLong(LogMetadata.GENERATION_OFFSET));
     }
 
@@ -213,6 +218,17 @@ public final class LogReader implements AutoCloseable {
             throw damaged(index + 1, end.isEmpty() ? "the log ends before it" : end);
         }
         return false;
+    }
+
+    /**
+     * Checks, at the end of a stopped log, that it did not end early because its last segment is missing.
+     *
+     * @throws WalException of kind {@link WalException.Kind#LOST} if it did.
+     */
+    public void checkLastSegment() {
+        if (activeBase != LogMetadata.NONE && cutIndex == LogMetadata.NONE && index < activeBase && !segments.contains(activeSegment)) {
+            throw new WalException(WalException.Kind.LOST, activeSegment + ": the segment is missing", "restore the file from a copy");
+        }
     }
 
     private boolean isRecord() {

@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
@@ -12,10 +13,17 @@ import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.node.LibraryVersions;
+import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.storage.NodeSettings;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +72,31 @@ public final class Cairn implements KeyValueStore {
     /** Opens a store with the given profile and settings, as a single node or as a cluster member. */
     public static Cairn open(final EngineContext context) {
         return launch(context, null);
+    }
+
+    /** Like {@link #openReadOnly(EngineContext)}, with the default profile. */
+    public static KeyValueStore openReadOnly(final Path directory) {
+        return openReadOnly(new EngineContext().dataDirectory(directory));
+    }
+
+    /**
+     * Opens the key-value store of a stopped or killed single node without changing any file, so it may be on a read-only file system. Any number of
+     * readers can share it, also in other processes; they and a writer refuse each other. Keys expire as in a running node. Writes fail with
+     * {@code READ_ONLY}. No thread is started, and the caller must close the store.
+     *
+     * <p>The log after the last snapshot is replayed into memory. The pages that it changes may fill three quarters of {@code state.cache.size}.
+     *
+     * @throws EngineException if there is no such store, or the log changes more than that.
+     * @throws io.cairn.wal.io.StorageException of kind {@code LOCKED} if a writer has the directory open.
+     * @throws io.cairn.wal.WalException if the log is damaged.
+     */
+    public static KeyValueStore openReadOnly(final EngineContext context) {
+        LibraryVersions.check(false);
+        JvmFlags.check();
+        final NodeSettings settings = context.conclude();
+        final StoppedNode node = StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock());
+        node.warnings().forEach(ApiEvents::onReadOnlyWarning);
+        return EmbeddedKeyValueStore.readOnly(node, node);
     }
 
     /**
@@ -168,6 +201,16 @@ public final class Cairn implements KeyValueStore {
     @Override
     public <T> T transaction(final Function<Transaction, T> body) {
         return store.transaction(body);
+    }
+
+    @Override
+    public ExportSummary exportTo(final OutputStream out) throws IOException {
+        return store.exportTo(out);
+    }
+
+    @Override
+    public ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
+        return store.importFrom(in, merge);
     }
 
     @Override

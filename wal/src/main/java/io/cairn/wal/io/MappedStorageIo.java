@@ -96,6 +96,11 @@ public final class MappedStorageIo implements StorageIo {
     }
 
     @Override
+    public DirectoryLock lockShared(final Path dir) {
+        return SharedDirectoryLock.take(dir);
+    }
+
+    @Override
     public String lockHolder(final Path dir) {
         return FILES.lockHolder(dir);
     }

@@ -44,6 +44,9 @@ final class ProcessDirectoryLock implements DirectoryLock {
     /** Implements {@link StorageIo#lock} for a real directory. */
     static DirectoryLock take(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
+        if (SharedDirectoryLock.isHeldHere(path)) {
+            throw heldByReaders(dir);
+        }
         try {
             final ProcessDirectoryLock lock = open(path, true);
             try {
@@ -52,7 +55,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
                     lock.directoryKey = key(dir);
                 }
                 if (!lock.file.tryLock(path, String.format("%-" + PID_LENGTH + "s", ProcessHandle.current().pid()))) {
-                    throw new StorageException(
+                    throw lock.file.hasReaders() ? heldByReaders(dir) : new StorageException(
                         StorageException.Kind.LOCKED,
                         dir,
                         "the directory is in use by process " + lock.holder() + "; stop that process, or choose another directory");
@@ -70,6 +73,11 @@ final class ProcessDirectoryLock implements DirectoryLock {
         }
     }
 
+    private static StorageException heldByReaders(final Path dir) {
+        return new StorageException(
+            StorageException.Kind.LOCKED, dir, "the directory is in use by read-only stores or commands; close them, or write to a copy");
+    }
+
     /** Fsyncs a directory that this process has locked, which needs no new file descriptor. Returns false if it holds no lock on the directory. */
     static boolean forceHeld(final Path dir) throws IOException {
         final Object wanted = key(dir);
@@ -85,7 +93,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
     /** Implements {@link StorageIo#lockHolder} for a real directory. */
     static String holderOf(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
-        if (!Files.exists(path)) {
+        if (!Files.exists(path) || SharedDirectoryLock.isHeldHere(path)) {
             return null;
         }
         try {
@@ -114,7 +122,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
     }
 
     /** Identifies a file by device and inode, which do not depend on the path used. Falls back to the path if they cannot be read. */
-    private static Object key(final Path path) {
+    static Object key(final Path path) {
         try {
             final Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
             return key == null ? path : key;

@@ -53,7 +53,21 @@ public interface StorageIo {
      */
     DirectoryLock lock(Path dir);
 
-    /** Returns the id of the running process that has locked a directory, or null if it is not locked. This modifies nothing and keeps no lock. */
+    /**
+     * Takes a shared lock on an existing directory, without waiting and without changing a file. Shared and exclusive locks refuse each other.
+     * The default only checks that there is no exclusive lock.
+     *
+     * @throws StorageException of kind {@link StorageException.Kind#LOCKED} if a running process holds the exclusive lock.
+     */
+    default DirectoryLock lockShared(final Path dir) {
+        final String holder = lockHolder(dir);
+        if (holder != null) {
+            throw new StorageException(StorageException.Kind.LOCKED, dir, "the directory is in use by process " + holder + "; stop that process");
+        }
+        return () -> { };
+    }
+
+    /** Returns the id of the running process that holds a directory's exclusive lock, or null. This modifies nothing and keeps no lock. */
     String lockHolder(Path dir);
 
     /** Returns an opaque, non-empty id of the machine's current boot. If two calls return the same id, there was no power loss between them. */

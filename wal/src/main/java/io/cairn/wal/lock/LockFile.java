@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * An exclusive lock on a file, held until the file is closed or the process ends. Not thread-safe.
+ * An exclusive or shared lock on a file, held until the file is closed or the process ends. Not thread-safe.
  *
  * <p>{@link FileChannel} takes POSIX locks, which a process loses when it closes any descriptor of the file, for example while copying the directory.
  * This class therefore takes an {@linkplain OpenFileLocks open file description lock}. If those are unavailable, it takes a POSIX lock and also
@@ -36,6 +36,7 @@ public final class LockFile implements AutoCloseable {
     /** The file offset of the holder record, or -1 if this instance has not written one. */
     private long recordPosition = -1;
     private boolean isLockedHere;
+    private boolean hasReaders;
 
     /** Takes ownership of a channel, which must be readable, and also writable for {@link #tryLock}. */
     public LockFile(final FileChannel channel) {
@@ -65,12 +66,14 @@ public final class LockFile implements AutoCloseable {
      * @return false if another holder has the lock, in which case the caller must close this instance.
      */
     public boolean tryLock(final Path path, final String text) throws IOException {
-        State state = OpenFileLocks.tryLock(fd);
+        State state = OpenFileLocks.tryLock(fd, false);
         hasOpenFileLock = state == State.FREE;
         if (state == State.UNSUPPORTED) {
-            state = tryPosixLock(false);
+            state = tryPosixLock(false, false);
         }
         if (isHeld(state, path)) {
+            // Ask only if the kernel refused. Otherwise this instance holds a POSIX lock, which the check would take for another's.
+            hasReaders = state == State.LOCKED && !isLocked(path);
             return false;
         }
         if (text != null && !isForeign(text())) {
@@ -79,15 +82,27 @@ public final class LockFile implements AutoCloseable {
         return true;
     }
 
+    /** Returns true if {@link #tryLock} failed because of shared locks. */
+    public boolean hasReaders() {
+        return hasReaders;
+    }
+
+    /** Tries to take a shared lock without waiting or writing. Returns false if another holder has the exclusive lock. */
+    public boolean tryLockShared(final Path path) throws IOException {
+        final State state = OpenFileLocks.tryLock(fd, true);
+        hasOpenFileLock = state == State.FREE;
+        return !isHeld(state == State.UNSUPPORTED ? tryPosixLock(true, false) : state, path);
+    }
+
     /** Returns true if the contents of a lock file are not those that a holder writes, nor what a crash leaves of them. */
     public static boolean isForeign(final String text) {
         return !OWN_TEXT.matcher(text).matches();
     }
 
-    /** Returns true if another holder has the lock. Without native code, this check briefly takes a shared lock. */
+    /** Returns true if another holder has the exclusive lock. Without native code, this check briefly takes a shared lock. */
     public boolean isLocked(final Path path) throws IOException {
         final State state = OpenFileLocks.test(fd);
-        return isHeld(state == State.UNSUPPORTED ? tryPosixLock(true) : state, path);
+        return isHeld(state == State.UNSUPPORTED ? tryPosixLock(true, true) : state, path);
     }
 
     private boolean isHeld(final State state, final Path path) throws IOException {
@@ -95,9 +110,9 @@ public final class LockFile implements AutoCloseable {
         return state != State.FREE || HolderRecord.isHeld(text(), path, fd);
     }
 
-    private State tryPosixLock(final boolean isTest) throws IOException {
+    private State tryPosixLock(final boolean isShared, final boolean isTest) throws IOException {
         try {
-            final FileLock lock = channel.tryLock(LOCKED_FROM, Long.MAX_VALUE - LOCKED_FROM, isTest);
+            final FileLock lock = channel.tryLock(LOCKED_FROM, Long.MAX_VALUE - LOCKED_FROM, isShared);
             if (lock != null && isTest) {
                 lock.release();
             }

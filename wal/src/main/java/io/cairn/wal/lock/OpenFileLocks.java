@@ -59,14 +59,14 @@ final class OpenFileLocks {
         }
     }
 
-    /** Tries to lock a file exclusively, and returns its state before the call. {@code FREE} means that the descriptor now holds the lock. */
-    static State tryLock(final int fd) {
+    /** Tries to lock a file, and returns its state before the call. {@code FREE} means that the descriptor now holds the lock. */
+    static State tryLock(final int fd, final boolean isShared) {
         if (INSTANCE == null || fd < 0) {
             return State.UNSUPPORTED;
         }
         // Set close-on-exec, because a child process that inherited the descriptor would keep the lock after this process has ended.
         INSTANCE.invoker.invokeN3(INSTANCE.context, INSTANCE.fcntl, fd, F_SETFD, FD_CLOEXEC);
-        final State state = INSTANCE.call(fd, F_OFD_SETLK, F_WRLCK);
+        final State state = INSTANCE.call(fd, F_OFD_SETLK, isShared ? F_RDLCK : F_WRLCK);
         return state == State.LOCKED && test(fd) == State.LOCKED_HERE ? State.LOCKED_HERE : state;
     }
 

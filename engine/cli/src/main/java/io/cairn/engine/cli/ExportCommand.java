@@ -1,31 +1,33 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.client.ExportSummary;
+import io.cairn.engine.export.Exporter;
 import io.cairn.engine.versions.Version;
-import io.cairn.fsm.ScanRange;
 import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Map;
 
 /**
- * Implements {@code cairn export}, which writes all tables of one consistent state to a file. The file is renamed to its final name only after it is
+ * Implements {@code cairn export}, which writes all tables of one consistent state to a file or a pipe. A file gets its final name only after it is
  * complete and fsynced, so a crash leaves either a full export or a partial file that {@code cairn import} rejects.
  */
 @Command(
     name = "export",
     description = "Writes all tables, keys, values and expiry times of one consistent state to a file, for 'cairn import'.",
-    footer = {"", "A cluster serves on meanwhile. A data directory must not be open in another process."})
+    footer = {"", "A cluster serves on meanwhile. A data directory is opened read-only, and must have no writer."})
 final class ExportCommand implements Runnable {
     @ParentCommand
     private CairnCommand root;
@@ -36,66 +38,88 @@ final class ExportCommand implements Runnable {
     @Mixin
     private StoreOptions store;
 
-    @Parameters(paramLabel = "FILE", description = "The file to create.")
+    @Parameters(paramLabel = "FILE", description = "The file to create, a pipe, or - for standard output.")
     private Path file;
 
     @Override
     public void run() {
-        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS) || "-".equals(file.toString())) {
-            throw new CliFailure(file + ": " + (Files.exists(file, LinkOption.NOFOLLOW_LINKS) ? "exists already" : "standard output is not supported")
-                + "; name a new file");
+        final boolean isStandardOutput = "-".equals(file.toString());
+        if (isStandardOutput && root.isJson()) {
+            throw new ParameterException(spec.commandLine(), "standard output carries the export: it takes no --json");
+        }
+        final boolean isStream = isStandardOutput || Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file);
+        if (!isStream) {
+            checkNewFile();
+        }
+        try (KvSource source = store.openSource(spec.commandLine(), root.console()); Version version = source.version()) {
+            final ExportSummary summary = isStandardOutput ? print(version) : isStream ? pipe(version) : publish(version);
+            if (store.mayReadStale()) {
+                root.console().err().println("cairn: warning: with --read-from=local, the export may lack acknowledged writes after entry " +
+                    version.index() + "; leave the option out for a current one");
+            }
+            // A pipe may be standard output under another name.
+            (isStream ? root.console().err() : root.console().out()).println(describe(summary, root.isJson()));
+        } catch (final IOException | UncheckedIOException ex) {
+            throw new CliFailure((isStandardOutput ? "standard output" : file) + ": cannot be written: " + Explanation.of(ex));
+        }
+    }
+
+    static String describe(final ExportSummary summary, final boolean isJson) {
+        return isJson ?
+            new Json().object().put("tables", summary.tables()).put("rows", summary.rows()).put("index", summary.index()).endObject().toString() :
+            "OK tables=" + summary.tables() + " rows=" + summary.rows() + " index=" + summary.index();
+    }
+
+    private void checkNewFile() {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new CliFailure(file + ": exists already; name a new file");
         }
         final Path directory = file.toAbsolutePath().getParent();
         if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
             throw new CliFailure(file + ": cannot be created: " + directory + " is not a directory that can be written to; name another file");
         }
-        try (KvTarget target = store.open(spec.commandLine(), root.console(), KvNode.Purpose.READ, false); Version version = target.version()) {
-            final Map<String, Integer> tables = VersionScan.tables(version);
-            final long rows = publish(version, tables, directory);
-            if (store.mayReadStale()) {
-                root.console().err().println("cairn: warning: with --read-from=local, the export may lack acknowledged writes after entry " +
-                    version.index() + "; leave the option out for a current one");
+    }
+
+    /** Signals are not deferred, because the reader of a pipe can block a write for any time, and there is no file to remove. */
+    private ExportSummary print(final Version version) throws IOException {
+        final Console console = root.console();
+        console.interruption().hold(false);
+        final Runnable checkOutput = () -> {
+            if (console.isGone()) {
+                throw new CliFailure("standard output: " + console.lost() + "; the export is incomplete");
             }
-            root.console().answer(root.isJson() ?
-                new Json().object().put("tables", tables.size()).put("rows", rows).put("index", version.index()).endObject().toString() :
-                "OK tables=" + tables.size() + " rows=" + rows + " index=" + version.index());
-        } catch (final IOException | UncheckedIOException ex) {
-            throw new CliFailure(file + ": cannot be written: " + Explanation.of(ex));
+        };
+        final ExportSummary summary = Exporter.write(version, console.bytes(), checkOutput);
+        checkOutput.run();
+        return summary;
+    }
+
+    private ExportSummary pipe(final Version version) throws IOException {
+        root.console().interruption().hold(false);
+        try (OutputStream out = new FileOutputStream(file.toFile())) {
+            return write(version, out);
         }
     }
 
-    private long publish(final Version version, final Map<String, Integer> tables, final Path directory) throws IOException {
+    private ExportSummary publish(final Version version) throws IOException {
+        final Path directory = file.toAbsolutePath().getParent();
         // A temporary file is readable only by its owner, which is appropriate for a copy of all data.
         final Path partial = Files.createTempFile(directory, "cairn-export-", ".partial");
         try {
-            final long rows;
+            final ExportSummary summary;
             try (FileOutputStream out = new FileOutputStream(partial.toFile())) {
-                rows = write(version, tables, new ExportWriter(out, version.index()));
+                summary = write(version, out);
                 out.getFD().sync();
             }
             Files.move(partial, file);
             new MappedStorageIo().forceDirectory(directory);
-            return rows;
+            return summary;
         } finally {
             Files.deleteIfExists(partial);
         }
     }
 
-    private long write(final Version version, final Map<String, Integer> tables, final ExportWriter writer) throws IOException {
-        final RowProgress progress = new RowProgress(root.console(), "exported", 0);
-        for (final Map.Entry<String, Integer> table : tables.entrySet()) {
-            writer.table(table.getKey());
-            VersionScan.rows(version, table.getValue(), new ScanRange(), row -> {
-                try {
-                    writer.row(row);
-                } catch (final IOException ex) {
-                    throw new UncheckedIOException(ex);
-                }
-                progress.onRow();
-                return true;
-            });
-        }
-        writer.finish();
-        return writer.rows();
+    private ExportSummary write(final Version version, final OutputStream out) throws IOException {
+        return Exporter.write(version, out, new RowProgress(root.console(), "exported", 0)::onRow);
     }
 }

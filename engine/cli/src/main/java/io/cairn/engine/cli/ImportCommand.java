@@ -1,9 +1,11 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.export.ExportReader;
+import io.cairn.engine.export.Importer;
+import io.cairn.engine.export.InvalidExportException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,22 +14,22 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Implements {@code cairn import}, which verifies an entire export and then writes it in batches. An import is not atomic, but it is idempotent, so
- * it can be repeated after a crash or an unknown outcome.
- */
+/** Implements {@code cairn import}. It verifies an entire file before it writes. A pipe can be read only once, so it is verified row by row. */
 @Command(
     name = "import",
     description = "Writes the tables, keys, values and expiry times of a file from 'cairn export' to a cluster or a data directory.",
     footer = {
         "",
-        "The whole file is verified before anything is written; it may be compressed with gzip. Keys whose time has passed stay absent. Readers see "
-            + "the rows as they arrive. An import that was interrupted can be repeated with --merge."
+        "A whole file is verified before anything is written, and a pipe row by row; either may be compressed with gzip. Keys whose time has passed "
+            + "stay absent. Readers see the rows as they arrive. An import that was interrupted can be repeated with --merge."
     })
 final class ImportCommand implements Runnable {
     @ParentCommand
@@ -42,7 +44,7 @@ final class ImportCommand implements Runnable {
     @Option(names = "--merge", description = "Accept tables that have keys already. The file's values replace those of the same keys.")
     private boolean merges;
 
-    @Parameters(paramLabel = "FILE", description = "The export.")
+    @Parameters(paramLabel = "FILE", description = "The export: a file, a pipe, or - for standard input.")
     private Path file;
 
     /** Collects the table names and the largest value size during the verification pass. */
@@ -69,19 +71,46 @@ final class ImportCommand implements Runnable {
 
     @Override
     public void run() {
-        if (!Files.isRegularFile(file)) {
-            throw new CliFailure(file + ": " + (Files.exists(file) ? "is not a regular file, and an import reads its file twice" : "no such file") +
-                "; name a file that 'cairn export' has written");
+        final boolean isStandardInput = "-".equals(file.toString());
+        if (!isStandardInput && (!Files.exists(file) || Files.isDirectory(file))) {
+            throw new CliFailure(
+                file + ": " + (Files.exists(file) ? "is a directory" : "no such file") + "; name a file that 'cairn export' has written");
         }
+        final String name = isStandardInput ? "standard input" : file.toString();
         final Survey survey = new Survey(new RowProgress(root.console(), "verified", 0));
-        final long rows = ExportReader.read(file, survey);
+        try {
+            final boolean isFile = !isStandardInput && Files.isRegularFile(file);
+            long rows = 0;
+            if (isFile) {
+                try (InputStream in = new FileInputStream(file.toFile())) {
+                    rows = ExportReader.open(name, in).read(survey);
+                }
+            }
+            try (InputStream in = isStandardInput ? root.console().in() : new FileInputStream(file.toFile())) {
+                write(ExportReader.open(name, in), name, survey, isFile ? rows : -1);
+            }
+        } catch (final InvalidExportException ex) {
+            throw new CliFailure(ex.getMessage());
+        } catch (final IOException ex) {
+            throw new CliFailure(name + ": cannot be read: " + Explanation.of(ex));
+        }
+    }
+
+    /** @param rows the number of rows in a file; -1 for a pipe. */
+    private void write(final ExportReader reader, final String name, final Survey survey, final long rows) {
         try (KvTarget target = store.open(spec.commandLine(), root.console(), KvNode.Purpose.WRITE, false);
             KeyValueStore tables = target.keyValueStore()) {
             check(survey, target, tables);
-            final long index = write(target, tables, rows);
-            root.console().answer(root.isJson() ?
-                new Json().object().put("tables", survey.tables.size()).put("rows", rows).put("index", index).endObject().toString() :
-                "OK tables=" + survey.tables.size() + " rows=" + rows + " index=" + index);
+            // The writer of a pipe can block a read for any time, so a signal must end the process at once.
+            root.console().interruption().hold(rows >= 0);
+            final RowProgress progress = new RowProgress(root.console(), "imported", Math.max(0, rows));
+            final Importer importer = new Importer(tables, this::onFilledTable, progress::onRow);
+            try {
+                root.console().answer(ExportCommand.describe(importer.run(reader), root.isJson()));
+            } catch (final IOException | KeyValueException | IllegalArgumentException | CliFailure ex) {
+                throw new CliFailure(name + ": the import stopped after " + importer.writtenRows() + (rows < 0 ? "" : " of " + rows) +
+                    " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.reasonOfEnd()));
+            }
         }
     }
 
@@ -90,23 +119,13 @@ final class ImportCommand implements Runnable {
             throw new CliFailure(file + ": has a value of " + survey.valueBytesMax + " bytes, and this store takes " + target.valueBytesMax() +
                 "; raise wal.record.max");
         }
-        for (final String name : merges ? List.<String>of() : tables.tableNames()) {
-            if (survey.tables.contains(name) && !tables.table(name).scan(KeyRange.all().atMost(1)).isEmpty()) {
-                throw new CliFailure("table '" + name + "' has keys already; import into an empty store, or add --merge");
-            }
-        }
+        tables.tableNames().stream().filter(name -> survey.tables.contains(name) && Importer.isFilled(tables.table(name)))
+            .forEach(this::onFilledTable);
     }
 
-    /** Writes all rows and syncs the store. Returns the log index up to which they are durable. */
-    private long write(final KvTarget target, final KeyValueStore tables, final long rows) {
-        final ImportBatches batches = new ImportBatches(tables, new RowProgress(root.console(), "imported", rows));
-        try {
-            ExportReader.read(file, batches);
-            batches.flush();
-            return tables.sync();
-        } catch (final KeyValueException | CliFailure ex) {
-            throw new CliFailure(file + ": the import stopped after " + batches.writtenRows() + " of " + rows +
-                " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.reasonOfEnd()));
+    private void onFilledTable(final String name) {
+        if (!merges) {
+            throw new CliFailure("table '" + name + "' has keys already; import into an empty store, or add --merge");
         }
     }
 }

@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
@@ -98,11 +99,8 @@ final class KvCluster implements KvTarget {
 
     @Override
     public long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
-        try (Version version = version()) {
-            final ScanRange range = new ScanRange().reverse(reverse);
-            range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
-            VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value()));
-            return version.index();
+        try {
+            return KvTarget.super.scan(tableId, prefix, reverse, rows);
         } catch (final KeyValueException ex) {
             if (ex.status() != ApplyStatus.MALFORMED) {
                 throw ex;

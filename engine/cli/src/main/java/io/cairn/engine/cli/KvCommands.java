@@ -5,6 +5,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
@@ -18,6 +19,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.function.ToLongFunction;
 
 /**
@@ -38,6 +40,8 @@ final class KvCommands implements ReplyHandler {
     record Format(boolean json, boolean escaped) {
     }
 
+    private final KvSource source;
+    /** The same store, or null if it is read-only. Only {@link #get} and {@link #scan} work then. */
     private final KvTarget node;
     private final int tableId;
     private final Console console;
@@ -52,8 +56,9 @@ final class KvCommands implements ReplyHandler {
     private long index;
     private byte[] body;
 
-    KvCommands(final KvTarget node, final int tableId, final Console console, final Format format) {
-        this.node = node;
+    KvCommands(final KvSource source, final int tableId, final Console console, final Format format) {
+        this.source = source;
+        node = source instanceof KvTarget target ? target : null;
         this.tableId = tableId;
         this.console = console;
         this.format = format;
@@ -78,7 +83,11 @@ final class KvCommands implements ReplyHandler {
 
     void get(final String keyText) {
         final UnsafeBuffer key = key(keyText);
-        call(client -> client.get(tableId, key, 0, key.capacity()));
+        if (node == null) {
+            query(encoder.encodeGet(scratch, 0, tableId, key, 0, key.capacity()));
+        } else {
+            call(client -> client.get(tableId, key, 0, key.capacity()));
+        }
         if (status == ApplyStatus.NOT_FOUND) {
             throw new CliFailure("no such key: " + Escapes.text(key.byteArray()));
         }
@@ -124,7 +133,7 @@ final class KvCommands implements ReplyHandler {
         final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
         final Json json = format.json() ? new Json().object().array("rows") : null;
         final long[] rows = {0};
-        final long stateIndex = node.scan(tableId, prefix, reverse, (key, value) -> {
+        final long stateIndex = source.scan(tableId, prefix, reverse, (key, value) -> {
             if (console.interruption().isRequested()) {
                 throw new CliFailure("interrupted");
             }
@@ -205,6 +214,16 @@ final class KvCommands implements ReplyHandler {
             lines.reset();
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
+        }
+    }
+
+    private void query(final int length) {
+        try (Version version = source.version()) {
+            final Version.Answer answer = version.query(Arrays.copyOf(scratch.byteArray(), length));
+            onReply(0, answer.status(), version.index(), answer.body(), 0, answer.body().capacity());
+        }
+        if (status < 0) {
+            throw new KeyValueException(status);
         }
     }
 

@@ -27,7 +27,8 @@ import java.util.List;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
         "",
-        "Write commands create the directory; read commands do not. Keys and values are bytes; arguments are used exactly as typed."
+        "Write commands create the directory. get, scan and tables open it read-only where they can, so several may run at once.",
+        "Keys and values are bytes; arguments are used exactly as typed."
     })
 final class KvGroup {
     @ParentCommand
@@ -76,7 +77,7 @@ final class KvGroup {
      *
      * @param creates true to create the table if it is missing.
      */
-    private int tableId(final KvTarget node, final boolean creates) {
+    private int tableId(final KvSource node, final boolean creates) {
         if (table == null) {
             return KeyValueCommands.DEFAULT_TABLE;
         }
@@ -93,7 +94,7 @@ final class KvGroup {
         }
     }
 
-    private KvCommands commands(final KvTarget node, final boolean createsTable) {
+    private KvCommands commands(final KvSource node, final boolean createsTable) {
         return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), escaped));
     }
 
@@ -117,7 +118,7 @@ final class KvGroup {
 
     @Command(name = "get", description = "Prints the value of a key and a newline; exit code 1 if the key does not exist.")
     void get(@Parameters(paramLabel = "KEY") final String key) {
-        try (KvTarget node = open(KvNode.Purpose.READ)) {
+        try (KvSource node = store.openSource(subcommand(), root.console())) {
             commands(node, false).get(key);
         }
     }
@@ -137,7 +138,7 @@ final class KvGroup {
         if (limit != null && limit < 1) {
             throw refused("--limit=" + limit + " is out of bounds; it takes rows from 1");
         }
-        try (KvTarget node = open(KvNode.Purpose.READ)) {
+        try (KvSource node = store.openSource(subcommand(), root.console())) {
             commands(node, false).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
         }
     }
@@ -249,7 +250,7 @@ final class KvGroup {
     @Command(name = "tables", description = "Prints the names of the tables, one per line.")
     void tables() {
         refuseTable("tables lists all tables");
-        try (KvTarget node = open(KvNode.Purpose.READ); KeyValueStore tables = node.keyValueStore()) {
+        try (KvSource node = store.openSource(subcommand(), root.console()); KeyValueStore tables = node.keyValueStore()) {
             final List<String> names = tables.tableNames();
             final Json json = new Json().object().array("tables");
             names.forEach(json::add);

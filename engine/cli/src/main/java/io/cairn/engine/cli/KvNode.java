@@ -13,13 +13,8 @@ import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StateFactory;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
-import io.cairn.fsm.Bytes;
-import io.cairn.fsm.ReadView;
-import io.cairn.fsm.ScanCursor;
-import io.cairn.fsm.ScanRange;
 import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.MappedStorageIo;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,11 +66,15 @@ final class KvNode implements KvTarget {
         final Console console) {
         checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
         final StorageEngine engine = conclude(() -> StorageEngine.launch(context.get()));
-        engine.warnings().forEach(warning -> console.err().println("cairn: warning: " + Explanation.oneLine(warning)));
+        warn(engine.warnings(), console);
+        return new KvNode(engine, timeoutNs, console.interruption());
+    }
+
+    static void warn(final List<String> warnings, final Console console) {
+        warnings.forEach(warning -> console.err().println("cairn: warning: " + Explanation.oneLine(warning)));
         // Warn only about missing native code. The other platform fallbacks merely cost speed, which does not justify a warning on every command.
         Fallbacks.taken().stream().filter(fallback -> Fallbacks.NATIVE_CODE.equals(fallback.name()))
             .forEach(fallback -> console.err().println("cairn: warning: " + fallback.message()));
-        return new KvNode(engine, timeoutNs, console.interruption());
     }
 
     /** Rejects a missing, unrelated or inaccessible directory with a clear message, before any file is created in it. */
@@ -107,7 +106,7 @@ final class KvNode implements KvTarget {
             throw new CliFailure(dir + ": no log in this directory; name an existing data directory (kv put and kv load make one)");
         }
         if (!Files.isWritable(dir)) {
-            throw new CliFailure(dir + ": cannot be written to, and even reading takes its lock; change its permissions, or work on a copy of it");
+            throw new CliFailure(dir + ": cannot be written to, which this command needs; change its permissions, or work on a copy of it");
         }
     }
 
@@ -160,23 +159,6 @@ final class KvNode implements KvTarget {
     @Override
     public EmbeddedClient newSessionClient(final String name) {
         return engine.newSessionClient(name);
-    }
-
-    @Override
-    public long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
-        final ScanRange range = new ScanRange().reverse(reverse);
-        range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
-        final Bytes bytes = new Bytes();
-        try (ReadView view = engine.readView()) {
-            final ScanCursor cursor = view.scan(tableId, range);
-            boolean isOn = cursor.next();
-            while (isOn) {
-                final byte[] value = new byte[cursor.valueLength()];
-                cursor.copyValue(new UnsafeBuffer(value), 0, value.length);
-                isOn = rows.onRow(bytes.wrap(cursor.key(), 0, cursor.keyLength()).toArray(), value) && cursor.next();
-            }
-            return view.index();
-        }
     }
 
     @Override

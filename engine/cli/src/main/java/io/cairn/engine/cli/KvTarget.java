@@ -2,21 +2,12 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
-import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.embedded.EmbeddedClient;
-import io.cairn.engine.versions.Version;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
 /** The store that {@code cairn kv} commands operate on: a local data directory or a remote cluster. Not thread-safe. */
-interface KvTarget extends AutoCloseable {
-    /** Receives the rows of a scan. */
-    @FunctionalInterface
-    interface Rows {
-        /** Handles one row. Returns false to stop the scan. */
-        boolean onRow(byte[] key, byte[] value);
-    }
-
+interface KvTarget extends KvSource {
     /** Returns an idle strategy for polling replies, which spins, then yields, then parks for 20 µs at a time. */
     static IdleStrategy newIdleStrategy() {
         return new BackoffIdleStrategy(100, 20, 20_000, 20_000);
@@ -25,17 +16,8 @@ interface KvTarget extends AutoCloseable {
     /** Returns a new asynchronous client, which the caller must close. */
     AsyncKeyValue newClient();
 
-    /** Returns a blocking store, which the caller must close. */
-    KeyValueStore keyValueStore();
-
-    /** Returns a consistent view that includes every write acknowledged before this call. The caller must close it. */
-    Version version();
-
     /** Returns a client that opens or resumes the session with this name. */
     EmbeddedClient newSessionClient(String name);
-
-    /** Scans all rows whose keys start with the prefix, in key order or its reverse. Returns the log index of the state that was scanned. */
-    long scan(int tableId, byte[] prefix, boolean reverse, Rows rows);
 
     /** Returns the digest of a state that includes every write acknowledged before this call. */
     StorageEngine.Digest digest(boolean all);
@@ -51,7 +33,4 @@ interface KvTarget extends AutoCloseable {
 
     /** Returns how long to wait for a reply. */
     long timeoutNs();
-
-    @Override
-    void close();
 }

@@ -49,6 +49,15 @@ final class StoreOptions {
         return readFrom == ReadFrom.LOCAL;
     }
 
+    /** Like {@link #open} for reading, but opens a data directory read-only if that is possible. */
+    KvSource openSource(final CommandLine command, final Console console) {
+        if (cluster == null) {
+            checkLocal(command);
+        }
+        final KvSource readOnly = cluster == null ? KvReadOnly.tryOpen(dataDir, configuration, console) : null;
+        return readOnly != null ? readOnly : open(command, console, KvNode.Purpose.READ, false);
+    }
+
     /**
      * Opens the data directory or connects to the cluster that the options select.
      *
@@ -58,6 +67,11 @@ final class StoreOptions {
         if (cluster != null) {
             return openCluster(command, console, purpose, isNamed);
         }
+        checkLocal(command);
+        return KvNode.open(dataDir, configuration, timeoutNs, purpose, console);
+    }
+
+    private void checkLocal(final CommandLine command) {
         if (dataDir == null) {
             throw new ParameterException(command, "name the data directory with --data-dir, or a cluster with --cluster");
         }
@@ -69,7 +83,6 @@ final class StoreOptions {
         if (durability != null) {
             configuration.values.put("durability", durability);
         }
-        return KvNode.open(dataDir, configuration, timeoutNs, purpose, console);
     }
 
     private KvTarget openCluster(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {

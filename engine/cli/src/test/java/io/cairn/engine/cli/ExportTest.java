@@ -9,12 +9,17 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.export.ExportReader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,6 +99,29 @@ final class ExportTest {
     }
 
     @Test
+    void shouldUsePipesBesideAnotherReader() {
+        try (Cairn cairn = open("a")) {
+            fill(cairn, 30_000);
+            cairn.put(new byte[] {'k'}, new byte[] {'v'});
+        }
+        final ByteArrayOutputStream pipe = new ByteArrayOutputStream();
+        final ByteArrayOutputStream err = new ByteArrayOutputStream();
+        try (KeyValueStore reader = Cairn.openReadOnly(dir.resolve("a"))) {
+            assertEquals(0, CairnCli.run(new Console(InputStream.nullInputStream(), pipe, err, false), "export", "--data-dir", path("a"), "-"));
+            assertEquals("v\n", CliRun.success("kv", "--data-dir", path("a"), "get", "k").out);
+            assertEquals(reader.count(), CliRun.success("kv", "--data-dir", path("a"), "--escaped", "scan").out.lines().count());
+            assertTrue(CliRun.refusal(1, "kv", "--data-dir", path("a"), "put", "k", "w").contains("in use by read-only"));
+        }
+        assertTrue(err.toString(StandardCharsets.UTF_8).startsWith("OK tables=3 rows=41 "));
+
+        final String[] command = {"import", "--merge", "--data-dir", path("b"), "--profile", "small", "-"};
+        assertEquals(1, CairnCli.run(new Console(new ByteArrayInputStream(pipe.toByteArray(), 0, pipe.size() - 1), err, err, false), command));
+        assertTrue(err.toString(StandardCharsets.UTF_8).contains("is truncated"));
+        assertEquals(0, CairnCli.run(new Console(new ByteArrayInputStream(pipe.toByteArray()), err, err, false), command));
+        assertEquals(content("a"), content("b"));
+    }
+
+    @Test
     @Tag("full")
     void shouldOverwriteNothingUnlessAsked() {
         export(10);
@@ -124,12 +152,11 @@ final class ExportTest {
             }
         };
         for (int at = 0; at < whole.length; at++) {
-            Files.write(bad, Arrays.copyOf(whole, at));
-            assertTrue(assertThrows(CliFailure.class, () -> ExportReader.read(bad, ignoring)).getMessage().contains("is truncated"));
+            final InputStream cut = new ByteArrayInputStream(whole, 0, at);
+            assertTrue(assertThrows(IOException.class, () -> ExportReader.open("", cut).read(ignoring)).getMessage().contains("is truncated"));
             final byte[] damaged = whole.clone();
             damaged[at] ^= (byte)(1 << at % Byte.SIZE);
-            Files.write(bad, damaged);
-            assertThrows(CliFailure.class, () -> ExportReader.read(bad, ignoring));
+            assertThrows(IOException.class, () -> ExportReader.open("", new ByteArrayInputStream(damaged)).read(ignoring));
         }
 
         Files.write(bad, Arrays.copyOf(whole, whole.length + 1));

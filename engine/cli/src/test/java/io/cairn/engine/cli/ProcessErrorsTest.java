@@ -255,11 +255,12 @@ class ProcessErrorsTest {
     void shouldSayWhenADirectoryCannotBeWrittenTo() throws IOException, InterruptedException {
         assertEquals(0, shell("cairn kv put a b --data-dir data --profile small").code());
         final Run run = mounted("size=32m", "cp -r data mounted/data && mount -o remount,ro mounted && { cairn kv get a --data-dir mounted/data; " +
-            "echo $?; cairn kv put a b --data-dir mounted/new; echo $?; cairn wal verify mounted/data; echo $?; }");
+            "cairn kv digest --data-dir mounted/data; echo $?; cairn kv put a b --data-dir mounted/new; echo $?; " +
+            "cairn wal verify mounted/data; echo $?; }");
         assertEquals(2, run.err().lines().count(), run.err());
-        final String reading = "data: cannot be written to, and even reading takes its lock; change its permissions, or work on a copy of it";
+        final String reading = "data: cannot be written to, which this command needs; change its permissions, or work on a copy of it";
         assertTrue(run.err().contains(reading), run.err());
         assertTrue(run.err().contains("mounted cannot be written to; change its permissions, or name another directory"), run.err());
-        assertTrue(run.out().matches("1\\n1\\n[^\\n]+: whole\\n0\\n"), run.out());
+        assertTrue(run.out().matches("b\\n1\\n1\\n[^\\n]+: whole\\n0\\n"), run.out());
     }
 }

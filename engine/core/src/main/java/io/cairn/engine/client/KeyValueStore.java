@@ -1,5 +1,8 @@
 package io.cairn.engine.client;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -134,6 +137,27 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      */
     default long sync() {
         throw new UnsupportedOperationException("this store cannot sync");
+    }
+
+    /**
+     * Writes all tables, keys, values and expiry times of one consistent state, in the format of {@code cairn export}, while the store keeps serving.
+     * The state is pinned as for {@link #iterate}, and includes every write acknowledged before this call. The stream is flushed but not closed.
+     */
+    default ExportSummary exportTo(final OutputStream out) throws IOException {
+        throw new UnsupportedOperationException("this store cannot export");
+    }
+
+    /**
+     * Writes the rows of an export, which may be compressed with gzip, and waits until they are durable. Each row is verified before it is written.
+     * The import is not atomic: if it fails, the earlier rows stay, and it can be repeated as a merge. The stream is read to its end but not closed.
+     *
+     * @param merge true to accept tables that have keys. The export's values replace those of the same keys.
+     * @throws IOException also if the input is not an export, or is truncated or damaged.
+     * @throws IllegalStateException if a table has keys and this is no merge.
+     * @throws IllegalArgumentException if a table has other codecs than in the export.
+     */
+    default ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
+        throw new UnsupportedOperationException("this store cannot import");
     }
 
     /** Waits for requests in flight and closes this store; the engine stays open. */

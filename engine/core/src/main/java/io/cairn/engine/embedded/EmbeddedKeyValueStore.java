@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -11,12 +12,16 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.export.Importer;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -256,6 +261,21 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         } finally {
             OptimisticTransaction.resume(attempt);
         }
+    }
+
+    /** Returns a store that only reads the given versions, and closes {@code owned}, which may be null. */
+    public static KeyValueStore readOnly(final Version.Source versions, final AutoCloseable owned) {
+        return new ReadOnlyStore(versions, owned);
+    }
+
+    @Override
+    public ExportSummary exportTo(final OutputStream out) throws IOException {
+        return PinnedReads.export(defaultTable.tryPin(), out);
+    }
+
+    @Override
+    public ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
+        return Importer.run(this, in, merge);
     }
 
     @Override

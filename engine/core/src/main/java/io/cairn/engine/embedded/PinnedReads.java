@@ -1,12 +1,14 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.export.Exporter;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
@@ -16,13 +18,15 @@ import io.cairn.fsm.Limits;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Reads from one pinned version, for a transaction or a {@code multiGet}. Failures are reported like those of ordinary reads. Not thread-safe. */
+/** Reads from one pinned version, such as that of a transaction. Failures are reported like those of ordinary reads. Not thread-safe. */
 final class PinnedReads implements AutoCloseable {
     private static final long PERMIT_WAIT_S = 10;
 
@@ -35,6 +39,26 @@ final class PinnedReads implements AutoCloseable {
     private PinnedReads(final Version version, final Semaphore permits) {
         this.version = version;
         this.permits = permits;
+    }
+
+    /** Takes ownership of a version. */
+    static PinnedReads of(final Version version) {
+        return new PinnedReads(version, null);
+    }
+
+    /** Exports a pinned version and releases it. Null means that none could be pinned. */
+    static ExportSummary export(final PinnedReads reads, final OutputStream out) throws IOException {
+        if (reads == null) {
+            throw new KeyValueException(ReplyStatus.UNAVAILABLE,
+                "no member can pin a version to export; close iterators, or start a member that is not in invoker mode");
+        }
+        try (reads) {
+            return Exporter.write(reads.version, out, () -> { });
+        }
+    }
+
+    Version version() {
+        return version;
     }
 
     /**
@@ -94,6 +118,10 @@ final class PinnedReads implements AutoCloseable {
         final KeyValueLookup lookup = new KeyValueLookup().begin(query, 0, tableId, 0);
         keys.forEach(key -> lookup.add(new UnsafeBuffer(key), 0, key.length));
         return replies(ask(lookup.length()));
+    }
+
+    long count(final int tableId) {
+        return replies(ask(new KeyValueCommands().encodeCount(query, 0, tableId))).number();
     }
 
     Page page(final int tableId, final KeyRange range) {

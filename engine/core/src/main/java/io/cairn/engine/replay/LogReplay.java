@@ -11,6 +11,7 @@ import io.cairn.engine.storage.MachineVersions;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.fsm.KeyValueStateMachine;
+import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
@@ -70,6 +71,7 @@ public final class LogReplay implements AutoCloseable {
     private StateSum sum;
     private UnsafeBuffer answer;
     private long applied;
+    private long frozenIndex = -1;
     private long term;
     private long timestampMs;
     private long commandCount;
@@ -197,7 +199,11 @@ public final class LogReplay implements AutoCloseable {
      */
     public synchronized boolean next() {
         checkOpen();
-        if (applied >= to || !reader.next()) {
+        if (applied >= to) {
+            return false;
+        }
+        if (!reader.next()) {
+            reader.checkLastSegment();
             return false;
         }
         final long index = reader.index();
@@ -226,6 +232,25 @@ public final class LogReplay implements AutoCloseable {
         } catch (final RuntimeException ex) {
             throw new EngineException("no digest of the state at entry " + applied + ": " + described(ex), ex);
         }
+    }
+
+    /**
+     * Returns a view of the tables as of {@link #index()}, which the caller must close. Any thread may call this.
+     *
+     * @param logTimeMs keys that have expired by this time, or by that of the last entry, are absent.
+     */
+    public synchronized ReadView readView(final long logTimeMs) {
+        checkOpen();
+        if (frozenIndex != applied) {
+            views.freeze(applied, timestampMs);
+            frozenIndex = applied;
+        }
+        return views.open(logTimeMs);
+    }
+
+    /** Returns true once the changed pages fill three quarters of {@code state.cache.size}. They stay in memory, so going on exceeds that size. */
+    public boolean isCacheFull() {
+        return origin.cache().isDirtyFull();
     }
 
     /** Throws if a process has opened the directory since the replay began. Every record is verified, but that process may have changed the log. */

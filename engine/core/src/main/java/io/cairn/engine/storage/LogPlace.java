@@ -58,6 +58,11 @@ public final class LogPlace {
         return storageIo.exists(last.resolveSibling(MachineIdentity.FILE_NAME)) ? dataDirectory.resolve(last.getFileName()) : last;
     }
 
+    /** Checks the log directory of a single node like {@link #check(Path, boolean)}, without opening the node. */
+    public static void check(final StorageIo storageIo, final Path dataDirectory, final Path logDirectory, final Path snapshotDirectory) {
+        new LogPlace(storageIo, dataDirectory, logDirectory).check(snapshotDirectory, false);
+    }
+
     /**
      * Checks the log directory. Must be called before anything is created in it.
      *

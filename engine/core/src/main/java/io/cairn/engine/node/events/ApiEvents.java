@@ -13,6 +13,11 @@ public final class ApiEvents {
     private ApiEvents() {
     }
 
+    /** Logs damage that a read-only store was opened in spite of. */
+    public static void onReadOnlyWarning(final String warning) {
+        LoggerFactory.getLogger(EventTopic.RECOVERY.loggerName()).warn(warning);
+    }
+
     /** Logs a write that bypassed its transaction, once for each place in the application's code. */
     public static void onWriteOutsideTransaction(final String write) {
         if (REPORTED_PLACES.size() >= PLACES_MAX) {

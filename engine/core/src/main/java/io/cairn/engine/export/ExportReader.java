@@ -1,4 +1,4 @@
-package io.cairn.engine.cli;
+package io.cairn.engine.export;
 
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.Limits;
@@ -6,11 +6,9 @@ import io.cairn.fsm.Limits;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
-import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -18,69 +16,72 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /**
- * Reads a file written by {@link ExportWriter}, optionally compressed with gzip. Each record is delivered only after its checksum has been verified.
+ * Reads a stream written by {@link ExportWriter}, optionally compressed with gzip. Each record is verified before it is delivered.
  * Not thread-safe.
  */
-final class ExportReader {
+public final class ExportReader {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    /** Receives the records of an export in file order. */
-    interface Visitor {
+    /** Receives the records of an export in order. */
+    public interface Visitor {
         void onTable(String name);
 
         /** Receives a row of the table most recently passed to {@link #onTable}. */
         void onRow(Row row);
     }
 
-    private final Path file;
+    private final String name;
     private final CRC32C checksum = new CRC32C();
     private final DataInputStream in;
     private boolean hasTable;
     private long rows;
 
-    private ExportReader(final Path file, final InputStream source) {
-        this.file = file;
+    private ExportReader(final String name, final InputStream source) {
+        this.name = name;
         in = new DataInputStream(new CheckedInputStream(source, checksum));
     }
 
     /**
-     * Reads an entire export and returns its number of rows.
+     * Reads the header. The caller must close the stream.
      *
-     * @throws CliFailure if the file is not an export, or is truncated or damaged.
+     * @param name the input's name in messages.
      */
-    static long read(final Path file, final Visitor visitor) {
-        try (InputStream source = open(file)) {
-            return new ExportReader(file, source).read(visitor);
-        } catch (final EOFException ex) {
-            throw new CliFailure(file + ": is truncated; copy or export it again");
-        } catch (final ZipException ex) {
-            throw new CliFailure(file + ": is a damaged gzip file (" + ex.getMessage() + "); copy or export it again");
-        } catch (final IOException ex) {
-            throw new CliFailure(file + ": cannot be read: " + Explanation.of(ex));
-        }
-    }
-
-    private static InputStream open(final Path file) throws IOException {
-        final InputStream source = new BufferedInputStream(new FileInputStream(file.toFile()), BUFFER_BYTES);
+    public static ExportReader open(final String name, final InputStream stream) throws IOException {
         try {
+            final InputStream source = new BufferedInputStream(stream, BUFFER_BYTES);
             source.mark(2);
             final boolean isCompressed = (source.read() | source.read() << Byte.SIZE) == GZIPInputStream.GZIP_MAGIC;
             source.reset();
-            return isCompressed ? new BufferedInputStream(new GZIPInputStream(source, BUFFER_BYTES), BUFFER_BYTES) : source;
-        } catch (final IOException ex) {
-            source.close();
-            throw ex;
+            final ExportReader reader =
+                new ExportReader(name, isCompressed ? new BufferedInputStream(new GZIPInputStream(source, BUFFER_BYTES), BUFFER_BYTES) : source);
+            reader.readHeader();
+            return reader;
+        } catch (final EOFException | ZipException ex) {
+            throw invalid(name, ex);
         }
     }
 
-    private long read(final Visitor visitor) throws IOException {
-        readHeader();
+    private static InvalidExportException invalid(final String name, final IOException cause) {
+        return new InvalidExportException(name,
+            (cause instanceof EOFException ? "is truncated" : "is a damaged gzip file (" + cause.getMessage() + ")") + "; copy or export it again");
+    }
+
+    /** Reads to the end of the stream, and returns the number of rows. */
+    public long read(final Visitor visitor) throws IOException {
+        try {
+            return readRecords(visitor);
+        } catch (final EOFException | ZipException ex) {
+            throw invalid(name, ex);
+        }
+    }
+
+    private long readRecords(final Visitor visitor) throws IOException {
         for (byte type = in.readByte(); type != ExportWriter.END; type = in.readByte()) {
             if (type == ExportWriter.TABLE) {
-                final byte[] name = readField(1, Limits.TABLE_NAME_BYTES_MAX);
+                final byte[] table = readField(1, Limits.TABLE_NAME_BYTES_MAX);
                 endRecord();
                 hasTable = true;
-                visitor.onTable(new String(name, StandardCharsets.US_ASCII));
+                visitor.onTable(new String(table, StandardCharsets.US_ASCII));
             } else {
                 visitor.onRow(readRow(type));
                 rows++;
@@ -90,7 +91,7 @@ final class ExportReader {
         endRecord();
         check(written == rows);
         if (in.read() >= 0) {
-            throw new CliFailure(file + ": has more bytes after the end of the export; import each export from a file of its own");
+            throw new InvalidExportException(name, "has more bytes after the end of the export; import each export from a file of its own");
         }
         return rows;
     }
@@ -98,11 +99,12 @@ final class ExportReader {
     private void readHeader() throws IOException {
         final byte[] magic = in.readNBytes(ExportWriter.MAGIC.length);
         if (!Arrays.equals(magic, 0, magic.length, ExportWriter.MAGIC, 0, magic.length)) {
-            throw new CliFailure(file + ": was not written by 'cairn export'; use 'cairn kv load' for lines of text");
+            throw new InvalidExportException(name, "was not written by 'cairn export'; use 'cairn kv load' for lines of text");
         }
         final int version = in.readInt();
         if (version != ExportWriter.VERSION) {
-            throw new CliFailure(file + ": has format " + version + ", and this release reads " + ExportWriter.VERSION + "; use a newer release");
+            throw new InvalidExportException(
+                name, "has format " + version + ", and this release reads " + ExportWriter.VERSION + "; use a newer release");
         }
         in.readLong();
     }
@@ -131,9 +133,9 @@ final class ExportReader {
         check(in.readInt() == computed);
     }
 
-    private void check(final boolean isIntact) {
+    private void check(final boolean isIntact) throws InvalidExportException {
         if (!isIntact) {
-            throw new CliFailure(file + ": is damaged after row " + rows + "; copy or export it again");
+            throw new InvalidExportException(name, "is damaged after row " + rows + "; copy or export it again");
         }
     }
 }

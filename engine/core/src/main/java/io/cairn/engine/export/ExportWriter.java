@@ -1,4 +1,4 @@
-package io.cairn.engine.cli;
+package io.cairn.engine.export;
 
 import io.cairn.engine.client.KeyValueTable.Row;
 
@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Writes the file format of {@code cairn export}, described in docs/formats/export.md. Not thread-safe. */
+/** Writes the format described in docs/formats/export.md. Not thread-safe. */
 final class ExportWriter {
     static final byte[] MAGIC = "CAIRNEXP".getBytes(StandardCharsets.US_ASCII);
     static final int VERSION = 1;

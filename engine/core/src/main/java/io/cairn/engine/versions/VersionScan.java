@@ -1,8 +1,7 @@
-package io.cairn.engine.cli;
+package io.cairn.engine.versions;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
@@ -18,18 +17,18 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /** Reads the tables and rows of one pinned state, a page at a time. */
-final class VersionScan {
+public final class VersionScan {
     private VersionScan() {
     }
 
-    static byte[] listTablesQuery() {
+    public static byte[] listTablesQuery() {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
         final int length = new KeyValueCommands().encodeListTables(query, 0, 0);
         return Arrays.copyOf(query.byteArray(), length);
     }
 
     /** Returns the table ids by name, with the default table first and the others in creation order. */
-    static Map<String, Integer> tables(final Version version) {
+    public static Map<String, Integer> tables(final Version version) {
         final KeyValueReplies reply = ask(version, listTablesQuery());
         if (reply.hasMore()) {
             throw new KeyValueException(ApplyStatus.REPLY_TOO_LONG);
@@ -47,7 +46,7 @@ final class VersionScan {
      * @param range the range to scan. This method advances its start as it reads.
      * @param rows receives each row, and returns false to stop the scan.
      */
-    static void rows(final Version version, final int tableId, final ScanRange range, final Predicate<Row> rows) {
+    public static void rows(final Version version, final int tableId, final ScanRange range, final Predicate<Row> rows) {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
         final Bytes field = new Bytes();
         KeyValueReplies page;

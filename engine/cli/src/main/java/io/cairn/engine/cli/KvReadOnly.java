@@ -1,0 +1,70 @@
+package io.cairn.engine.cli;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.wal.WalException;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageException;
+import org.agrona.concurrent.SystemEpochClock;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** A data directory that this process has opened read-only. Not thread-safe. */
+final class KvReadOnly implements KvSource {
+    private final StoppedNode node;
+    private final Interruption interruption;
+
+    private KvReadOnly(final StoppedNode node, final Interruption interruption) {
+        this.node = node;
+        this.interruption = interruption;
+        interruption.hold(true);
+    }
+
+    /** Returns null if the directory should be opened for writing instead, which can replay a longer log, and explains every other problem. */
+    static KvReadOnly tryOpen(final Path dir, final ConfigurationOptions options, final Console console) {
+        final EffectiveConfiguration configuration = KvNode.conclude(options::conclude);
+        if (!Files.isDirectory(dir) || !Files.isReadable(dir)) {
+            return null;
+        }
+        final StoppedNode node;
+        try {
+            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE);
+        } catch (final EngineException | WalException | SnapshotException | StorageException ex) {
+            if (Files.isWritable(dir)) {
+                return null;
+            }
+            throw ex;
+        } catch (final LinkageError ex) {
+            // A JVM flag or a library is missing, which the engine's start names.
+            return null;
+        }
+        KvNode.warn(Stream.concat(node.warnings().stream(), configuration.ignoredProperties().stream()).toList(), console);
+        return new KvReadOnly(node, console.interruption());
+    }
+
+    @Override
+    public KeyValueStore keyValueStore() {
+        return EmbeddedKeyValueStore.readOnly(node, null);
+    }
+
+    @Override
+    public Version version() {
+        return node.open(0);
+    }
+
+    @Override
+    public void close() {
+        try {
+            node.close();
+        } finally {
+            interruption.hold(false);
+        }
+    }
+}

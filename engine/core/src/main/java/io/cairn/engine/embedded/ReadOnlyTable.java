@@ -1,0 +1,152 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.versions.Version;
+import org.agrona.LangUtil;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** A table of a {@link ReadOnlyStore}. Each read pins a version and runs on the caller's thread, so all futures are complete. Thread-safe. */
+class ReadOnlyTable implements KeyValueTable {
+    final Version.Source versions;
+    private final String name;
+    private final int id;
+
+    ReadOnlyTable(final Version.Source versions, final String name, final int id) {
+        this.versions = versions;
+        this.name = name;
+        this.id = id;
+    }
+
+    static KeyValueException refusal() {
+        return new KeyValueException(ReplyStatus.READ_ONLY, "the store was opened read-only; close all its readers and use Cairn.open to write");
+    }
+
+    static <T> CompletableFuture<T> refused() {
+        return CompletableFuture.failedFuture(refusal());
+    }
+
+    static <T> CompletableFuture<T> completed(final Supplier<T> result) {
+        try {
+            return CompletableFuture.completedFuture(result.get());
+        } catch (final KeyValueException ex) {
+            return CompletableFuture.failedFuture(ex);
+        }
+    }
+
+    final <T> CompletableFuture<T> read(final Function<PinnedReads, T> query) {
+        return completed(() -> {
+            try (PinnedReads reads = PinnedReads.of(versions.open(0))) {
+                return query.apply(reads);
+            }
+        });
+    }
+
+    static byte[] valueOf(final Row row) {
+        return row == null ? null : row.value();
+    }
+
+    @Override
+    public final String name() {
+        return name;
+    }
+
+    @Override
+    public final int id() {
+        return id;
+    }
+
+    @Override
+    public final CompletableFuture<byte[]> getAsync(final byte[] key) {
+        return read(reads -> valueOf(reads.row(id, key)));
+    }
+
+    @Override
+    public final CompletableFuture<Row> getRowAsync(final byte[] key) {
+        return read(reads -> reads.row(id, key.clone()));
+    }
+
+    @Override
+    public final CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
+        return read(reads -> keys.stream().map(key -> valueOf(reads.row(id, key))).toList());
+    }
+
+    @Override
+    public final CompletableFuture<Long> countAsync() {
+        return read(reads -> reads.count(id));
+    }
+
+    @Override
+    public final CompletableFuture<Page> pageAsync(final KeyRange range) {
+        return read(reads -> reads.page(id, range));
+    }
+
+    @Override
+    public final CompletableFuture<List<Row>> scanAsync(final KeyRange range) {
+        return completed(() -> {
+            final List<Row> rows = new ArrayList<>();
+            try (RowIterator iterator = iterate(range)) {
+                iterator.forEachRemaining(rows::add);
+            }
+            return rows;
+        });
+    }
+
+    @Override
+    public final RowIterator iterate(final KeyRange range) {
+        Objects.requireNonNull(range, "range");
+        return new VersionRows(versions.open(0), id, range);
+    }
+
+    @Override
+    public final CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return refused();
+    }
+
+    @Override
+    public final CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return refused();
+    }
+
+    @Override
+    public final CompletableFuture<Boolean> deleteAsync(final byte[] key) {
+        return refused();
+    }
+
+    @Override
+    public final CompletableFuture<RangeRemoval> deleteRangeAsync(final byte[] from, final byte[] to, final int keysMax) {
+        return refused();
+    }
+
+    @Override
+    public final CompletableFuture<Boolean> compareAndSetAsync(
+        final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
+        return refused();
+    }
+
+    @Override
+    public final CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
+        return refused();
+    }
+
+    @Override
+    public final <T> T await(final CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (final CompletionException ex) {
+            LangUtil.rethrowUnchecked(ex.getCause());
+            throw ex;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.cairn.engine.export;
+
+import io.cairn.engine.client.ExportSummary;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.VersionScan;
+import io.cairn.fsm.ScanRange;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+/** Writes all tables of one version as an export. */
+public final class Exporter {
+    private Exporter() {
+    }
+
+    /**
+     * Writes the export and flushes the stream. The codecs come first, so that an import can compare them before it writes to a table.
+     *
+     * @param onRow called for each row; may throw to abort.
+     */
+    public static ExportSummary write(final Version version, final OutputStream out, final Runnable onRow) throws IOException {
+        final Map<String, Integer> tables = VersionScan.tables(version);
+        final List<String> names = new ArrayList<>(tables.keySet());
+        names.sort(Comparator.comparing(name -> !KeyValueStore.CODECS_TABLE.equals(name)));
+        final ExportWriter writer = new ExportWriter(out, version.index());
+        try {
+            for (final String name : names) {
+                writer.table(name);
+                final boolean isCodecs = KeyValueStore.CODECS_TABLE.equals(name);
+                VersionScan.rows(version, tables.get(name), new ScanRange(), row -> {
+                    if (!isCodecs || !isOfDroppedTable(row, tables)) {
+                        write(writer, row);
+                        onRow.run();
+                    }
+                    return true;
+                });
+            }
+        } catch (final UncheckedIOException ex) {
+            throw ex.getCause();
+        }
+        writer.finish();
+        return new ExportSummary(tables.size(), writer.rows(), version.index());
+    }
+
+    private static boolean isOfDroppedTable(final Row row, final Map<String, Integer> tables) {
+        final CodecRow codecs = CodecRow.parse(row);
+        return codecs != null && !codecs.tableId().equals(String.valueOf(tables.get(new String(row.key(), UTF_8))));
+    }
+
+    private static void write(final ExportWriter writer, final Row row) {
+        try {
+            writer.row(row);
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** Reads the directory of a stopped node without changing it. This package is internal. */
+package io.cairn.engine.readonly;
