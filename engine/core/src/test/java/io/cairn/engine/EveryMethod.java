@@ -1,6 +1,8 @@
 package io.cairn.engine;
 
 import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
@@ -19,6 +21,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.reflect.Array;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -95,6 +99,9 @@ final class EveryMethod {
         final EveryMethod replay = new EveryMethod(null, LogReplay.open(new LogReplayContext().dataDirectory(dir)));
         replay.discover();
         replay.closeAndCall();
+        final EveryMethod readOnly = new EveryMethod(null, Cairn.openReadOnly(dir));
+        readOnly.discover();
+        readOnly.closeAndCall();
     }
 
     private static void walkClient(final Path dir) throws Exception {
@@ -255,7 +262,8 @@ final class EveryMethod {
             Map.entry(Bytes.class, new Bytes().wrap(new UnsafeBuffer(new byte[] {'k'}), 0, 1)), Map.entry(ScanRange.class, new ScanRange()),
             Map.entry(KeyRange.class, KeyRange.all()), Map.entry(Reply.class, new Reply().wrap(new UnsafeBuffer(new byte[4096]), 0, 4096)),
             Map.entry(CompletableFuture.class, CompletableFuture.completedFuture(null)), Map.entry(Path.class, Path.of("name")),
-            Map.entry(Backup.class, new Backup(Path.of("name"))));
+            Map.entry(Backup.class, new Backup(Path.of("name"))), Map.entry(KeyCodec.class, KeyCodec.BYTES), Map.entry(Codec.class, Codec.BYTES),
+            Map.entry(InputStream.class, InputStream.nullInputStream()), Map.entry(OutputStream.class, OutputStream.nullOutputStream()));
         if (known.containsKey(type)) {
             return known.get(type);
         }
