@@ -117,7 +117,7 @@ final class CallerCycle implements Agent {
             }
             work += syncer == null ? sequencer.doWork() : sequencer.advanceCommit();
             final int applied = applier.applyCommitted(ApplierAgent.NO_ENTRY);
-            return work + applied + applier.serveRequests(applied == 0);
+            return work + applied + applier.serveRequests(applied == 0 && !park.areCallersApplying());
         } catch (final Throwable ex) {
             failure.report(ex);
             return 0;

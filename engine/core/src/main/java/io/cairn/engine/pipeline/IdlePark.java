@@ -34,7 +34,7 @@ final class IdlePark implements LongSupplier {
     private long seenRequests;
     private boolean isStandingBy;
     private volatile boolean isLong;
-    private long seenWrites;
+    private volatile long seenWrites;
 
     IdlePark(final NodeSettings settings, final CommandPath path, final PipelineCounts counts, final CombinerLock combinerLock) {
         this.combinerLock = combinerLock;
@@ -76,7 +76,7 @@ final class IdlePark implements LongSupplier {
         return path.ingress().producerPosition() + combinerLock.lentCount() + path.localWrites().finishedCount();
     }
 
-    /** Returns true if a caller has applied its own write since the last park began. */
+    /** Returns true if a caller has applied its own write since the last park began. Any thread may call this. */
     boolean areCallersApplying() {
         return path.localWrites().appliedByCallersCount() != seenWrites;
     }

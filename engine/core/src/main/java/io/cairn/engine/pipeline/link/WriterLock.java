@@ -10,6 +10,7 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>The lock is unfair, because a running thread makes dozens of writes in the time that it takes to wake another. Waiters sleep in a queue. Only
  * the first one polls, and after {@link #TURN_NS} it reserves the lock, which the holder then cannot take again. A duty cycle reserves it at once.
+ * Callers do not queue behind a duty cycle, because the next one can take all their writes as a batch.
  *
  * <p>It is not a {@code ReentrantLock}, which allocates while it waits and never hands over. Waiting parks, so it does not pin a virtual thread. It
  * uses Unsafe, because linking a VarHandle allocates, and an unlock must succeed on a full heap.
@@ -31,6 +32,7 @@ public final class WriterLock {
     private volatile Thread successor;
     /** The first waiter if the next unlock must wake it, or null. */
     private volatile Thread toWake;
+    private volatile boolean isHeldByCycle;
     private volatile Waiter first;
     private Waiter last;
 
@@ -50,9 +52,9 @@ public final class WriterLock {
         return owner == null && UnsafeApi.compareAndSetReference(this, OWNER, null, Thread.currentThread());
     }
 
-    /** Waits for the lock in turn. Returns false if the wait timed out or the thread is interrupted, whose status then stays set. */
+    /** Waits for the lock in turn. Returns false if a duty cycle holds it, the wait timed out, or the thread is interrupted, which it stays. */
     public boolean lock(final Waiter waiter) {
-        return tryLock() || trySpin() || await(waiter);
+        return tryLock() || trySpin() || !isHeldByCycle && await(waiter);
     }
 
     private boolean trySpin() {
@@ -94,7 +96,7 @@ public final class WriterLock {
                 if (System.nanoTime() - turnEndNs >= 0 && tryTakeOver(self)) {
                     return true;
                 }
-                if (!mayWait(deadlineNs)) {
+                if (isHeldByCycle || !mayWait(deadlineNs)) {
                     return false;
                 }
                 LockSupport.parkNanos(this, POLL_NS);
@@ -130,11 +132,16 @@ public final class WriterLock {
         return false;
     }
 
-    /** Takes the lock ahead of the queue, even if interrupted. It overrides a reservation whose thread leaves the lock unused for a whole turn. */
+    /** Takes the lock for a duty cycle: ahead of the queue, and even if interrupted. */
     public void lockFirst() {
-        if (tryLock()) {
-            return;
+        if (!tryLock()) {
+            takeOver();
         }
+        isHeldByCycle = true;
+    }
+
+    /** Overrides a reservation whose thread leaves the lock unused for a whole turn. */
+    private void takeOver() {
         final Thread self = Thread.currentThread();
         long overrideAtNs = System.nanoTime() + TURN_NS;
         while (!tryTakeOver(self)) {
@@ -150,6 +157,9 @@ public final class WriterLock {
 
     /** Releases the lock, with the effect of a full fence. */
     public void unlock() {
+        if (isHeldByCycle) {
+            isHeldByCycle = false;
+        }
         owner = null;
         final Thread reserving = successor;
         if (reserving != null) {

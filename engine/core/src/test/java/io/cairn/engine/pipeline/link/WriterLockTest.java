@@ -49,6 +49,15 @@ final class WriterLockTest {
     }
 
     @Test
+    void shouldRefuseCallersWhileADutyCycleHoldsItAndServeThemAfterwards() {
+        final WriterLock.Waiter waiter = new WriterLock.Waiter();
+        lock.lockFirst();
+        assertFalse(start(() -> lock.lock(waiter)).join());
+        lock.unlock();
+        assertTrue(lock.lock(waiter));
+    }
+
+    @Test
     void shouldEndEveryWaitWhileTheLockStaysTakenAndLeaveNoReservation() {
         assertTrue(lock.tryLock());
         IntStream.range(0, 4).mapToObj(thread -> start(() -> lock.lock(new WriterLock.Waiter()))).toList()
