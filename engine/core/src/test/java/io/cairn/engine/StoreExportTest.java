@@ -4,6 +4,7 @@ import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.TypedTable;
+import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -12,8 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -37,6 +41,20 @@ final class StoreExportTest {
             store.dropTable("users");
             assertEquals(4, store.importFrom(new ByteArrayInputStream(export), true).tables());
             assertEquals(100, store.table("users", KeyCodec.LONG, Codec.BYTES).count());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldExportAndListTheLongestListOfTables(@TempDir final Path dir) throws IOException {
+        final List<String> names;
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small").set("durability", "os"))) {
+            IntStream.range(1, Limits.TABLES_MAX).forEach(i -> cairn.createTable(String.format("%064d", i)));
+            names = cairn.tableNames();
+            assertEquals(names.size(), cairn.exportTo(OutputStream.nullOutputStream()).tables());
+        }
+        try (KeyValueStore store = Cairn.openReadOnly(dir)) {
+            assertEquals(names, store.tableNames());
         }
     }
 

@@ -18,6 +18,9 @@ import java.util.function.Predicate;
 
 /** Reads the tables and rows of one pinned state, a page at a time. */
 public final class VersionScan {
+    /** The list of tables has no paging, but the reply buffer of a {@link ViewVersion#local} version doubles with each query until it fits. */
+    private static final int LIST_ATTEMPTS_MAX = 8;
+
     private VersionScan() {
     }
 
@@ -29,7 +32,10 @@ public final class VersionScan {
 
     /** Returns the table ids by name, with the default table first and the others in creation order. */
     public static Map<String, Integer> tables(final Version version) {
-        final KeyValueReplies reply = ask(version, listTablesQuery());
+        KeyValueReplies reply = ask(version, listTablesQuery());
+        for (int attempt = 1; reply.hasMore() && attempt < LIST_ATTEMPTS_MAX; attempt++) {
+            reply = ask(version, listTablesQuery());
+        }
         if (reply.hasMore()) {
             throw new KeyValueException(ApplyStatus.REPLY_TOO_LONG);
         }
