@@ -127,7 +127,7 @@ final class RunCommandTest {
     /** The user's tables hold the very keys that the workload writes. */
     @Test
     @Timeout(240)
-    void shouldLeaveTheDataOfAClusterAsItWas() {
+    void shouldLeaveTheDataOfAClusterAsItWas() throws IOException {
         final List<String> arguments = List.of("--profile", "small");
         try (MemberProcesses members = MemberProcesses.start(1, directory, arguments, List.of(), false, TimeUnit.MINUTES.toNanos(2));
             CairnClient client = CairnClient.connect(new CairnClientContext().cluster(members.endpoints()));
@@ -138,6 +138,10 @@ final class RunCommandTest {
             final long digest = client.digest(false).value();
 
             assertEquals(0, run("tail-fsync --keys 5 --threads 2 --duration 50ms --runs 1 --no-timeline --cluster " + members.endpoints()),
+                err.toString());
+
+            Files.writeString(directory.resolve("w"), "key.order = ascending\nmix = batch 25%, transaction 50%, delete 25%\nttl = 1h\n");
+            assertEquals(0, run("DIR/w --keys 20 --rate 200 --duration 100ms --runs 1 --no-timeline --cluster " + members.endpoints()),
                 err.toString());
 
             assertTrue(out.toString().contains("the cluster's own durability applies"), out.toString());
