@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 import static io.cairn.engine.StoreRig.bytes;
@@ -75,6 +76,16 @@ final class ForeignFilesTest {
     void shouldCheckTheDirectoriesThatSettingsName(final String key, final String name, final String expected) throws IOException {
         write("other/" + name, "MANIFEST-000005\n");
         assertRefused(context().set(key, dir.resolve("other").toString()), expected);
+    }
+
+    @Test
+    void shouldNotBackUpOverAForeignFile() throws IOException {
+        final Path file = write("backup/backup.info", TEXT);
+        try (Cairn cairn = Cairn.open(context())) {
+            final Exception thrown = assertThrows(CompletionException.class, () -> cairn.engine().backup(file.getParent()).join());
+            assertTrue(thrown.getMessage().contains("Cairn needs this name"), thrown.getMessage());
+        }
+        assertEquals(TEXT, Files.readString(file));
     }
 
     @Test

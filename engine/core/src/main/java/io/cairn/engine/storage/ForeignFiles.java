@@ -28,7 +28,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
  * In an existing store it may also be damaged, which the code that reads it handles, so there only text without Cairn's signature counts as foreign,
  * and a file that is much longer than Cairn's. Segments and snapshots need no check, because nothing else has names like theirs.
  */
-final class ForeignFiles {
+public final class ForeignFiles {
     private static final int HEAD_BYTES = 8192;
     private static final String TEMPORARY = ".tmp";
     private static final Pattern TEXT = Pattern.compile("[^\\x00-\\x08\\x0E-\\x1F\\x7F]+");
@@ -56,6 +56,13 @@ final class ForeignFiles {
     static void check(final NodeSettings settings) {
         if (settings.storageIo() instanceof MappedStorageIo) {
             new ForeignFiles(settings).check();
+        }
+    }
+
+    /** Refuses to replace another program's file with a {@link CheckedLine}, in a real directory that holds nothing of Cairn's yet. */
+    public static void checkNewLine(final Path file) {
+        if (Files.isRegularFile(file) && !CHECKED_LINE.matcher(head(file)).matches()) {
+            throw collision(file);
         }
     }
 

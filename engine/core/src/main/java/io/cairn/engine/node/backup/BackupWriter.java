@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.storage.ForeignFiles;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
@@ -8,6 +9,7 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.GradualRemoval;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 
@@ -64,6 +66,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
         final SnapshotCopy copy = new SnapshotCopy(source.io(), source.snapshots(), io, dir)
             .throttle(options.throttle()).progress(options.progress()).retain(options.retain()).target(this);
         copy.find(null);
+        if (io instanceof MappedStorageIo && new SnapshotVerifier(io).names(dir).isEmpty()) {
+            ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
+        }
         io.createDirectories(dir);
         final DirectoryLock lock = io.lock(dir);
         try (lock) {
