@@ -28,7 +28,7 @@ final class GoneMemoryTest {
     Path dir;
 
     @ParameterizedTest
-    @ValueSource(strings = {"invoker", "shared", "dedicated", "member"})
+    @ValueSource(strings = {"invoker", "callers", "shared", "dedicated", "member"})
     void shouldAnswerOrThrowWhenItIsClosed(final String mode) throws Exception {
         final List<String> command = new ArrayList<>();
         command.add(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java");

@@ -1,9 +1,9 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
-import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -11,11 +11,11 @@ import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 
 /**
- * Runs the commands of an engine's stores through its {@link LocalWriter}, in place of a {@link StoreConnection}. It limits the asynchronous commands
+ * Runs the commands of an engine's stores through its {@link StoreWriter}, in place of a {@link StoreConnection}. It limits the asynchronous commands
  * in flight by number and by bytes, as a client's window and the ingress ring do. Thread-safe.
  */
 final class LocalCommands {
-    final LocalWriter writer;
+    final StoreWriter writer;
     final WriteSlots slots;
 
     private final ClientChannel readers;
@@ -26,7 +26,7 @@ final class LocalCommands {
     private final KeyValueReplies replies = new KeyValueReplies();
 
     /** @param client the client that carries the stores' ordered queries; it supplies the limits. */
-    LocalCommands(final LocalWriter writer, final EmbeddedClient client) {
+    LocalCommands(final StoreWriter writer, final EmbeddedClient client) {
         this.writer = writer;
         slots = new WriteSlots(client.requestBytesMax());
         readers = client.channel();

@@ -2,7 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
-import io.cairn.engine.pipeline.LocalWriter;
+import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.versions.Version;
 
 import java.util.concurrent.Semaphore;
@@ -33,7 +33,7 @@ public final class StoreGroup implements AutoCloseable {
     private final Version.Source versions;
     private final Semaphore pins;
     private volatile LongSupplier historyId = () -> 0;
-    private LocalWriter localWriter;
+    private StoreWriter localWriter;
     private LocalCommands localCommands;
     private volatile StoreConnection commands;
     private volatile StoreConnection queries;
@@ -119,7 +119,7 @@ public final class StoreGroup implements AutoCloseable {
      *
      * @param writer null to send commands through the connection.
      */
-    public synchronized StoreGroup writingWith(final LocalWriter writer) {
+    public synchronized StoreGroup writingWith(final StoreWriter writer) {
         localWriter = writer;
         return this;
     }

@@ -6,6 +6,7 @@ import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.StackGuard;
+import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.pipeline.link.WriterLock;
 
 import java.util.concurrent.TimeUnit;
@@ -20,7 +21,7 @@ import java.util.function.BooleanSupplier;
  * <p>Crash argument: a write is finished only by the Applier, which applies only committed entries, and under {@code group} the commit index follows
  * the fsynced position. These are the same steps as for a command from the ring; only the thread differs.
  */
-public final class LocalWriter {
+public final class LocalWriter implements StoreWriter {
     /** A waiting caller is normally unparked. This timeout covers an engine that fails while its thread is blocked. */
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
     /** The first pause of a caller that waits for room or for the throttle, neither of which signals. It doubles with each attempt. */
@@ -77,13 +78,7 @@ public final class LocalWriter {
         this.scheduler = scheduler;
     }
 
-    /**
-     * Runs a blocking write. It is done afterwards, unless the thread was interrupted or the engine has failed; its outcome is then unknown, and it
-     * must not be reused.
-     *
-     * @param call any number that varies between calls.
-     * @throws StackOverflowError before the write is accepted, if the stack has no room even to queue it.
-     */
+    @Override
     public void write(final LocalWrite write, final WriterLock.Waiter waiter, final long call) {
         submit(write, commitsWaitForFsync ? null : waiter, call);
         if (write.isDone()) {
@@ -107,12 +102,7 @@ public final class LocalWriter {
         }
     }
 
-    /**
-     * Appends or queues an asynchronous write, and never waits. The engine's thread commits and applies it.
-     *
-     * @param call any number that varies between calls.
-     * @throws StackOverflowError before the write is accepted, if the stack has no room even to queue it.
-     */
+    @Override
     public void writeAsync(final LocalWrite write, final long call) {
         submit(write, null, call);
         cycle.wakeEngine();

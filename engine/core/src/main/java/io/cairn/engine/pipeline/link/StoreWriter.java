@@ -1,0 +1,22 @@
+package io.cairn.engine.pipeline.link;
+
+/**
+ * Runs the writes of an engine's stores on their callers' threads. Thread-safe. Both methods throw {@link StackOverflowError}, before the write is
+ * accepted, if the stack has no room even to queue it.
+ */
+public interface StoreWriter {
+    /**
+     * Runs a blocking write. It is done afterwards, unless the thread was interrupted or the engine has failed; its outcome is then unknown, and it
+     * must not be reused.
+     *
+     * @param call any number that varies between calls.
+     */
+    void write(LocalWrite write, WriterLock.Waiter waiter, long call);
+
+    /**
+     * Appends or queues an asynchronous write, and never waits. The engine's thread commits and applies it.
+     *
+     * @param call any number that varies between calls.
+     */
+    void writeAsync(LocalWrite write, long call);
+}
