@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Holds the most recent puts of the live state before they are inserted into their trees. A put into a state that exceeds the page cache may
- * have to read its leaf from disk. Buffering lets the reads of several puts overlap.
+ * Holds the most recent puts of the live state before they are inserted into their trees. A put into a large tree causes several dependent cache
+ * misses, and may read its leaf from disk. Buffering lets a {@link LookupBatch} overlap the misses of several puts.
  *
  * <p>The logical state is the trees overlaid with this buffer. Every other command, query and freeze flushes the buffer first, so only
  * {@link LiveState} readers see it. Nothing on disk depends on it: after a crash, its puts are replayed from the log like any others.

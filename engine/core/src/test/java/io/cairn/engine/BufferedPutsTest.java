@@ -37,7 +37,7 @@ final class BufferedPutsTest {
     private Path dir;
 
     private StorageEngine launch(final String mode) {
-        // Only a state that exceeds the cache uses the write buffer.
+        // A single node uses the write buffer only if its state exceeds the cache.
         final StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", mode)
             .set("durability", "os").set("state.cache.size", "1m"));
         try (KeyValueStore store = engine.keyValueStore()) {

@@ -155,7 +155,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 // Exclude other kinds of corruption: without the checksum, a corrupt offset could crash the JVM.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0),
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
-                "flush();\n        final long epoch", "final long epoch", 60, mix -> mix.cache().cachePages() > 0),
+                "flush();\n        final long epoch", "final long epoch", 60),
             new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/ApplierAgent.java", "        applied = next.index();",
                 "        applied = Math.max(applied, next.index());", 60, FaultMix::hasPageDamage));
     }

@@ -201,8 +201,8 @@ public final class ApplierAgent implements Agent {
         }
         used.beginBatch();
         try {
-            // In memory the write buffer gains too little to justify that every sixteenth put pays for all.
-            views.bufferPuts(used.exceedsCache());
+            // In memory the write buffer makes every sixteenth put pay for all. That sets a single node's tail, but is small beside a round trip.
+            views.bufferPuts(isMember || used.exceedsCache());
             final int work = applyUpTo(Math.min(committed, applied + APPLY_LIMIT), ownIndex);
             if (views.isBufferFull() || throttle.isPacing()) {
                 flush();
