@@ -28,7 +28,7 @@ final class QuestionsTest {
 
         assertEquals(List.of("threading.mode", "idle.sequencer", "wal.force.method", "wal.segments.ahead", "state.huge.pages"),
             List.copyOf(tried.keySet()));
-        assertEquals(List.of("auto", "callers", "single", "dedicated"), tried.get("threading.mode"), "auto is shared there");
+        assertEquals(List.of("auto", "single", "shared", "dedicated"), tried.get("threading.mode"), "auto is callers");
         assertEquals(List.of("backoff", "yield", "busy-spin"), tried.get("idle.sequencer"));
         assertEquals(List.of("auto", "msync", "fdatasync"), tried.get("wal.force.method"), "auto is pwrite there");
         assertEquals(List.of("2", "8"), tried.get("wal.segments.ahead"));
@@ -46,7 +46,7 @@ final class QuestionsTest {
         final Map<String, List<String>> tried = tried("balanced", "os", 8);
 
         assertEquals(List.of("auto"), tried.get("wal.force.method"));
-        assertEquals(List.of("auto", "callers", "dedicated"), tried.get("threading.mode"), "single is shared there, and so is auto");
+        assertEquals(List.of("auto", "shared", "dedicated"), tried.get("threading.mode"), "single is shared there, and auto is callers");
     }
 
     @Test
