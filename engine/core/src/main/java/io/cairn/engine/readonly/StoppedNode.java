@@ -99,7 +99,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
 
     /** Returns one line for each damaged snapshot that was skipped. The state is complete nevertheless. */
     public List<String> warnings() {
-        return replay.findings().stream().map(finding -> "a damaged snapshot was skipped: " + finding).toList();
+        return replay.findings().stream().map(String::valueOf).toList();
     }
 
     /** Pins the state. The index is ignored, because the state includes every entry. */
