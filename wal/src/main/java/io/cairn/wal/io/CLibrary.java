@@ -3,6 +3,7 @@ package io.cairn.wal.io;
 import com.kenai.jffi.CallContext;
 import com.kenai.jffi.CallingConvention;
 import com.kenai.jffi.Invoker;
+import com.kenai.jffi.LastError;
 import com.kenai.jffi.Library;
 import com.kenai.jffi.MemoryIO;
 import com.kenai.jffi.Type;
@@ -25,6 +26,8 @@ final class CLibrary {
     private final Function munmap = function("munmap", Type.SINT, Type.POINTER, Type.UINT64);
     private final Function madvise = function("madvise", Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
     private final Function fadvise = function("posix_fadvise", Type.SINT, Type.SINT, Type.SINT64, Type.SINT64, Type.SINT);
+    private final Function ftruncate = function("ftruncate", Type.SINT, Type.SINT, Type.SINT64);
+    private final Function fcntl = function("fcntl", true, Type.SINT, Type.SINT, Type.SINT, Type.SINT);
     private final Function strerror = function("strerror", Type.POINTER, Type.SINT);
 
     /**
@@ -36,11 +39,15 @@ final class CLibrary {
     }
 
     private static Function function(final String name, final Type result, final Type... parameters) {
+        return function(name, false, result, parameters);
+    }
+
+    private static Function function(final String name, final boolean savesErrno, final Type result, final Type... parameters) {
         final long address = Library.getDefault().getSymbolAddress(name);
         if (address == 0) {
             throw new UnsatisfiedLinkError("the C library has no " + name);
         }
-        return new Function(CallContext.getCallContext(result, parameters, CallingConvention.DEFAULT, false), address);
+        return new Function(CallContext.getCallContext(result, parameters, CallingConvention.DEFAULT, savesErrno), address);
     }
 
     int open(final Path path, final int flags) {
@@ -79,6 +86,15 @@ final class CLibrary {
 
     void fadvise(final int fd, final long position, final long lengthBytes, final int advice) {
         invoker.invokeN4(fadvise.context, fadvise.address, fd, position, lengthBytes, advice);
+    }
+
+    int ftruncate(final int fd, final long lengthBytes) {
+        return (int)invoker.invokeN2(ftruncate.context, ftruncate.address, fd, lengthBytes);
+    }
+
+    /** Returns 0 on success, and otherwise the errno value. */
+    int fcntl(final int fd, final int command, final int argument) {
+        return (int)invoker.invokeN3(fcntl.context, fcntl.address, fd, command, argument) == 0 ? 0 : LastError.getInstance().get();
     }
 
     String strerror(final int error) {

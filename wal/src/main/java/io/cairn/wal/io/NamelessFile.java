@@ -1,8 +1,5 @@
 package io.cairn.wal.io;
 
-import jnr.ffi.LibraryLoader;
-import jnr.ffi.Platform;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,22 +19,11 @@ final class NamelessFile implements AutoCloseable {
     /** The signal for a broken lease. SIGURG is ignored by default, whereas the default lease signal, SIGIO, would terminate the process. */
     private static final int SIGURG = 23;
     private static final int EAGAIN = 11;
-    private static final Calls CALLS = load();
+    private static final CLibrary CALLS = PosixMemory.POSIX;
 
     /** Whether the file is open elsewhere. {@code UNKNOWN} means that the check failed or that the file has other hard links. */
     enum Sharing {
         NOBODY, READERS, UNKNOWN
-    }
-
-    /** The C library functions that this class calls. The interface is public because its implementation is generated in another class loader. */
-    public interface Calls {
-        int open(String path, int flags);
-
-        int fcntl(int descriptor, int command, int argument);
-
-        int ftruncate(int descriptor, long lengthBytes);
-
-        int close(int descriptor);
     }
 
     private final int descriptor;
@@ -49,18 +35,9 @@ final class NamelessFile implements AutoCloseable {
         this.lengthBytes = lengthBytes;
     }
 
-    private static Calls load() {
-        try {
-            return PosixMemory.isAvailable() ? LibraryLoader.create(Calls.class).load(Platform.getNativePlatform().getStandardCLibraryName()) : null;
-        } catch (final RuntimeException | LinkageError unavailable) {
-            Fallbacks.report("gradual-removal", "the C library could not be bound (" + unavailable + "), so large files are deleted in one step");
-            return null;
-        }
-    }
-
     /** Opens a file that is about to be unlinked. Returns null if it cannot be opened. */
     static NamelessFile hold(final Path path, final long lengthBytes) {
-        final int descriptor = CALLS == null ? -1 : CALLS.open(path.toString(), O_WRONLY_NONBLOCK_CLOEXEC);
+        final int descriptor = CALLS == null ? -1 : CALLS.open(path, O_WRONLY_NONBLOCK_CLOEXEC);
         return descriptor < 0 ? null : new NamelessFile(descriptor, lengthBytes);
     }
 
@@ -85,8 +62,9 @@ final class NamelessFile implements AutoCloseable {
         if (!hasNames(names) || CALLS.fcntl(descriptor, F_SETSIG, SIGURG) != 0) {
             return Sharing.UNKNOWN;
         }
-        if (CALLS.fcntl(descriptor, F_SETLEASE, F_WRLCK) != 0) {
-            return jnr.ffi.Runtime.getRuntime(CALLS).getLastError() == EAGAIN ? Sharing.READERS : Sharing.UNKNOWN;
+        final int error = CALLS.fcntl(descriptor, F_SETLEASE, F_WRLCK);
+        if (error != 0) {
+            return error == EAGAIN ? Sharing.READERS : Sharing.UNKNOWN;
         }
         CALLS.fcntl(descriptor, F_SETLEASE, F_UNLCK);
         return Sharing.NOBODY;

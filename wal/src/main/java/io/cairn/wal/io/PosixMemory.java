@@ -37,7 +37,8 @@ public final class PosixMemory {
     private static final int MADV_HUGEPAGE = 14;
     private static final int MADV_NOHUGEPAGE = 15;
     private static final int MADV_POPULATE_WRITE = 23;
-    private static final CLibrary POSIX = OperatingSystem.CURRENT.hasLinuxInterfaces() ? load() : null;
+    /** Null if native code is unavailable. */
+    static final CLibrary POSIX = OperatingSystem.CURRENT.hasLinuxInterfaces() ? load() : null;
 
     private PosixMemory() {
     }
