@@ -147,6 +147,41 @@ public final class OptimisticTree {
         }
     }
 
+    /**
+     * Returns the id of the first page that is not in memory on the way to a key's value, up to its first overflow page. Returns {@link #ABSENT} if
+     * there is none or the key is too long to fit in a page, or {@link #CONFLICT}.
+     */
+    public int firstMissing(final long version, final byte[] key) {
+        int pageId = key.length > shortLengthMax ? ABSENT : root(version);
+        while (pageId >= 0) {
+            final long page = arena.addressIfCached(pageId);
+            if (page == 0) {
+                return pageId;
+            }
+            final boolean isLeaf = SlottedPage.isLeaf(page);
+            final int index = BoundedSearch.search(page, pageSize, isLeaf ? 0 : 1, key);
+            if (isLeaf) {
+                return index < 0 ? ABSENT : missingOverflowPage(version, pageId, page, index);
+            }
+            pageId = child(version, pageId, index >= 0 ? index : ~index - 1);
+        }
+        return pageId;
+    }
+
+    private int missingOverflowPage(final long version, final int leafId, final long leaf, final int index) {
+        final long slot = SlottedPage.slot(leaf, index);
+        final boolean isInline = SlottedPage.value(slot) >= 0;
+        final long address = SlottedPage.valueAddress(leaf, slot);
+        if (!isUnchanged(leafId, version)) {
+            return CONFLICT;
+        }
+        final int pageId = isInline ? ABSENT : LeafValues.firstPage(address);
+        if (!isUnchanged(leafId, version)) {
+            return CONFLICT;
+        }
+        return isInline || arena.addressIfCached(pageId) != 0 ? ABSENT : pageId;
+    }
+
     /** Returns a copy of the key of an entry that was found at {@code version}, or null on a conflict. */
     public byte[] key(final long version, final long entry) {
         final byte[] stored = storedKey(version, entry);

@@ -43,6 +43,29 @@ public interface PageMemory extends AutoCloseable {
         return false;
     }
 
+    /** Returns true if {@link #exceedsCache()}, or if restored pages are still waiting to be loaded. May be called from any thread. */
+    default boolean mayMiss() {
+        return false;
+    }
+
+    /**
+     * Loads the next few restored pages in file order. May be called from any thread.
+     *
+     * @return the amount of work done, or 0 once all pages are in memory or the cache is full.
+     * @throws DamagedPageException if a page is damaged.
+     */
+    default int warm() {
+        return 0;
+    }
+
+    /**
+     * Loads a page that will be needed soon. Returns false if it is not on disk or cannot be read; damage is left for a later use to find. May be
+     * called from any thread, without a guard.
+     */
+    default boolean tryLoad(final int pageId) {
+        return false;
+    }
+
     /**
      * Makes the page ids of the next extent usable. Returns false if there is not enough memory.
      *

@@ -2,7 +2,6 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.jit.StackProbe;
-import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.snapshot.cache.PageLocations.UnpublishedFile;
 import io.cairn.snapshot.chain.SnapshotChain;
@@ -60,8 +59,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     private static final long VOID = 2;
     private static final long TRIED = 4;
     private static final int SEQUENCE_SHIFT = 3;
-    private static final int WARM_PAGES = 128;
-    private static final int WARM_STEPS = 16_384;
     /** Stack space that a miss needs for the JDK's file I/O, and for class loading on the first miss. */
     private static final int MISS_STACK_FRAMES = 5;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
@@ -77,6 +74,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     private final FramePool pool;
     private final PageLocations locations;
+    private final CacheWarmer warmer;
     private final long zeroFrame;
     private final long[] batch = new long[COUNT + 16];
     private final AtomicLong sequence = new AtomicLong();
@@ -90,11 +88,11 @@ public final class CachedPages implements PageMemory, MissTimes {
     private volatile int pageCount;
     private volatile boolean closed;
     private long lastBatchThreadId;
-    private int nextToWarm = Integer.MAX_VALUE;
 
     public CachedPages(final FramePool pool) {
         this.pool = pool;
         locations = new PageLocations(pool.pageSize);
+        warmer = new CacheWarmer(this, locations, pool);
         zeroFrame = pool.register(this);
     }
 
@@ -151,6 +149,11 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public boolean exceedsCache() {
         return pageCount > pool.capacityFrames();
+    }
+
+    @Override
+    public boolean mayMiss() {
+        return warmer.isPending() || exceedsCache();
     }
 
     @Override
@@ -408,6 +411,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public void close() {
         closed = true;
+        warmer.end();
         pool.unregister(this);
         locations.close();
     }
@@ -420,7 +424,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             fill(table[first >>> EXTENT_SHIFT], first & EXTENT_MASK, chain.live().word(word), onDisk);
         }
         locations.restore(chain);
-        nextToWarm = 0;
+        warmer.begin(chain.live().pageCount());
     }
 
     private static void fill(final long[] extent, final int offset, final long chosen, final long entry) {
@@ -506,31 +510,51 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /**
-     * Loads the next few restored pages, until all are in memory or the cache is full. Runs on the store's thread.
-     *
-     * @return the amount of work done, or 0 once warming is complete.
-     * @throws DamagedPageException if a page is damaged.
-     */
+    @Override
     public int warm() {
-        if (locations.expandSome()) {
-            return 1;
+        final int work = warmer.doWork();
+        return work == 0 && locations.expandSome() ? 1 : work;
+    }
+
+    /** Loads a page from a buffered run, or from its file if the run does not hold it intact. Returns false if the page is not on disk. */
+    boolean loadFrom(final int pageId, final CacheWarmer.Run run) {
+        final long entry = entry(pageId);
+        if (!isOnDisk(entry)) {
+            return false;
         }
-        if (nextToWarm >= pageCount || pool.roomBytes() == 0) {
-            nextToWarm = Integer.MAX_VALUE;
-            return 0;
-        }
-        final long pagesMax = Math.min(WARM_PAGES, pool.roomBytes() / pool.pageSize);
-        int loaded = 0;
-        for (int step = 0; step < WARM_STEPS && loaded < pagesMax && nextToWarm < pageCount; step++) {
-            final int pageId = nextToWarm++;
-            final long entry = entry(pageId);
-            if (isOnDisk(entry)) {
-                load(pageId, entry);
-                loaded++;
+        final long frame = acquire(pageId, entry);
+        boolean isInstalled = false;
+        try {
+            isInstalled = (run.tryDecode(locations, pageId, frame, pool.pageSize) || read(pageId, entry, frame)) &&
+                replace(pageId, entry, frame | CLEAN);
+            return true;
+        } finally {
+            if (!isInstalled) {
+                pool.giveBack(frame);
             }
         }
-        return loaded + 1;
+    }
+
+    @Override
+    public boolean tryLoad(final int pageId) {
+        final long entry = entry(pageId);
+        if (!isOnDisk(entry)) {
+            return false;
+        }
+        final long frame = acquire(pageId, entry);
+        boolean isInstalled = false;
+        try {
+            isInstalled = locations.tryRead(pageId, frame) && replace(pageId, entry, frame | CLEAN);
+            return isInstalled;
+        } finally {
+            if (!isInstalled) {
+                pool.giveBack(frame);
+            }
+        }
+    }
+
+    boolean isOnDisk(final int pageId) {
+        return isOnDisk(entry(pageId));
     }
 
     int pageCount() {

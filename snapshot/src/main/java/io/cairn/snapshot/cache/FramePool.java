@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.stream.LongStream;
 
 /**
  * The frames of a page cache, shared by any number of arenas. A frame holds one page.
@@ -218,7 +217,12 @@ public final class FramePool {
      * @return the amount of work done.
      */
     public int doWork(final long nowNs) {
-        return prefault() + shrink(nowNs);
+        return prefault(1) + shrink(nowNs);
+    }
+
+    /** Pre-faults a whole huge page if one is due. Threads that fill the cache together then each fault in different ones. */
+    void prefaultHugePage() {
+        prefault(PREFAULT_FRAMES_MAX);
     }
 
     private long framesAhead() {
@@ -229,26 +233,41 @@ public final class FramePool {
      * Touches new frames in the background and outside the lock. The first store to a huge page can take milliseconds, and no write should wait for
      * it.
      */
-    private int prefault() {
+    private int prefault(final int countMin) {
         final long[] frames;
         synchronized (this) {
             final long count = Math.min(PREFAULT_FRAMES_MAX, Math.min(framesAhead() - spare(), capacity - reserve - resident));
-            if (count <= 0 || members.isEmpty()) {
+            if (count < countMin || members.isEmpty()) {
                 return 0;
             }
-            frames = LongStream.generate(memory::take).limit(count).takeWhile(frame -> frame != 0).toArray();
-            resident += frames.length;
+            frames = takeFresh((int)count);
         }
-        for (final long frame : frames) {
-            UnsafeApi.putByte(frame, (byte)0);
+        // Start with the highest frame. Another thread may still be faulting in the huge page of the lowest, and both would zero it.
+        for (int i = frames.length - 1; i >= 0; i--) {
+            UnsafeApi.putByte(frames[i], (byte)0);
         }
         synchronized (this) {
-            Arrays.stream(frames).forEach(free::add);
+            for (final long frame : frames) {
+                free.add(frame);
+            }
             if (members.isEmpty()) {
                 releaseAll();
             }
         }
         return frames.length;
+    }
+
+    /** Takes frames from the operating system; fewer than {@code count} if it has no more memory. */
+    private long[] takeFresh(final int count) {
+        final long[] frames = new long[count];
+        for (int i = 0; i < count; i++) {
+            frames[i] = memory.take();
+            if (frames[i] == 0) {
+                return Arrays.copyOf(frames, i);
+            }
+            resident++;
+        }
+        return frames;
     }
 
     /** Returns the number of resident frames that hold no live page. */

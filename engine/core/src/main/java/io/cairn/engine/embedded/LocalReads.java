@@ -111,14 +111,14 @@ public final class LocalReads {
 
     /**
      * Loads a key's pages into the cache before the key is written. Callers then wait for the disk in parallel, instead of serially on the Applier.
-     * Does nothing if the state fits in the cache.
+     * Does nothing if the whole state is in the cache.
      *
      * @param plainValue the value of a put without a time to live, or null. If such a put goes to the write buffer, its leaf is only prefetched.
      */
     void preload(final int tableId, final byte[] key, final byte[] plainValue) {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
-        if (tree != null && tree.arena().memory().exceedsCache() && isValid(key)) {
+        if (tree != null && tree.arena().memory().mayMiss() && isValid(key)) {
             requireStack();
             tree.arena().memory().awaitFrames();
             final long version = state.version();

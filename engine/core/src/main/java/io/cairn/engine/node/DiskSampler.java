@@ -1,7 +1,7 @@
 package io.cairn.engine.node;
 
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.pipeline.ThreadEnd;
+import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.wal.io.MappedStorageIo;

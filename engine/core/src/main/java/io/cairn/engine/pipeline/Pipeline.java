@@ -59,6 +59,7 @@ public final class Pipeline implements AutoCloseable {
     private static final int CLIENTS_MAX = 512;
     private static final int PENDING_MAX = 1 << 16;
     private static final long WAIT_NS = TimeUnit.MICROSECONDS.toNanos(50);
+    private static final long SERVING_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final EffectiveConfiguration configuration;
     private final boolean backgroundThreads;
@@ -195,7 +196,13 @@ public final class Pipeline implements AutoCloseable {
 
     private void awaitServing() {
         while (path.positions().serving.get() == 0 || path.positions().applied.get() < path.positions().serving.get()) {
-            awaitStep();
+            if (invoked == null) {
+                // A replay can take seconds, and frequent polling would take processor time from it.
+                checkRunning();
+                LockSupport.parkNanos(SERVING_WAIT_NS);
+            } else {
+                awaitStep();
+            }
         }
     }
 

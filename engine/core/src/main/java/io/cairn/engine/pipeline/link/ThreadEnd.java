@@ -1,4 +1,4 @@
-package io.cairn.engine.pipeline;
+package io.cairn.engine.pipeline.link;
 
 /** Joins a thread uninterruptibly, so that the memory it uses can be freed safely afterwards. */
 public final class ThreadEnd {

@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotManifest;
 
 /**
@@ -16,8 +17,12 @@ final class ReplayEstimate {
     /** The cost per page with a cold OS page cache: when warming reads all pages in file order, and when a miss reads a single page. */
     private static final long NS_PER_WARMED_PAGE = 8_000;
     private static final long NS_PER_MISSED_PAGE = 24_000;
-    /** A state with more pages is not warmed during a short replay, because the replay's reads would queue behind pages that it does not need. */
-    private static final long WARMED_PAGES_MAX = 256 << 10;
+    /**
+     * Reading the whole state is faster than reading single pages if a replay touches one page in this many. The second value is for custom machines,
+     * whose pages cannot be read ahead.
+     */
+    private static final long PAGES_PER_TOUCHED_PAGE = NS_PER_MISSED_PAGE / NS_PER_WARMED_PAGE;
+    private static final long PAGES_PER_TOUCHED_CUSTOM_PAGE = 10;
     /** A batch is assumed to dirty one page per this many bytes of log. */
     private static final long LOG_BYTES_PER_PAGE = 512;
 
@@ -25,6 +30,7 @@ final class ReplayEstimate {
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final long lastIndexAtStart;
+    private final long pagesPerTouchedPage;
 
     private volatile Mark covered;
     private Mark frozen;
@@ -38,6 +44,7 @@ final class ReplayEstimate {
         this.positions = positions;
         this.counts = counts;
         lastIndexAtStart = positions.appended.get();
+        pagesPerTouchedPage = storage.state().machine() instanceof KeyValueStateMachine ? PAGES_PER_TOUCHED_PAGE : PAGES_PER_TOUCHED_CUSTOM_PAGE;
         onRestored();
     }
 
@@ -46,22 +53,25 @@ final class ReplayEstimate {
         return Math.max(entries, logBytes / LOG_BYTES_PER_PAGE);
     }
 
-    /** Returns true while the node is replaying its log after a restart. */
+    /** Returns true while the node is replaying its log after a restart. Any thread may call this. */
     boolean isStarting() {
         return positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
     }
 
-    /**
-     * Returns true if the cache should be warmed. While a large state is replaying, that requires the replay to touch more than half of the pages,
-     * extrapolated from the entries so far.
-     */
+    /** Returns true if the cache should be warmed. During a replay, that would otherwise delay the reads of the pages that the replay needs. */
     boolean isWorthWarming() {
-        if (!isStarting() || counts.livePages.get() <= WARMED_PAGES_MAX) {
-            return true;
-        }
-        final long bytesPerEntry = logBytes() / Math.max(1, positions.applied.get() - covered.index);
-        final long entries = lastIndexAtStart - covered.index;
-        return touchedPages(entries, entries * bytesPerEntry) > counts.livePages.get() / 2;
+        return !isStarting() || touchesMuchOfState();
+    }
+
+    /**
+     * Returns true if the log after the newest snapshot touches so many pages that it is faster to read all of them in file order. The size of its
+     * entries is extrapolated from those applied so far. Any thread may call this.
+     */
+    boolean touchesMuchOfState() {
+        final Mark mark = covered;
+        final long bytesPerEntry = logBytes() / Math.max(1, positions.applied.get() - mark.index);
+        final long entries = Math.max(lastIndexAtStart, positions.committed.get()) - mark.index;
+        return touchedPages(entries, entries * bytesPerEntry) * pagesPerTouchedPage > mark.livePages;
     }
 
     /** Returns the bytes of log applied since the newest snapshot. Any thread may call this. */
@@ -127,8 +137,8 @@ final class ReplayEstimate {
     private long replayNs(final Mark mark, final long dirtyBytes) {
         final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
         final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - mark.livePages));
-        final long readNs = Math.min(
-            readPages * NS_PER_MISSED_PAGE, mark.livePages * (mark.livePages <= WARMED_PAGES_MAX ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
+        final boolean fitsCache = !storage.state().tables().arena().memory().exceedsCache();
+        final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE, mark.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
         return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
     }
 }

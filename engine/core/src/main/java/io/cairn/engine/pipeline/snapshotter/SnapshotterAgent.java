@@ -75,12 +75,14 @@ public final class SnapshotterAgent implements Agent {
     private final VolumeUpkeep volume;
     private final PlannedCompaction plannedCompaction;
     private final SnapshotSchedule schedule;
+    private final ReplayReadAhead readAhead;
     private final Plan plan;
     private final LogRelease release;
     private final Compaction compaction;
     private final LocalSnapshots local;
     private final StateRebuild rebuild;
     private final Pacer pause;
+    private final ReaderPriority readers;
     private final BackgroundPark park;
     private final Wakeup wakeup = new Wakeup(true);
 
@@ -145,6 +147,7 @@ public final class SnapshotterAgent implements Agent {
         release = new LogRelease(configuration, log, store, syncer, logNeededFrom);
         volume = new VolumeUpkeep(settings, storage, release, syncer, logNeededFrom, positions, statistics);
         schedule = new SnapshotSchedule(settings, storage, volume, positions, counts);
+        readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
         history = schedule.history;
         plan = schedule.plan;
         plannedCompaction = new PlannedCompaction(store, statistics);
@@ -153,6 +156,7 @@ public final class SnapshotterAgent implements Agent {
         compaction = new Compaction(storage, history, release);
         local = new LocalSnapshots(
             settings, storage, positions, syncer, applier, statistics, schedule, outcomes, release, compaction, this::onPublished);
+        readers = new ReaderPriority(nanoClock);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
@@ -262,7 +266,8 @@ public final class SnapshotterAgent implements Agent {
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && pause.allows(nowNs);
         final int released = mayRelease ? pause.charge(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
-        return work + released + outcomes.doWork(log.firstIndex()) + storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
+        return work + released + readAhead.doWork() + outcomes.doWork(log.firstIndex()) +
+            storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
     }
 
     private int step(final long nowNs) {
@@ -352,7 +357,14 @@ public final class SnapshotterAgent implements Agent {
             return 1;
         }
         final int reclaimed = isReceiving() || isClosing ? 0 : reclaim(nowNs);
-        return compacted + reclaimed + (isReceiving() || isClosing || !pause.allows(nowNs) ? 0 : pause.charge(nowNs, tidy(nowNs)));
+        readers.update(nowNs, storage.cache().missCount(), isUpkeepOptional());
+        final boolean mayTidy = !isReceiving() && !isClosing && pause.allows(nowNs) && readers.allows(nowNs);
+        return compacted + reclaimed + (mayTidy ? readers.charge(nowNs, pause.charge(nowNs, tidy(nowNs))) : 0);
+    }
+
+    /** Returns true if nobody waits for compaction or retention. A state that fits in the cache is excluded, because warming it ends its misses. */
+    private boolean isUpkeepOptional() {
+        return schedule.now.isIdle && !plan.isShortOfSpace && !compaction.isRunning() && storage.state().tables().arena().memory().exceedsCache();
     }
 
     private int reclaim(final long nowNs) {
@@ -417,6 +429,7 @@ public final class SnapshotterAgent implements Agent {
     public void onClose() {
         closed = true;
         try {
+            readAhead.close();
             scrubber.close();
             outcomes.close();
             CloseHelper.close(sleepWatch);
