@@ -43,13 +43,20 @@ public final class CairnCli {
 
     /**
      * Stops the running command on SIGINT or SIGTERM. The process exits with the signal's code, except that a command that runs until signalled exits
-     * with 0.
+     * with 0, or with 1 if it fails to stop.
      */
     private static void onSignal(final Console console) {
-        if (console.interruption().request() && !console.hasFailed()) {
-            if (console.interruption().isInOrder()) {
-                Runtime.getRuntime().halt(ExitCode.OK);
+        final Interruption interruption = console.interruption();
+        if (!interruption.request()) {
+            return;
+        }
+        if (interruption.isExpected()) {
+            if (!interruption.isOver()) {
+                say(console, "not stopped " + interruption.patienceSeconds() + " s after the signal: check whether a disk or a pipe hangs");
             }
+            Runtime.getRuntime().halt(console.hasFailed() ? ExitCode.SOFTWARE : ExitCode.OK);
+        }
+        if (!console.hasFailed()) {
             say(console, "interrupted");
         }
     }

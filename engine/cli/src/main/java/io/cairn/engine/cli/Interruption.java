@@ -17,6 +17,7 @@ final class Interruption {
     private final CountDownLatch requested = new CountDownLatch(1);
     private volatile boolean isHeld;
     private volatile boolean isExpected;
+    private volatile long patienceNs = PATIENCE_NS;
 
     /** Returns true if a signal has asked the command to stop. */
     boolean isRequested() {
@@ -41,14 +42,27 @@ final class Interruption {
         isHeld = value;
     }
 
-    /** Marks the command as one that runs until signalled, so that a clean stop counts as success. */
+    /** Marks the command as one that runs until signalled, so that a signal waits for it to finish, and a clean stop counts as success. */
     void expect() {
         isExpected = true;
     }
 
-    /** Returns true if the command was meant to run until signalled, and has finished. */
-    boolean isInOrder() {
-        return isExpected && over.getCount() == 0;
+    /** Gives the command more time to stop after a signal. */
+    void extend(final long byNs) {
+        patienceNs += Math.min(byNs, Long.MAX_VALUE - patienceNs);
+    }
+
+    /** Returns true if the command is meant to run until signalled. */
+    boolean isExpected() {
+        return isExpected;
+    }
+
+    boolean isOver() {
+        return over.getCount() == 0;
+    }
+
+    long patienceSeconds() {
+        return TimeUnit.NANOSECONDS.toSeconds(patienceNs);
     }
 
     /** Records that the command has finished, successfully or not. */
@@ -56,18 +70,18 @@ final class Interruption {
         over.countDown();
     }
 
-    /** Asks the command to stop, and waits up to ten seconds if it has work to finish. Returns false if the command had already finished. */
+    /** Asks the command to stop, and waits for a limited time if it has work to finish. Returns false if the command had already finished. */
     boolean request() {
-        if (over.getCount() == 0) {
+        if (isOver()) {
             return false;
         }
         requested.countDown();
         final long startNs = System.nanoTime();
         try {
             boolean isOver = false;
-            while (!isOver && System.nanoTime() - startNs < PATIENCE_NS) {
+            while (!isOver && System.nanoTime() - startNs < patienceNs) {
                 // Read the flag before waiting, so that a command that has just released its hold gets one more interval to finish.
-                final boolean wasHeld = isHeld;
+                final boolean wasHeld = isHeld || isExpected;
                 isOver = over.await(LOOK_MS, TimeUnit.MILLISECONDS) || !wasHeld;
             }
         } catch (final InterruptedException ex) {

@@ -17,6 +17,7 @@ import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,8 @@ final class NodeCommand implements Runnable {
             "machine-name"));
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LOCAL_PORTS = 10;
+    private static final String NAME_TTL = "networkaddress.cache.ttl";
+    private static final String NAME_TTL_FALLBACK = "sun.net.inetaddr.ttl";
     private static final String LOOPBACK = "127.0.0.1:";
 
     @ParentCommand
@@ -100,6 +103,7 @@ final class NodeCommand implements Runnable {
 
     @Override
     public void run() {
+        shortenNameCache();
         if (configuration.file != null) {
             readFile();
         }
@@ -119,6 +123,16 @@ final class NodeCommand implements Runnable {
             runMember();
         } else {
             runLocalCluster();
+        }
+    }
+
+    /**
+     * Lets a member find a peer that has moved within seconds, unless the user has configured the JVM's cache of names. The engine has its own cache,
+     * and looks a name up again only while its member is unreachable. This must run before the first lookup.
+     */
+    private static void shortenNameCache() {
+        if (Security.getProperty(NAME_TTL) == null && System.getProperty(NAME_TTL_FALLBACK) == null) {
+            Security.setProperty(NAME_TTL, "1");
         }
     }
 
@@ -260,8 +274,10 @@ final class NodeCommand implements Runnable {
 
         private void add(final StorageEngine engine) {
             engines.add(engine);
-            console.interruption().hold(true);
             console.interruption().expect();
+            // Members close one after another. Each may finish a membership change, transfer leadership, and write a last snapshot.
+            console.interruption().extend(engine.configuration().durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT));
+            console.interruption().extend(2 * engine.configuration().durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX));
         }
 
         private void untilInterrupted() {
@@ -277,11 +293,7 @@ final class NodeCommand implements Runnable {
 
         @Override
         public void close() {
-            try {
-                CloseHelper.closeAll(engines);
-            } finally {
-                console.interruption().hold(false);
-            }
+            CloseHelper.closeAll(engines);
         }
     }
 }

@@ -94,11 +94,8 @@ final class WatchCommand implements Runnable {
         }
         final Interruption interruption = root.console().interruption();
         interruption.expect();
-        interruption.hold(true);
         try (CairnClient client = CairnClient.connect(connection.context(cluster)); KeyValueStore store = client.keyValueStore()) {
             watch(client, store, interruption);
-        } finally {
-            interruption.hold(false);
         }
     }
 
