@@ -235,6 +235,11 @@ final class HandDrivenCluster implements AutoCloseable {
         network.advertise(id, level);
     }
 
+    /** The member's messages are lost, or arrive again. */
+    void mute(final int id, final boolean isMuted) {
+        network.mute(id, isMuted);
+    }
+
     void driveFor(final long durationMs) {
         final long endMs = timeMs + durationMs;
         driveUntil("time passes", () -> timeMs >= endMs);

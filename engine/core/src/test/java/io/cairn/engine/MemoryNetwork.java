@@ -29,6 +29,7 @@ final class MemoryNetwork {
     private final boolean introduces;
     private final Map<Integer, Integer> featureLevels = new HashMap<>();
     private long cut;
+    private long muted;
     private int recordBytesMax = Integer.MAX_VALUE;
 
     /** Members are what their list says. */
@@ -74,13 +75,22 @@ final class MemoryNetwork {
         cut = isCut ? cut | 1L << id : cut & ~(1L << id);
     }
 
+    /** Nothing comes from a member, which still receives, or everything does again. */
+    void mute(final int id, final boolean isMuted) {
+        muted = isMuted ? muted | 1L << id : muted & ~(1L << id);
+    }
+
+    private boolean connects(final int from, final int to) {
+        return (cut & (1L << from | 1L << to)) == 0 && (muted & 1L << from) == 0 && links[to] != null;
+    }
+
     /** What is longer is not carried: whoever sends it all the same meets an exception, as over Aeron. */
     void recordBytesMax(final int bytes) {
         recordBytesMax = bytes;
     }
 
     private boolean offer(final Queue<byte[]>[] queues, final int from, final int to, final byte[] bytes) {
-        return (cut & (1L << from | 1L << to)) == 0 && links[to] != null && queues[to].size() < CAPACITY && queues[to].add(bytes);
+        return connects(from, to) && queues[to].size() < CAPACITY && queues[to].add(bytes);
     }
 
     private final class Link implements Transport, TransferChannel {
@@ -103,7 +113,7 @@ final class MemoryNetwork {
 
         @Override
         public boolean send(final Hello out) {
-            if ((cut & (1L << self | 1L << out.to)) == 0 && links[out.to] != null && introductions[out.to].size() < CAPACITY) {
+            if (connects(self, out.to) && introductions[out.to].size() < CAPACITY) {
                 final Hello copy = new Hello();
                 copy.from = out.from;
                 copy.to = out.to;
@@ -113,6 +123,7 @@ final class MemoryNetwork {
                 copy.listHash = out.listHash;
                 copy.featureLevel = featureLevels.getOrDefault(self, out.featureLevel);
                 copy.endpoint = out.endpoint;
+                copy.isUnheard = (muted & 1L << out.to) != 0;
                 if (copy.featureLevel >= FeatureLevel.RULES) {
                     copy.machine.set(out.machine);
                 }

@@ -37,9 +37,13 @@ final class SickMemberClusterTest {
     }
 
     private static String remove(final HandDrivenCluster cluster, final int id, final boolean isForced) {
+        return change(cluster, new PendingChange.Edit(MemberChange.REMOVE, id, ""), isForced);
+    }
+
+    private static String change(final HandDrivenCluster cluster, final PendingChange.Edit edit, final boolean isForced) {
         final String[] answer = new String[1];
         cluster.member(cluster.leader()).control().change(new PendingChange(
-            List.of(new PendingChange.Edit(MemberChange.REMOVE, id, "")),
+            List.of(edit),
             isForced,
             (text, code) -> answer[0] = code == Proposal.ACCEPTED ? "accepted" : text));
         cluster.driveUntil("the change is answered", () -> answer[0] != null);
@@ -103,6 +107,54 @@ final class SickMemberClusterTest {
             cluster.driveUntil("member 1 has left", () -> !cluster.status(2).configuration().membership().isMember(1) && cluster.leader() != 1);
             cluster.awaitSettled();
             assertEquals("accepted", remove(cluster, 2, false));
+        }
+    }
+
+    @Test
+    void shouldReportAndAbandonAChangeThatHasNoMajority() {
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3)) {
+            launchAll(cluster);
+            cluster.stop(2);
+            assertEquals("accepted", remove(cluster, 1, true));
+            cluster.driveUntil("the leader reports it", () -> condition(cluster, 0) == MemberCondition.CHANGE_BLOCKED);
+            assertTrue(cluster.status(0).notice().contains("cairn cluster abandon"), cluster.status(0).notice());
+
+            assertEquals("accepted", change(cluster, new PendingChange.Edit(MemberChange.ABANDON, 0, ""), false));
+            cluster.put(1);
+            assertEquals("voters=[0, 1, 2]", cluster.status(1).configuration().membership().toString());
+            assertEquals(MemberCondition.READY, condition(cluster, 0));
+        }
+    }
+
+    @Test
+    void shouldNotBeReadyWhileTheLeaderDoesNotHearIt() {
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3)) {
+            launchAll(cluster);
+            cluster.mute(2, true);
+            cluster.driveUntil("member 2 notices", () -> condition(cluster, 2) == MemberCondition.NOT_HEARD_BY_LEADER);
+            assertEquals(MemberCondition.NOT_HEARD_BY_LEADER.text(), cluster.status(2).notice());
+
+            cluster.mute(2, false);
+            cluster.driveUntil("it is ready", () -> condition(cluster, 2) == MemberCondition.READY);
+        }
+    }
+
+    @Test
+    void shouldReadmitAMemberWhileAForcedAdditionWaits() {
+        try (SimulatedStorageIo empty = new SimulatedStorageIo(1); HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 4)) {
+            launchAll(cluster);
+            assertEquals("accepted", change(cluster, new PendingChange.Edit(MemberChange.ADD, 3, "127.0.0.1:20030"), true));
+            cluster.stop(2);
+            cluster.disk(2, empty);
+            cluster.launch(2);
+            cluster.driveUntil("member 2 votes again", () -> condition(cluster, 2) == MemberCondition.READY);
+            assertEquals("voters=[0, 1, 2] learners=[3] target=[0, 1, 2, 3]", cluster.status(2).configuration().membership().toString());
+
+            cluster.stop(0);
+            cluster.put(1);
+            cluster.launch(3);
+            cluster.awaitSettled();
+            assertEquals("voters=[0, 1, 2, 3]", cluster.status(cluster.leader()).configuration().membership().toString());
         }
     }
 

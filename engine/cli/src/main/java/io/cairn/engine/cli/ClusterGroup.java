@@ -155,6 +155,11 @@ final class ClusterGroup {
         change(edits, force);
     }
 
+    @Command(name = "abandon", description = "Gives up a change that cannot finish: the voters stay, and new members remain as learners.")
+    void abandon() {
+        change(List.of(new AdminRequest.Edit(MemberChange.ABANDON, 0, "")), false);
+    }
+
     private List<AdminRequest.Edit> edits(final int action, final List<String> members) {
         final List<AdminRequest.Edit> edits = new ArrayList<>();
         try {
@@ -178,7 +183,8 @@ final class ClusterGroup {
             final Predicate<ClusterConsole.View> done = view -> view.leader() != null && isDone(view.leader().status().configuration(), edits);
             final ClusterConsole.View view = console.await(done);
             if (view == null) {
-                throw new CliFailure("the change is still in progress after the timeout: cairn cluster status shows its progress");
+                throw new CliFailure("the change is still in progress after the timeout: cairn cluster status shows its progress, and " +
+                    "cairn cluster abandon gives it up");
             }
             final Membership membership = view.leader().status().configuration().membership();
             if (root.isJson()) {
@@ -206,6 +212,7 @@ final class ClusterGroup {
         return edits.stream().allMatch(edit -> switch (edit.action()) {
             case MemberChange.REMOVE -> !membership.isMember(edit.id());
             case MemberChange.ADD_LEARNER -> membership.isMember(edit.id());
+            case MemberChange.ABANDON -> true;
             default -> membership.isVoter(edit.id());
         });
     }

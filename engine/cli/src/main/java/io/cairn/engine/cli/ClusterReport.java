@@ -165,13 +165,22 @@ final class ClusterReport {
         return text.toString();
     }
 
+    private static String pendingChange(final Membership membership) {
+        if (membership.isStaging()) {
+            return "a change waits until members " + Membership.text(membership.target() & ~membership.voters()) +
+                " have caught up and stored it: 'cairn cluster abandon' gives it up\n";
+        }
+        return membership.isJoint() ? "a change waits until majorities of both " + Membership.text(membership.voters()) + " and " +
+            Membership.text(membership.outgoing()) + " have stored it\n" : "";
+    }
+
     private static String remarks(final ClusterConsole.View view) {
         final StringBuilder text = new StringBuilder();
         final ClusterConfiguration configuration = view.configuration();
         if (configuration != null) {
             final Membership membership = configuration.membership();
             text.append("cluster ").append(configuration.clusterId() == 0 ? "not founded" : Long.toHexString(configuration.clusterId()))
-                .append(": ").append(membership).append('\n');
+                .append(": ").append(membership).append('\n').append(pendingChange(membership));
         }
         differingSettings(view).forEach((name, values) -> text.append(difference(name, values)));
         for (final ClusterConsole.Found member : view.members()) {

@@ -125,6 +125,7 @@ final class BadInputTest {
         cluster("member 7 is not in the cluster", "cluster", "remove", "7");
         cluster("member 7 is not in the cluster", "cluster", "promote", "7");
         cluster("member 1 votes already", "cluster", "promote", "1");
+        cluster("no change is pending", "cluster", "abandon");
         cluster("member 7 is not one, or does not answer", "cluster", "transfer", "7");
         refused(2, "'32' is not a valid member id", "cluster", "add", "32=" + at(90), "--cluster", cluster);
         refused(2, "'3' is not a valid member: write N=HOST:PORT", "cluster", "add", "3", "--cluster", cluster);

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -163,6 +164,26 @@ class NodeProcessTest {
     }
 
     @Test
+    void shouldGiveASignalledMemberTheTimeOfItsLastSnapshot() {
+        choosePorts(1);
+        final Console console = new Console(new ByteArrayInputStream(new byte[0]), new ByteArrayOutputStream(), new ByteArrayOutputStream(), false);
+        final CompletableFuture<Integer> code = CompletableFuture.supplyAsync(() -> {
+            try {
+                return CairnCli.run(console, "node", "--id", "0", "--members", list(1), "--data-dir", directory(0).toString(), "--profile", "small",
+                    "--set", "snapshot.close.timeout=100s");
+            } finally {
+                console.interruption().over();
+            }
+        }, task -> new Thread(task, "node").start());
+        await("the member runs", () -> console.interruption().isExpected() || code.isDone());
+
+        assertTrue(console.interruption().request());
+        assertTrue(console.interruption().isOver());
+        assertEquals(0, code.join());
+        assertTrue(console.interruption().patienceSeconds() > 100);
+    }
+
+    @Test
     void shouldDoWhatAnOperatorDoes() throws IOException, InterruptedException {
         choosePorts(4);
         for (int id = 0; id < 3; id++) {
@@ -201,6 +222,9 @@ class NodeProcessTest {
         final Answer absent = cairn("cluster", "add", "3=" + endpoints.get(3), "--cluster", cluster());
         assertEquals(1, absent.code());
         assertTrue(absent.err().matches("cairn: member 3 does not answer at [^\\n]*\\n"), absent.err());
+        assertEquals(1, cairn("cluster", "add", "3=" + endpoints.get(3), "--force", "--cluster", cluster(), "--timeout", "1s").code());
+        await("the status names the change", () -> cairn("cluster", "status", "--cluster", cluster()).out().contains("waits until members [3]"));
+        assertEquals("OK voters=[0, 1, 2]\n", cairn("cluster", "abandon", "--cluster", cluster()).out());
         start(3, 4);
         awaitReady(3);
         final Answer added = cairn("cluster", "add", "3=" + endpoints.get(3), "--learner", "--cluster", cluster(), "--timeout", "100s");

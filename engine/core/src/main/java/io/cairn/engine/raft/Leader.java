@@ -3,6 +3,11 @@ package io.cairn.engine.raft;
 /**
  * The leader's part of Raft: log replication (dissertation §3.5, pipelined as in §10.2.1), the commit rule (§3.6.2), CheckQuorum (§6.2), leadership
  * transfer (§3.10) and membership changes (chapter 4).
+ *
+ * <p><b>Withdrawing a change.</b> If the new voters cannot commit an entry that this leader appended, it may append a second entry that restores the
+ * old voters. Every quorum of the first entry overlaps every majority of the old voters, so whichever of the three configurations a later leader has,
+ * it has all committed entries. It changes the membership further only after committing an entry of its own term, which bars members with the second
+ * entry from being elected. An entry of an earlier leader cannot be withdrawn: that leader may already have left joint consensus.
  */
 final class Leader {
     private static final int PREFER_INTERVAL = 10;
@@ -15,6 +20,7 @@ final class Leader {
     private final long[] match = new long[Membership.MEMBERS_MAX];
     /** The time of the last AppendEntries response from each member, by member id. */
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final Promotions promotions;
 
     private long termStartIndex;
     private boolean noOpDue;
@@ -22,6 +28,10 @@ final class Leader {
     private int transferee = RaftState.NONE;
     private long transferUntilNs;
     private Membership requested;
+    /** True if {@code requested} withdraws the latest configuration entry, and so does not wait for it to commit. */
+    private boolean isWithdrawal;
+    /** The membership before the latest configuration entry, if that entry may be withdrawn until it commits; otherwise null. */
+    private Membership previous;
     private long preferAtNs;
     /** Bit mask of the members whose latest acknowledgement in this term reported a full volume. */
     private long fullPeers;
@@ -30,6 +40,7 @@ final class Leader {
         this.state = state;
         this.outbox = outbox;
         this.reads = reads;
+        promotions = new Promotions(state, peers);
         for (int i = 0; i < peers.length; i++) {
             peers[i] = new PeerProgress(state.settings.inFlightMessagesMax(), state.settings.inFlightBytesMax());
         }
@@ -45,6 +56,8 @@ final class Leader {
         termStartIndex = Long.MAX_VALUE;
         transferee = RaftState.NONE;
         requested = null;
+        previous = null;
+        promotions.begin();
         preferAtNs = state.nowNs + state.settings.electionTimeoutMaxNs();
         heartbeatAtNs = state.nowNs + state.settings.heartbeatNs();
         for (int id = 0; id < peers.length; id++) {
@@ -109,7 +122,13 @@ final class Leader {
             peers[id].reset(state.lastIndex, state.nowNs);
         }
         match[state.selfId] = state.heldIndex;
+        final boolean wasWithdrawal = requested != null && isWithdrawal;
+        final boolean changesVoters = state.membership.isJoint() || state.membership.voters() != before.voters();
+        // A voter that is being readmitted has lost entries, so its vote cannot be restored.
+        final boolean keepsOldVoters = (before.voters() & ~before.sameMembers(state.membership)) == 0;
+        previous = changesVoters && keepsOldVoters && !before.isJoint() && !wasWithdrawal ? before : null;
         requested = null;
+        promotions.onConfiguration(before);
         reads.onConfiguration(changed & ~(1L << state.selfId));
     }
 
@@ -194,6 +213,9 @@ final class Leader {
         }
         peer.isUnfit = message.isUnfit;
         fullPeers = message.isVolumeFull ? fullPeers | 1L << message.from : fullPeers & ~(1L << message.from);
+        if (peer.match < state.configurationIndex) {
+            peer.configurationStoredNs = state.nowNs;
+        }
         peer.acknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
             // The log contains all entries that the peer still lacks, so it no longer needs a snapshot, regardless of how it caught up.
@@ -331,6 +353,9 @@ final class Leader {
 
     /** Returns the next configuration that the leader must append to advance a membership change, or null if none is due. */
     Membership configurationDue() {
+        if (requested != null && isWithdrawal) {
+            return requested;
+        }
         if (state.configurationIndex > state.commitIndex || !isTermCommitted()) {
             return null;
         }
@@ -340,16 +365,28 @@ final class Leader {
         if (requested != null) {
             return requested;
         }
-        return state.membership.isStaging() && isEveryTargetCaughtUp() ? state.membership.enterJoint() : null;
+        return state.membership.isStaging() ? promotions.next(state.configurationIndex > termStartIndex) : null;
     }
 
-    private boolean isEveryTargetCaughtUp() {
-        for (long rest = state.membership.target() & ~state.membership.voters(); rest != 0; rest &= rest - 1) {
-            if (!peers[Long.numberOfTrailingZeros(rest)].caughtUp) {
-                return false;
-            }
+    /** Returns true while the latest configuration entry is uncommitted and this leader may withdraw it. */
+    boolean mayWithdraw() {
+        return previous != null && state.configurationIndex > state.commitIndex;
+    }
+
+    /** Returns the uncommitted change as a staging membership with the old voters. Call only while {@link #mayWithdraw} is true. */
+    Membership withdrawn() {
+        return state.membership.staged(previous.voters());
+    }
+
+    /** Replaces the uncommitted change with a membership that has the old voters. */
+    int withdraw(final Membership next) {
+        if (!mayWithdraw() || requested != null || next.isJoint() || next.voters() != previous.voters()) {
+            return Proposal.CHANGE_PENDING;
         }
-        return true;
+        RaftState.check((next.voters() & ~next.sameMembers(previous)) == 0, "a withdrawal changes the incarnation of a voter");
+        requested = next;
+        isWithdrawal = true;
+        return Proposal.ACCEPTED;
     }
 
     /**
@@ -358,10 +395,7 @@ final class Leader {
      */
     int propose(final long voters, final long learners) {
         final int verdict = mayChange();
-        if (verdict == Proposal.ACCEPTED) {
-            requested = state.membership.change(voters, learners);
-        }
-        return verdict;
+        return verdict == Proposal.ACCEPTED ? propose(state.membership.change(voters, learners)) : verdict;
     }
 
     /** Proposes a membership that is one step away from the current one, under the same conditions as {@link #propose(long, long)}. */
@@ -369,6 +403,7 @@ final class Leader {
         final int verdict = mayChange();
         if (verdict == Proposal.ACCEPTED) {
             requested = next;
+            isWithdrawal = false;
         }
         return verdict;
     }
@@ -477,9 +512,16 @@ final class Leader {
         return Proposal.ACCEPTED;
     }
 
-    /** CheckQuorum (§6.2): returns true if a quorum, counting this member, has responded within the maximum election timeout. */
+    /**
+     * CheckQuorum (§6.2): returns true if a quorum, counting this member, has responded within the maximum election timeout. While a change can be
+     * withdrawn, the old voters suffice: without the new ones no other leader could be elected, and only this one can withdraw it.
+     */
     boolean checkQuorum() {
         heardNs[state.selfId] = state.nowNs;
-        return state.nowNs - state.quorum.reached(state.membership, heardNs) <= state.settings.electionTimeoutMaxNs();
+        return hasQuorum(state.membership) || mayWithdraw() && hasQuorum(previous);
+    }
+
+    private boolean hasQuorum(final Membership membership) {
+        return state.nowNs - state.quorum.reached(membership, heardNs) <= state.settings.electionTimeoutMaxNs();
     }
 }

@@ -15,7 +15,9 @@ public enum MemberCondition {
         "other can"),
     LOG_FULL("the disk of the log is full: free some space; this member leads only if no other can (if the disk has room, see the error log)"),
     SNAPSHOTS_FAILING("snapshots cannot be written: free some space on their disk, or see the error log; this member leads only if no other can"),
-    UNRESPONSIVE("the thread that runs Raft has been blocked for seconds: check the disks and the state machine");
+    UNRESPONSIVE("the thread that runs Raft has been blocked for seconds: check the disks and the state machine"),
+    CHANGE_BLOCKED("nothing commits, because a membership change has no working majority: repair its voters, or run 'cairn cluster abandon'"),
+    NOT_HEARD_BY_LEADER("the leader reaches this member, but receives nothing from it: check the network, and how the leader's name resolves here");
 
     private final String text;
 

@@ -16,6 +16,8 @@ import java.util.Arrays;
  *    └─ joint {voters', outgoing = voters}                decisions need both majorities
  *         └─ stable {voters', learners'}                  appended by the leader once the joint entry is committed
  * </pre>
+ *
+ * <p>While a change is staged, single members can gain or lose their vote ({@link #withVoter}), and the change stays pending.
  */
 public final class Membership {
     /** The maximum number of members; ids range from 0 to this value − 1. More voters would only add messages to every round. */
@@ -128,6 +130,22 @@ public final class Membership {
             return new Membership(newVoters, voters, newLearners, 0, 0, incarnations);
         }
         return new Membership(voters, 0, (newVoters | newLearners | learners) & ~voters, newVoters, newLearners, incarnations);
+    }
+
+    /**
+     * Returns this staging membership with one learner made a voter, or one voter made a learner. The step needs no joint consensus, because every
+     * majority before it overlaps every majority after it (§4.1).
+     */
+    public Membership withVoter(final int id, final boolean votes) {
+        final long bit = 1L << id;
+        return new Membership(
+            votes ? voters | bit : voters & ~bit, 0, votes ? learners & ~bit : learners | bit, target, targetLearners, incarnations);
+    }
+
+    /** Returns the same change, staged: {@code oldVoters} vote, and all other members are learners. This membership is staging or joint. */
+    Membership staged(final long oldVoters) {
+        return new Membership(
+            oldVoters, 0, members() & ~oldVoters, isJoint() ? voters : target, isJoint() ? learners : targetLearners, incarnations);
     }
 
     /** Returns the joint membership that follows staging, once all new voters have caught up. */

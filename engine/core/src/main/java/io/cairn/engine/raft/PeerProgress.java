@@ -39,6 +39,8 @@ public final class PeerProgress {
     long roundTarget;
     long roundStartNs;
     boolean caughtUp;
+    /** When the peer first acknowledged the latest configuration entry. Meaningful only if its match index has reached that entry. */
+    long configurationStoredNs;
     /** True if the peer's latest acknowledgement reported that it should not become leader. */
     boolean isUnfit;
     int rounds;

@@ -329,6 +329,24 @@ public final class RaftCore {
         return state.isLeader() && !leader.isTransferring() ? leader.propose(next) : Proposal.NOT_LEADER;
     }
 
+    /** Returns true while this leader's last change of the voters is uncommitted, and it can still {@link #withdraw} it. */
+    public boolean mayWithdraw() {
+        return state.isLeader() && leader.mayWithdraw();
+    }
+
+    /** Returns the uncommitted change as a staging membership with the old voters. Call only while {@link #mayWithdraw} is true. */
+    public Membership withdrawn() {
+        return leader.withdrawn();
+    }
+
+    /**
+     * Replaces the uncommitted change with {@code next}, a change of {@link #withdrawn()} that keeps its voters. Returns a {@link Proposal}
+     * constant.
+     */
+    public int withdraw(final Membership next) {
+        return state.isLeader() && !leader.isTransferring() ? leader.withdraw(next) : Proposal.NOT_LEADER;
+    }
+
     /** Returns the configuration that the leader must append to its log now, or null if none is due. */
     public Membership configurationDue() {
         return state.isLeader() ? leader.configurationDue() : null;

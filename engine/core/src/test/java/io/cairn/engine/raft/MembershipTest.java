@@ -168,6 +168,86 @@ final class MembershipTest {
         assertEquals(Membership.of(0, 1, 2), leader.core.membership());
     }
 
+    /** Returns a cluster of the voter 0 and an idle learner 1 that has caught up. */
+    private static Cluster withLearner() {
+        final Cluster cluster = Cluster.of(1);
+        cluster.elect(0);
+        cluster.add(1, Membership.of(0));
+        assertEquals(Proposal.ACCEPTED, cluster.member(0).core.proposeChange(0b01, 0b10));
+        cluster.run(300);
+        return cluster;
+    }
+
+    @Test
+    void shouldPromoteALearnerOnlyOnceItHasStoredTheChange() {
+        final Cluster cluster = withLearner();
+        final Member leader = cluster.member(0);
+        cluster.member(1).forcesAtOnce = false;
+        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b11, NO_LEARNERS));
+        cluster.run(3_000);
+        assertFalse(leader.core.membership().isVoter(1));
+        assertEquals(leader.propose(1), leader.core.commitIndex());
+
+        cluster.member(1).forcesAtOnce = true;
+        cluster.run(300);
+        assertEquals(Membership.of(0, 1), leader.core.membership());
+    }
+
+    @Test
+    void shouldAskForNewProofWhenALearnerStoredTheChangeLongAgo() {
+        final Cluster cluster = withLearner();
+        final Member leader = cluster.member(0);
+        cluster.add(2, Membership.of(0));
+        cluster.isolate(2);
+        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b111, NO_LEARNERS));
+        cluster.run(500);
+        cluster.member(1).forcesAtOnce = false;
+        cluster.heal();
+        cluster.run(500);
+        assertEquals(0b001, leader.core.membership().voters());
+
+        cluster.run(2_000);
+        assertEquals(0b101, leader.core.membership().voters(), "the healthy one does not wait for ever");
+        cluster.member(1).forcesAtOnce = true;
+        cluster.run(300);
+        assertEquals(Membership.of(0, 1, 2), leader.core.membership());
+    }
+
+    @Test
+    void shouldWithdrawAJointChangeThatTheNewVotersCannotCommit() {
+        final Cluster cluster = withLearner();
+        final Member leader = cluster.member(0);
+        cluster.lost = packet -> leader.core.membership().isJoint();
+        leader.core.proposeChange(0b11, NO_LEARNERS);
+        cluster.run(1_000);
+        final long blocked = leader.propose(1);
+        assertTrue(leader.core.commitIndex() < blocked, "it leads on, and commits nothing");
+        assertEquals(Proposal.CHANGE_PENDING, leader.core.withdraw(Membership.of(1)), "only the old voters can be restored");
+
+        assertEquals(Proposal.ACCEPTED, leader.core.withdraw(leader.core.withdrawn().change(0b01, 0b10)));
+        cluster.run(100);
+        assertTrue(leader.core.commitIndex() > blocked);
+        assertFalse(leader.core.mayWithdraw());
+        assertEquals(Role.LEARNER, cluster.member(1).core.role());
+    }
+
+    /** The earlier leader may have committed the joint entry and logged the new voters, who would then not need the old ones. */
+    @Test
+    void shouldNotWithdrawTheChangeOfAnEarlierLeader() {
+        final Cluster cluster = Cluster.of(3);
+        final Member old = cluster.elect(0);
+        cluster.lost = packet -> packet.message().type == Message.APPEND_RESPONSE;
+        old.core.proposeChange(0b110, NO_LEARNERS);
+        cluster.exchange();
+        assertTrue(old.core.mayWithdraw());
+        old.crash(99);
+
+        final Member fresh = cluster.elect(1);
+        assertTrue(fresh.core.membership().isJoint());
+        assertFalse(fresh.core.mayWithdraw());
+        assertEquals(Proposal.CHANGE_PENDING, fresh.core.withdraw(Membership.of(0, 1, 2)));
+    }
+
     @Test
     void shouldKeepALearnerALearner() {
         final Cluster cluster = Cluster.of(3);

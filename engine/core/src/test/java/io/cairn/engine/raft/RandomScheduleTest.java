@@ -223,7 +223,10 @@ final class RandomScheduleTest {
 
         private void changeMembers() {
             final Member leader = cluster.leader();
-            if (leader != null) {
+            if (leader != null && leader.core.mayWithdraw()) {
+                final Membership staged = leader.core.withdrawn();
+                leader.core.withdraw(random.nextBoolean() ? staged : staged.change(staged.voters(), staged.learners()));
+            } else if (leader != null) {
                 final long voters = 1 + random.nextInt((1 << MEMBERS) - 1);
                 final long learners = random.nextInt(1 << MEMBERS) & ~voters;
                 if (!leader.core.membership().isJoint() && !(cluster.member(victim).isDamaged() && isIndispensable(voters))) {

@@ -210,13 +210,24 @@ final class ClusterInvariants {
                 holding |= 1L << other;
             }
         }
-        // The old configuration may have committed this entry in the same step that appended the joint configuration. Then only the old voters count.
+        // The old configuration may have committed this entry in the same step that appended the new one. Then only the old voters count.
         final WriteAheadLog log = EngineAccess.log(engine(id));
-        final boolean isYoung = membership.isJoint() && log.configurationAtOrBelow(log.lastIndex()) > index;
-        if (!isYoung && isLess(holding, membership.voters()) || membership.isJoint() && isLess(holding, membership.outgoing())) {
+        final boolean isYoung = log.configurationAtOrBelow(log.lastIndex()) > index;
+        final boolean isHeldByOldVoters = isYoung && (membership.isJoint() || isHeldBeforeSingleChange(holding, membership));
+        if (!isHeldByOldVoters && isLess(holding, membership.voters()) || membership.isJoint() && isLess(holding, membership.outgoing())) {
             throw new AssertionError("durability: member " + id + " leads term " + status.term() + " and commits entry " + index +
                 ", which of " + membership + " only " + Long.toBinaryString(holding) + " (mask) hold");
         }
+    }
+
+    /** Returns true if a majority holds the entry among voters that differ from the membership's in one member, as they do before a single step. */
+    private static boolean isHeldBeforeSingleChange(final long holding, final Membership membership) {
+        for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
+            if (!isLess(holding, membership.voters() ^ Long.lowestOneBit(rest))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean isLess(final long holding, final long voters) {

@@ -57,6 +57,7 @@ final class Coverage {
         MEMBER_ADDED,
         MEMBER_REMOVED,
         MEMBER_PROMOTED,
+        CHANGE_ABANDONED,
         QUORUM_ALONE_HEALED,
         ELECTION_WON,
         TWO_LEADERS,
@@ -160,6 +161,8 @@ final class Coverage {
         PROGRESS_BESIDE_A_FULL_SNAPSHOT_DISK,
         SICK_LEADER_REPLACED,
         WATCH_LEFT_A_SICK_MEMBER,
+        SICK_LEARNER_NOT_PROMOTED,
+        BLOCKED_CHANGE_ABANDONED,
         MACHINE_UPGRADED,
         LEFT_TO_A_PERSON,
         HEALED
@@ -168,7 +171,7 @@ final class Coverage {
     /** Possible consequences of faults. They are counted, but a campaign is not required to reach them. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
         Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
-        Event.RESTART_NEEDED_AFTER_ERRORS, Event.VOLUME_ENLARGED);
+        Event.RESTART_NEEDED_AFTER_ERRORS, Event.BLOCKED_CHANGE_ABANDONED, Event.VOLUME_ENLARGED);
 
     private final long[] counts = new long[Event.values().length];
     private final Map<Event, Long> runs = new EnumMap<>(Event.class);

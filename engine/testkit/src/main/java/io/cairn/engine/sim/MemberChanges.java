@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Simulates an operator who adds, removes and promotes members, transfers leadership, and requests snapshots. Single-threaded. */
+/** Simulates an operator who changes members, abandons such changes, transfers leadership, and requests snapshots. Single-threaded. */
 final class MemberChanges {
     private final List<SimulatedMember> members;
     private final FaultMix mix;
@@ -57,7 +57,9 @@ final class MemberChanges {
     private String edit(final int leader, final MemberControl control, final int all) {
         final Membership membership = control.status().configuration().membership();
         final List<PendingChange.Edit> edits = new ArrayList<>();
-        if (mix.isChanging() && random.nextBoolean()) {
+        if ((membership.isJoint() || membership.isStaging()) && random.nextInt(3) == 0) {
+            edits.add(new PendingChange.Edit(MemberChange.ABANDON, 0, ""));
+        } else if (mix.isChanging() && random.nextBoolean()) {
             exchange(leader, membership, all, edits);
         } else {
             // Unless isChanging is set, change only spares: removing healthy members could make those with damaged disks a majority.
@@ -112,6 +114,7 @@ final class MemberChanges {
     private void count(final PendingChange.Edit edit) {
         coverage.add(switch (edit.action()) {
             case MemberChange.REMOVE -> Coverage.Event.MEMBER_REMOVED;
+            case MemberChange.ABANDON -> Coverage.Event.CHANGE_ABANDONED;
             case MemberChange.PROMOTE -> Coverage.Event.MEMBER_PROMOTED;
             case MemberChange.ADD_LEARNER -> Coverage.Event.LEARNER_ADDED;
             default -> Coverage.Event.MEMBER_ADDED;

@@ -97,6 +97,10 @@ final class Simulation implements FeatureScenario.Host {
             clients.forEach(SimulatedClient::resume);
             isSettled = checks.runUntilSettled();
         }
+        if (isSettled && cluster.mix.variant().isSickDisk() && new SickLearner(shared, cluster).check()) {
+            clients.forEach(SimulatedClient::resume);
+            isSettled = checks.runUntilSettled();
+        }
         if (isSettled) {
             checks.verify();
         } else {

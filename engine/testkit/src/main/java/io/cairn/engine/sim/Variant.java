@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
  * @param settings the seed of the {@link DrawnSettings}; 0 for fixed settings.
  * @param passingErrorMeanNs the mean time between periods of {@link PassingErrors}; 0 for none.
  * @param isLostPages whether, under {@code os} and {@code interval}, a member loses unsynced writes without a reboot.
- * @param isSickDisk whether disks hang during the faults and {@link SickMinority} runs afterwards.
+ * @param isSickDisk whether disks hang during the faults and {@link SickMinority} and {@link SickLearner} run afterwards.
  * @param isUpgrade whether the cluster runs a rolling upgrade of a custom machine ({@link UpgradeUnderTest}).
  * @param isPermanentKeys whether basic clients and floods write keys without a time to live. Only then can puts use the write buffer.
  * @param volume each member's disk capacity in bytes, which a {@link VolumeFiller} fills; 0 for no limit. See {@link #hasVolume}.

@@ -11,11 +11,15 @@ public final class MemberChange {
     public static final int REMOVE = 3;
     /** Promotes a learner to a voter. */
     public static final int PROMOTE = 4;
+    /** Gives up the pending change. It refers to no member. */
+    public static final int ABANDON = 5;
+    public static final String UNDER_WAY = "another change is under way: try again when it is done, or give it up with 'cairn cluster abandon'";
 
     private final Membership before;
     private Membership named;
     private long voters;
     private long learners;
+    private boolean abandons;
 
     /** @param before the current membership. If it is staging a change, the edits apply to the target of that change. */
     public MemberChange(final Membership before) {
@@ -28,7 +32,7 @@ public final class MemberChange {
     /**
      * Applies one edit to the change.
      *
-     * @param action {@link #ADD}, {@link #ADD_LEARNER}, {@link #REMOVE} or {@link #PROMOTE}.
+     * @param action {@link #ADD}, {@link #ADD_LEARNER}, {@link #REMOVE}, {@link #PROMOTE} or {@link #ABANDON}.
      * @param incarnation the incarnation of a new member, or 0 if it is unknown.
      * @return null on success, or else a message that explains why the edit is invalid.
      */
@@ -43,7 +47,8 @@ public final class MemberChange {
                 if (isMember) {
                     return "member " + id + " is in the cluster already: remove it first, or give the new one another id";
                 }
-                named = named.withIncarnation(id, incarnation);
+                // A voter that a pending change was to remove keeps its incarnation. If it has a new one, it must be readmitted.
+                named = before.isVoter(id) ? named : named.withIncarnation(id, incarnation);
                 voters |= action == ADD ? bit : 0;
                 learners |= action == ADD ? 0 : bit;
             }
@@ -64,6 +69,9 @@ public final class MemberChange {
                 voters |= bit;
                 learners &= ~bit;
             }
+            case ABANDON -> {
+                return abandon();
+            }
             default -> {
                 return "no such change: " + action;
             }
@@ -71,10 +79,25 @@ public final class MemberChange {
         return null;
     }
 
+    /** Keeps the present voters. New members stay as learners, except those that never answered, which would be promoted when they do. */
+    private String abandon() {
+        if (!before.isStaging() && !before.isJoint()) {
+            return "no change is pending: the members are " + before;
+        }
+        abandons = true;
+        voters = before.voters();
+        learners = before.learners();
+        for (long rest = before.target() & before.learners(); rest != 0; rest &= rest - 1) {
+            learners &= before.incarnation(Long.numberOfTrailingZeros(rest)) == 0 ? ~Long.lowestOneBit(rest) : ~0L;
+        }
+        return null;
+    }
+
     /** Returns a message that explains why the combined edits cannot be proposed, or null if they can. */
     public String refusal() {
         if (before.isJoint()) {
-            return "another change is under way (" + before + "): try again when it is done";
+            return abandons ? "the change (" + before + ") can no longer be abandoned: it finishes once a majority of its voters is working" :
+                UNDER_WAY + " (" + before + ")";
         }
         return voters == 0 ? "the change would leave no voter: keep at least one, or add another first" : null;
     }

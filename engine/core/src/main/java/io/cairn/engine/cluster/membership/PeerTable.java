@@ -10,6 +10,7 @@ public final class PeerTable {
     private final long[] clusterIds = new long[Membership.MEMBERS_MAX];
     private final long[] sinceNs = new long[Membership.MEMBERS_MAX];
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final boolean[] isUnheardBy = new boolean[Membership.MEMBERS_MAX];
     private final int[] featureLevels = new int[Membership.MEMBERS_MAX];
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
 
@@ -26,6 +27,7 @@ public final class PeerTable {
         }
         clusterIds[id] = introduction.clusterId;
         featureLevels[id] = introduction.featureLevel;
+        isUnheardBy[id] = introduction.isUnheard;
         heardNs[id] = nowNs;
         if (!introduction.endpoint.isEmpty() && !introduction.endpoint.equals(endpoints[id])) {
             endpoints[id] = introduction.endpoint;
@@ -44,6 +46,11 @@ public final class PeerTable {
             unheard |= incarnations[Long.numberOfTrailingZeros(rest)] == 0 ? Long.lowestOneBit(rest) : 0;
         }
         return unheard;
+    }
+
+    /** Returns true if a peer last reported that this member's messages do not reach it. */
+    public boolean isUnheardBy(final int id) {
+        return isUnheardBy[id];
     }
 
     /** Returns the cluster id that a peer last reported, or 0 for none. */

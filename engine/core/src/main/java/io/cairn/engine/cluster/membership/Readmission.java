@@ -13,6 +13,9 @@ import io.cairn.engine.raft.Membership;
  *  learner, incarnation A  ──► learner with incarnation B; a pending promotion stays pending
  * </pre>
  *
+ * <p>While another change is staged, a voter becomes a learner with incarnation B in a single step. It stays in the target of that change, and gets
+ * its vote back even if the other new voters never arrive.
+ *
  * <p><b>Why not in one step.</b> B may have none of the entries that A acknowledged. If B became a voter immediately, B and a second member could
  * form a quorum that lacks an entry committed by A and a third. B therefore votes only after it has caught up as a learner.
  *
@@ -54,13 +57,18 @@ public final class Readmission {
 
     private static Membership step(final Membership membership, final int id, final long said) {
         final long bit = 1L << id;
+        final Membership named = membership.withIncarnation(id, said);
         if (!membership.isVoter(id)) {
-            final boolean isForgotten = membership.incarnation(id) == 0 && !membership.isStaging();
-            final Membership named = membership.withIncarnation(id, said);
-            return isForgotten ? named.change(membership.voters() | bit, membership.learners() & ~bit) : named;
+            final long voters = membership.isStaging() ? membership.target() : membership.voters();
+            final long learners = membership.isStaging() ? membership.targetLearners() : membership.learners();
+            final boolean wasDemoted = membership.incarnation(id) == 0 && (learners & bit) != 0;
+            return wasDemoted ? named.change(voters | bit, learners & ~bit) : named;
         }
-        if (membership.isStaging() || membership.voters() == bit) {
+        if (membership.voters() == bit) {
             return null;
+        }
+        if (membership.isStaging()) {
+            return named.withVoter(id, false);
         }
         return membership.withIncarnation(id, 0).change(membership.voters() & ~bit, membership.learners() | bit);
     }

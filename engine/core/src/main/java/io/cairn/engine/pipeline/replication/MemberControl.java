@@ -156,7 +156,11 @@ public final class MemberControl {
             return unrepairableText(log.repairs(), unrepairable);
         }
         final MemberCondition condition = isLogFull ? MemberCondition.LOG_FULL : health.lastCondition();
-        return condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY ? condition.text() : membershipControl.notice();
+        if (condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY || condition == MemberCondition.CHANGE_BLOCKED) {
+            return condition.text();
+        }
+        final String notice = membershipControl.notice();
+        return notice.isEmpty() && condition == MemberCondition.NOT_HEARD_BY_LEADER ? condition.text() : notice;
     }
 
     /** Returns whether this member is ready, and if not, why. A single node is always ready. May be called from any thread. */

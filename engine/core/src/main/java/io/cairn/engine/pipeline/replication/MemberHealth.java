@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.replication;
 
+import io.cairn.engine.cluster.membership.PeerTable;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.pipeline.link.PipelineCounts;
@@ -32,6 +33,7 @@ public final class MemberHealth {
     private static final long SLOWED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final RaftCore core;
+    private final PeerTable peers;
     private final WriteAheadLog log;
     private final SyncerRequests syncer;
     private final PipelinePositions positions;
@@ -45,6 +47,7 @@ public final class MemberHealth {
     private final Stall requests;
     private final Stall segments;
     private final Stall reads;
+    private final Stall change;
     private final Lag applying;
     private final Lag following;
     private final Position updatedNs;
@@ -59,6 +62,7 @@ public final class MemberHealth {
     public MemberHealth(
         final NodeSettings settings,
         final MemberCore member,
+        final Replicator replicator,
         final SyncerRequests syncer,
         final PipelinePositions positions,
         final PipelineCounts counts) {
@@ -66,6 +70,7 @@ public final class MemberHealth {
         this.positions = positions;
         this.counts = counts;
         core = member.core;
+        peers = replicator.membershipControl().peerTable();
         log = member.log;
         clock = settings.nanoClock();
         selfId = member.settings.selfId();
@@ -78,6 +83,7 @@ public final class MemberHealth {
         requests = new Stall(stallNs);
         segments = new Stall(stallNs);
         reads = new Stall(stallNs);
+        change = new Stall(stallNs);
         readWaitedNs = member.startNs - stallNs;
         slowedUntilNs = member.startNs;
         applying = new Lag(2 * stallNs, member.startNs, false);
@@ -93,6 +99,7 @@ public final class MemberHealth {
         final long leaderCommit = core.leaderCommitIndex();
         final boolean isBehind = leaderCommit == RaftCore.NONE ? following.reset(nowNs) : following.update(leaderCommit, applied, nowNs);
 
+        final boolean isChangeBlocked = change.update(core.mayWithdraw(), core.configurationIndex(), nowNs);
         final MemberCondition now;
         if (log.allocator().isOutOfSpace()) {
             now = MemberCondition.LOG_FULL;
@@ -102,6 +109,10 @@ public final class MemberHealth {
             now = MemberCondition.SNAPSHOTS_FAILING;
         } else if (core.leaderId() == RaftCore.NONE) {
             now = MemberCondition.NO_LEADER;
+        } else if (peers.isUnheardBy(core.leaderId())) {
+            now = MemberCondition.NOT_HEARD_BY_LEADER;
+        } else if (isChangeBlocked) {
+            now = MemberCondition.CHANGE_BLOCKED;
         } else if (isJoining()) {
             now = MemberCondition.JOINING;
         } else if (isSlow) {

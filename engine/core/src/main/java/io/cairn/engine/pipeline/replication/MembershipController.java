@@ -96,6 +96,10 @@ final class MembershipController {
         return machines;
     }
 
+    PeerTable peerTable() {
+        return peerTable;
+    }
+
     private long settledIncarnation(final int id) {
         return isTooOld(id) || machines.isUnfit(id) ? 0 : peerTable.settledIncarnation(id, nowNs, SETTLED_NS);
     }
@@ -282,7 +286,8 @@ final class MembershipController {
             change.answer(Proposal.NOT_LEADER, "this member does not lead");
             return true;
         }
-        final MemberChange edits = new MemberChange(core.membership());
+        final boolean withdraws = core.mayWithdraw() && change.mayWithdraw();
+        final MemberChange edits = new MemberChange(withdraws ? core.withdrawn() : core.membership());
         for (final PendingChange.Edit edit : change.edits()) {
             final boolean isNew = edit.action() == MemberChange.ADD || edit.action() == MemberChange.ADD_LEARNER;
             final String impossible = edits.edit(edit.action(), edit.id(), isNew ? peerTable.incarnation(edit.id()) : 0);
@@ -315,8 +320,8 @@ final class MembershipController {
                 places[edit.id()] = edit.endpoint();
             }
         }
-        final int verdict = core.proposeMembership(edits.next());
-        change.answer(verdict, verdict == Proposal.ACCEPTED ? "" : "another change is under way: try again when it is done");
+        final int verdict = withdraws ? core.withdraw(edits.next()) : core.proposeMembership(edits.next());
+        change.answer(verdict, verdict == Proposal.ACCEPTED ? "" : MemberChange.UNDER_WAY);
         return true;
     }
 

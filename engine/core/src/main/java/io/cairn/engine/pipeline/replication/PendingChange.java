@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline.replication;
 
+import io.cairn.engine.cluster.membership.MemberChange;
+
 import java.util.List;
 import java.util.function.ObjIntConsumer;
 
@@ -16,7 +18,7 @@ public final class PendingChange {
     /**
      * One addition, removal or promotion within a membership change.
      *
-     * @param action one of the constants of {@link io.cairn.engine.cluster.membership.MemberChange}.
+     * @param action one of the constants of {@link MemberChange}.
      * @param endpoint the HOST:PORT of a new member; empty for other actions.
      */
     public record Edit(int action, int id, String endpoint) {
@@ -38,6 +40,11 @@ public final class PendingChange {
 
     boolean isForced() {
         return force;
+    }
+
+    /** Returns true if this change may replace an uncommitted one. */
+    boolean mayWithdraw() {
+        return force || edits.stream().anyMatch(edit -> edit.action() == MemberChange.ABANDON);
     }
 
     void deadlineNs(final long value) {

@@ -132,7 +132,7 @@ public final class SequencerAgent implements Agent {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
             final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, clockKeeper);
             final SnapshotInstallation installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
-            final MemberHealth health = new MemberHealth(settings, member, syncer, positions, counts);
+            final MemberHealth health = new MemberHealth(settings, member, replicator, syncer, positions, counts);
             control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
             tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
             rules = new RulesEntries(member, replicator.machines(), positions, tail);

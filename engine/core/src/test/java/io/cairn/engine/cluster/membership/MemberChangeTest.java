@@ -57,6 +57,28 @@ final class MemberChangeTest {
     }
 
     @Test
+    void shouldKeepTheVotersAndTheLearnersThatAnsweredWhenAbandoned() {
+        assertTrue(new MemberChange(THREE).edit(MemberChange.ABANDON, 0, 0).contains("no change is pending"));
+        change.edit(MemberChange.ADD, 3, 103);
+        change.edit(MemberChange.ADD, 4, 0);
+        change.edit(MemberChange.REMOVE, 1, 0);
+        final MemberChange abandoned = new MemberChange(change.next());
+
+        assertNull(abandoned.edit(MemberChange.ABANDON, 0, 0));
+        assertEquals("voters=[0, 1, 2] learners=[3]", abandoned.next().toString());
+    }
+
+    @Test
+    void shouldNotGiveAVoterAnotherDirectoryByAddingItAgain() {
+        change.edit(MemberChange.ADD, 3, 103);
+        change.edit(MemberChange.REMOVE, 1, 0);
+        final MemberChange second = new MemberChange(change.next());
+
+        assertNull(second.edit(MemberChange.ADD, 1, 999));
+        assertEquals(101, second.next().incarnation(1));
+    }
+
+    @Test
     void shouldRefuseWhatMakesNoSense() {
         assertTrue(change.edit(MemberChange.ADD, 1, 5).contains("in the cluster already"));
         assertTrue(change.edit(MemberChange.REMOVE, 7, 0).contains("is not in the cluster"));

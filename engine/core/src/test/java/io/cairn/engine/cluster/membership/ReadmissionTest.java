@@ -65,6 +65,13 @@ final class ReadmissionTest {
     }
 
     @Test
+    void shouldPromoteADemotedMemberWithAChangeThatWasStagedMeanwhile() {
+        final Membership staging = Membership.ofMasks(0b0011, 0, 0b1100, 0b1011, 0b0100).withIncarnation(0, 100).withIncarnation(1, 101);
+
+        assertEquals(0b1111, Readmission.next(staging, 0, heard(100, 101, 999)).target());
+    }
+
+    @Test
     void shouldKeepALearnerALearner() {
         final Membership before = Membership.joint(new int[] {0, 1}, new int[0], new int[] {2})
             .withIncarnation(0, 100).withIncarnation(1, 101).withIncarnation(2, 102);
