@@ -198,7 +198,8 @@ public final class CairnClient implements AutoCloseable {
             if (result.isAdmitted()) {
                 return;
             }
-            if (agent.refusal() != null) {
+            // A certificate may be wrong on one member only, so wait for the others.
+            if (agent.refusal() != null && !(settings.tls() != null && result.isAnyDown())) {
                 throw new EngineException(agent.refusal());
             }
             // Keep an earlier explicit reason: a member may stop responding to repeated attempts.

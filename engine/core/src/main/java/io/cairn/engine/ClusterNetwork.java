@@ -257,6 +257,7 @@ final class ClusterNetwork implements AutoCloseable {
             cluster.isSharedMemory(),
             (int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX),
             (int)configuration.integer(ConfigKeys.CLIENTS_MAX),
+            (int)configuration.integer(ConfigKeys.CLIENTS_IDENTITY_MAX),
             (int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX),
             termLength,
             cluster.isSharedMemory() ? TransportChannels.SHARED_MEMORY_MTU : mtuLength,

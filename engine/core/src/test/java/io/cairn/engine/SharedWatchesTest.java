@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.status.EngineCounter;
@@ -210,6 +211,10 @@ final class SharedWatchesTest {
             stuck.set(follower);
             final long second = machine.command(bytes("2")).index();
             Members.await(() -> stream.poll(IGNORE, 10) >= 0 && stream.nextIndex() > second);
+            try (CairnClient reading = CairnClient.connect(new CairnClientContext().cluster(members.endpoint(follower)).readFrom(ReadFrom.ANY));
+                MachineClient reader = reading.machineClient()) {
+                assertTrue(reader.query(bytes("?")).index() >= second);
+            }
             assertTrue(members.engine(follower).appliedIndex() < second);
         }
     }

@@ -10,6 +10,8 @@ import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.net.tls.TestCa;
 import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.node.events.CollectedEvents;
+import io.cairn.engine.status.CounterSample;
+import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -237,7 +240,68 @@ final class TlsClusterTest {
                 store.put(KEY, value);
                 assertArrayEquals(value, store.get(KEY));
                 Members.await(() -> first.digest(false).value() == second.digest(false).value());
+                // The client was never told of the new member, except over its open connection.
+                Members.await(() -> remoteClients(dir.resolve("data-1")) > 0);
             }
+        }
+    }
+
+    private static long remoteClients(final Path directory) {
+        try (CountersView view = CountersView.open(directory.resolve("counters.dat"))) {
+            return view.samples().stream().filter(sample -> sample.counter() == EngineCounter.REMOTE_CLIENTS).mapToLong(CounterSample::value).sum();
+        }
+    }
+
+    private CairnClientContext contextOf(final String name, final String role) {
+        final TlsSettings own = CA.issue("CN=" + name + ",OU=" + role).save(dir, name, CA);
+        return members.context().tls(own.caFile(), own.certificateFile(), own.keyFile());
+    }
+
+    /** Opens two connections and waits until both are served. They stay open until the client is closed. */
+    private static void holdTwoConnections(final CairnClient client) {
+        client.newSessionClient("");
+        client.newSessionClient("");
+    }
+
+    private static void assertNoRoom(final Supplier<CairnClientContext> context, final String key) {
+        // A short timeout may end an attempt before the member has answered.
+        Members.await(() -> assertThrows(EngineException.class, () -> CairnClient.connect(context.get().timeout(Duration.ofSeconds(1))))
+            .getMessage().contains("raise " + key));
+    }
+
+    @Test
+    void shouldKeepRoomForTheOperatorAndLimitAnIdentityOnRequest() {
+        members.engine(engine -> engine.set("clients.max", "4").set("clients.identity.max", "2")).launch(dir, false, 1);
+        try (CairnClient first = CairnClient.connect(contextOf("first", "write"))) {
+            holdTwoConnections(first);
+            assertNoRoom(() -> contextOf("first", "write"), "clients.identity.max");
+            try (CairnClient second = CairnClient.connect(contextOf("second", "write"))) {
+                holdTwoConnections(second);
+                assertNoRoom(() -> contextOf("third", "read"), "clients.max");
+                try (CairnClient operator = CairnClient.connect(contextOf("operator", "admin")); KeyValueStore store = operator.keyValueStore()) {
+                    assertTrue(store.put(KEY, KEY) > 0);
+                }
+            }
+        }
+    }
+
+    /** Member 0 is refused for its certificate, and member 1 alone cannot elect a leader. */
+    @Test
+    void shouldKeepAWatchWhileOneMemberIsRefusedAndAnotherRestarts() {
+        members.launch(dir, false, 3);
+        try (CairnClient client = connect("write"); ChangeStream changes = client.subscribe(1); KeyValueStore store = client.keyValueStore()) {
+            final ChangeStream.Handler ignored = (index, term, time, command, offset, length) -> { };
+            final long before = store.put(KEY, KEY);
+            Members.await(() -> changes.poll(ignored, 10) >= 0 && changes.nextIndex() > before);
+            members.stop(2);
+            members.stop(0);
+            OTHER_CA.member().save(dir, "member-0", CA);
+            members.launch(0);
+            final long polledUntilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+            Members.await(() -> changes.poll(ignored, 10) >= 0 && client.refusal() != null && System.nanoTime() - polledUntilNs > 0);
+            members.launch(2);
+            final long after = store.put(KEY, KEY);
+            Members.await(() -> changes.poll(ignored, 10) >= 0 && changes.nextIndex() > after);
         }
     }
 

@@ -382,8 +382,13 @@ public final class ConfigKeys {
 
     /** The maximum number of remote client connections per member. */
     public static final ConfigKey CLIENTS_MAX = register(ConfigKey.integer("clients.max", "128").between("1", "200")
-        .doc("Maximum number of client connections per member, standby connections included; further ones are rejected with the reason.")
+        .doc("Maximum number of client connections per member, standby connections included; the TLS role admin may open eight more.")
         .cost("Each takes a reply ring (reply.ring.size) and 6 MiB of the media driver's files; clients for which these have no room are refused."));
+
+    /** The maximum number of connections per member with one certificate subject. */
+    public static final ConfigKey CLIENTS_IDENTITY_MAX = register(ConfigKey.integer("clients.identity.max", "0").between("0", "200")
+        .doc("Maximum number of connections per member whose certificates have the same subject; 0 for no limit.")
+        .cost("Keeps one service from taking all of clients.max, but counts all processes that share a certificate."));
 
     /** The time without a message after which a remote client is considered dead. */
     public static final ConfigKey CLIENT_TIMEOUT = register(ConfigKey.duration("client.timeout", "10s").between("500ms", "3600s")

@@ -2,13 +2,10 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
-import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 
-import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -23,6 +20,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class ChangeFeed {
     private static final long DRIVEN_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    final WatchRefusals refusals = new WatchRefusals();
 
     /** The member that this watch reads from, or null while it moves to another. */
     MemberWatches member;
@@ -43,12 +42,6 @@ final class ChangeFeed {
     private final Queue<WatchedEntry> ready = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
-    /** The members that have failed to serve this watch since its last successful reply, or since its first refusal. */
-    private final Set<String> skipped = new HashSet<>();
-    /** The most definite refusal from the skipped members, or null if none refused. */
-    private ChangesReply refusal;
-    private boolean isLagging;
-    private long laggingSinceNs;
     /** Every selected entry before this one has been added to {@link #ready}. */
     private volatile long nextIndex;
     private volatile boolean wantsDetails;
@@ -56,7 +49,7 @@ final class ChangeFeed {
     private volatile boolean isFull;
     private volatile boolean isEnded;
     private volatile boolean isOver;
-    private volatile ChangesReply failure;
+    private volatile WatchRefusals.Refusal failure;
     /** The history id of a member that was skipped for having another history since the last reply, or 0 if there was none. */
     private volatile long otherHistoryId;
     private volatile Thread waiter;
@@ -110,14 +103,14 @@ final class ChangeFeed {
         return isOver;
     }
 
-    /** Returns the reply that ended the watch, or null if the client was closed. Called by the reader. */
-    ChangesReply failure() {
+    /** Returns the refusal that ended the watch, or null if the client was closed. Called by the reader. */
+    WatchRefusals.Refusal failure() {
         return failure;
     }
 
     /** Creates the exception for a {@link #failure} other than compaction. Called by the reader. */
     EngineException exception() {
-        if (failure.code() == ChangesReply.LAGGING) {
+        if (failure.cause() == WatchRefusals.Cause.LAGGING) {
             return new EngineException("no reachable member is up to date for this change stream: " + failure.text() +
                 "; check cairn cluster status, then subscribe again from nextIndex()");
         }
@@ -200,42 +193,21 @@ final class ChangeFeed {
 
     void onServed() {
         otherHistoryId = 0;
-        skipped.clear();
-        refusal = null;
+        refusals.clear();
         isAlone = false;
-        isLagging = false;
     }
 
     void onOtherHistory(final long id) {
         otherHistoryId = id;
     }
 
-    /**
-     * Records that a member cannot serve this watch. Another member still might, so the watch fails only after all have been tried: immediately if
-     * one refused it, or after the timeout if one lags. Members that are merely down or leaderless never fail it.
-     *
-     * @param why the member's refusal, or null if it gave no definite reason.
-     * @return true if all members have been tried.
-     */
-    boolean skip(final String failed, final ChangesReply why, final List<String> targets, final long timeoutNs, final long nowNs) {
-        if (refusal == null && why != null && why.code() != ChangesReply.LAGGING) {
-            // This is the first refusal, so retry the members skipped earlier. They were down and may be back.
-            skipped.clear();
-        }
-        skipped.add(failed);
-        final boolean isAll = skipped.containsAll(targets);
-        if (why != null && why.code() == ChangesReply.LAGGING) {
-            laggingSinceNs = isLagging ? laggingSinceNs : nowNs;
-            isLagging = true;
-            refusal = refusal == null && isAll && nowNs - laggingSinceNs > timeoutNs ? why : refusal;
-        } else if (why != null && (refusal == null || why.code() == ChangesReply.COMPACTED)) {
-            refusal = why;
-        }
-        if (isAll && refusal != null) {
-            failure = refusal;
+    /** Records that a member cannot serve this watch, and ends the watch if no other will. */
+    void skip(final String failed, final WatchRefusals.Refusal why, final List<String> targets, final long timeoutNs, final long nowNs) {
+        final WatchRefusals.Refusal last = refusals.add(failed, why, targets, timeoutNs, nowNs);
+        if (last != null) {
+            failure = last;
             close();
         }
-        return isAll;
     }
 
     /** Ends the watch and wakes its reader. Any thread may call this. */

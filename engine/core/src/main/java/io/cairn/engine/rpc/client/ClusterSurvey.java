@@ -1,6 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.rpc.protocol.CloseReason;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which cluster a client uses, by connecting to all endpoints at once and comparing their cluster ids. It runs when the client connects, and
- * again when the client meets a member of another cluster. Owned by the client's network thread.
+ * again when the client meets a member of another cluster. It also keeps the member list of a client without open connections up to date.
+ * Owned by the client's network thread.
  * <ul>
  * <li>If all responding members have the same id, the client uses that cluster. So it follows a restore or recovery once the old members are stopped.
  * <li>If the ids differ, the client keeps its current cluster if that is among them, and otherwise uses none.
@@ -22,6 +24,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
      * How long to wait for an endpoint that a responding member lists in its own cluster. Other endpoints are awaited until their connection fails.
      */
     private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REFRESH_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long CONFLICT_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
     /** A conflict stops being reported as the cause of failures if the other cluster is not met again for this long. */
     private static final long CONFLICT_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
@@ -30,15 +33,17 @@ public final class ClusterSurvey implements MemberConnection.Listener {
      * The outcome of a survey.
      *
      * @param isAdmitted true if any member accepted this client.
+     * @param isAnyDown true if an endpoint neither accepted nor rejected this client.
      * @param explanation the reason, if no member accepted it.
      * @param conflict the error if the endpoints belong to different clusters, otherwise null.
      */
-    public record Result(boolean isAdmitted, String explanation, String conflict) {
+    public record Result(boolean isAdmitted, boolean isAnyDown, String explanation, String conflict) {
     }
 
     private final RemoteAgent agent;
     private final ClusterView view;
     private final List<MemberConnection> probes = new ArrayList<>();
+    private final List<MemberConnection> answered = new ArrayList<>();
     private final Map<String, Long> clusterIds = new TreeMap<>();
     private final List<CompletableFuture<Result>> waiting = new ArrayList<>();
     private boolean isRunning;
@@ -48,12 +53,16 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     private MemberConnection first;
     private long firstNs;
     private boolean isAdmitted;
+    private boolean isAnyDown;
+    private long contactCount;
+    private long contactNs;
     private String explanation;
     private volatile String conflict;
     private long endedNs;
     private long deadlineNs;
 
-    ClusterSurvey(final RemoteAgent agent, final ClusterView view) {
+    ClusterSurvey(final RemoteAgent agent, final ClusterView view, final long nowNs) {
+        contactNs = nowNs;
         this.agent = agent;
         this.view = view;
     }
@@ -89,7 +98,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     }
 
     int doWork(final long nowNs) {
-        if (!isRunning && waiting.isEmpty() && !isDue(nowNs)) {
+        if (!isRunning && waiting.isEmpty() && !isDue(nowNs) && !isListStale(nowNs)) {
             if (conflict != null && nowNs - endedNs > CONFLICT_KEPT_NS) {
                 conflict = null;
             }
@@ -106,12 +115,23 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         return work;
     }
 
+    /** Returns true if no member could have reported a change of the list for a long time, because the client has no open connection. */
+    private boolean isListStale(final long nowNs) {
+        if (contactCount != view.contactCount() || view.clusterId() == 0) {
+            contactCount = view.contactCount();
+            contactNs = nowNs;
+        }
+        return nowNs - contactNs > REFRESH_NS;
+    }
+
     private int begin(final long nowNs) {
         isRunning = true;
         isAdmitted = false;
         first = null;
         explanation = null;
         clusterIds.clear();
+        answered.clear();
+        isAnyDown = false;
         for (final String target : view.targets()) {
             final MemberConnection probe = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
             if (probe != null) {
@@ -140,11 +160,13 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         isAdmitted |= probe.isOpen();
         if (!probe.isOpen()) {
             agent.onRefused(probe);
+            isAnyDown |= !CloseReason.isFinal(probe.closeReason());
             // Prefer a member's stated reason to a timeout.
             explanation = explanation == null || explanation.endsWith(RemoteAgent.SILENCE) ? probe.explanation() : explanation;
         }
         if (probe.members() != null && probe.historyId() != 0 && !view.isFixed()) {
             clusterIds.put(probe.target(), probe.historyId());
+            answered.add(probe);
             firstNs = first == null ? nowNs : firstNs;
             first = first == null ? probe : first;
         }
@@ -169,8 +191,12 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     private void end(final long nowNs) {
         conflict = ClusterConflict.describe(clusterIds);
         if (first != null && conflict == null) {
+            final boolean isNew = first.historyId() != view.clusterId();
             view.onSurveyed(first.historyId());
-            view.learn(first.historyId(), first.members());
+            if (isNew) {
+                // The view ignored these lists when they arrived, because they were not from its cluster yet.
+                answered.forEach(probe -> view.learn(probe.historyId(), probe.members(), probe.leaderTerm(), false));
+            }
             view.leader(first.leaderId());
         } else {
             view.onSurveyed(view.clusterId());
@@ -179,8 +205,9 @@ public final class ClusterSurvey implements MemberConnection.Listener {
             agent.onHistory(view.clusterId());
         }
         endedNs = nowNs;
+        contactNs = nowNs;
         onNetworkLost();
-        final Result result = new Result(isAdmitted, explanation == null ? "this client has no network" : explanation, conflict);
+        final Result result = new Result(isAdmitted, isAnyDown, explanation == null ? "this client has no network" : explanation, conflict);
         waiting.forEach(future -> future.complete(result));
         waiting.clear();
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.client;
 
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -9,11 +10,27 @@ import java.util.TreeMap;
 /**
  * What a client knows about its cluster: the configured endpoints, the endpoints that members have reported, and the leader. Owned by the client's
  * network thread; any thread may call {@link #targets()}.
+ *
+ * <p>Members send their list when a connection opens or closes, and whenever it changes. A member that lags or was removed sends an outdated one, and
+ * the client must not lose the way to the real members through it. So an endpoint that leaves the list is only tried last, until a leader confirms
+ * that it is gone. Configured endpoints are never forgotten.
  */
 final class ClusterView {
+    private static final int FORMER_MAX = 64;
+
     private final RemoteSettings settings;
     private final Map<Integer, String> endpoints = new TreeMap<>();
+    
+    /** The endpoints that were in an earlier list but are not in the latest, oldest first. */
+    private final Set<String> former = new LinkedHashSet<>();
     private volatile List<String> targets;
+
+    /** The beginning of {@link #targets}, without the former members. */
+    private List<String> current;
+
+    /** The highest term whose leader has sent its list. Lists from earlier terms are ignored. */
+    private long listTerm;
+    private long contactCount;
     private int leaderId = -1;
     private long members;
     private long clusterId;
@@ -23,6 +40,7 @@ final class ClusterView {
         this.settings = settings;
         clusterId = settings.clusterId();
         targets = List.copyOf(settings.targets());
+        current = targets;
     }
 
     /** Returns the id of the cluster that this client uses, or 0 until a {@link ClusterSurvey} has chosen one. */
@@ -42,30 +60,60 @@ final class ClusterView {
 
     void onSurveyed(final long chosenClusterId) {
         leaderId = chosenClusterId == clusterId ? leaderId : -1;
+        listTerm = chosenClusterId == clusterId ? listTerm : 0;
         clusterId = chosenClusterId;
         isSurveyDue = false;
     }
 
-    /** Adopts the member list that a member sent. Returns false, and ignores the list, if that member belongs to another cluster. */
-    boolean learn(final long ofCluster, final Map<Integer, String> members) {
+    /**
+     * Adopts the member list that a member sent. Returns false, and ignores the list, if that member belongs to another cluster.
+     *
+     * @param term the member's term, or 0 if it runs a release that does not report it.
+     */
+    boolean learn(final long ofCluster, final Map<Integer, String> listed, final long term, final boolean isFromLeader) {
         if (ofCluster != clusterId) {
             isSurveyDue |= ofCluster != 0 && !isFixed();
             return false;
         }
-        if (!members.isEmpty() && !members.equals(endpoints)) {
-            endpoints.clear();
-            endpoints.putAll(members);
-            final Set<String> all = new LinkedHashSet<>(settings.targets());
-            this.members = 0;
-            members.forEach((id, endpoint) -> {
-                if (!targetOf(id).isEmpty()) {
-                    all.add(targetOf(id));
-                    this.members |= maskOf(id);
-                }
-            });
-            targets = List.copyOf(all);
+        if (!listed.isEmpty() && (term >= listTerm || term == 0)) {
+            listTerm = isFromLeader ? Math.max(term, listTerm) : listTerm;
+            adopt(listed, isFromLeader);
         }
         return true;
+    }
+
+    private void adopt(final Map<Integer, String> listed, final boolean isFromLeader) {
+        former.addAll(listedTargets());
+        endpoints.clear();
+        endpoints.putAll(listed);
+        listedTargets().forEach(former::remove);
+        for (final Iterator<String> oldest = former.iterator(); oldest.hasNext();) {
+            if (!settings.targets().contains(oldest.next()) && (isFromLeader || former.size() > FORMER_MAX)) {
+                oldest.remove();
+            }
+        }
+        members = endpoints.keySet().stream().filter(id -> !targetOf(id).isEmpty()).mapToLong(ClusterView::maskOf).sum();
+
+        final Set<String> all = new LinkedHashSet<>(settings.targets());
+        all.addAll(listedTargets());
+        all.removeAll(former);
+        current = List.copyOf(all);
+        all.addAll(former);
+        targets = List.copyOf(all);
+    }
+
+    private List<String> listedTargets() {
+        return endpoints.keySet().stream().map(this::targetOf).filter(target -> !target.isEmpty()).toList();
+    }
+
+    /** Records a message on an open connection, over which the member will also report any change of the list. */
+    void onContact(final long ofCluster) {
+        contactCount += ofCluster == clusterId ? 1 : 0;
+    }
+
+    /** Returns a number that grows while this client has an open connection to its cluster. */
+    long contactCount() {
+        return contactCount;
     }
 
     void leader(final int id) {
@@ -97,8 +145,19 @@ final class ClusterView {
         return leaderId < 0 ? "" : targetOf(leaderId);
     }
 
-    /** Returns all endpoints at which a member may be: the configured ones, then the reported ones. */
+    /** Returns all endpoints at which a member may be: the configured ones, then the reported ones, and last those of former members. */
     List<String> targets() {
         return targets;
+    }
+
+    /** Returns the endpoints to try after this many failures in a row. Former members get their turn only after the current ones. */
+    List<String> candidates(final int failureCount) {
+        return failureCount < current.size() ? current : targets;
+    }
+
+    /** Returns the endpoint to try after the one that has failed. */
+    String after(final String failed, final int failureCount) {
+        final List<String> candidates = candidates(failureCount);
+        return candidates.get((candidates.indexOf(failed) + 1) % candidates.size());
     }
 }

@@ -12,7 +12,8 @@ import java.util.concurrent.TimeUnit;
  * leader, and otherwise every address in turn, with exponential backoff between rounds. Owned by the client's network thread.
  *
  * <p>A read-only link accepts any member. Its queries can be retried anywhere, so it leaves a silent member long before the liveness timeout, and
- * then avoids that member for a while. Each switch that brings no reply doubles the wait for the next member.
+ * then avoids that member for a while. A member that is alive but answers no query, for example because its disk is full, gets the whole liveness
+ * timeout. Each switch that brings no reply doubles the wait for the next member.
  */
 final class LeaderSearch {
     private static final long PAUSE_FIRST_NS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -50,6 +51,9 @@ final class LeaderSearch {
     private long silentNs;
     /** How many members this link has left for being silent since its last reply. */
     private int silentCount;
+
+    /** How long queries have been outstanding on the current connection without any reply. */
+    private long unansweredNs;
     private String leaderAtConnect = "";
     private String avoided = "";
     private long avoidedUntilNs;
@@ -70,6 +74,7 @@ final class LeaderSearch {
         }
         memberId = view.idOf(target);
         silentNs = 0;
+        unansweredNs = 0;
         final MemberConnection standby = target.equals(view.leader()) ? standbys.take(memberId) : null;
         if (standby != null) {
             standby.listener(listener);
@@ -95,7 +100,7 @@ final class LeaderSearch {
         if (readFrom == ReadFrom.LEADER && !leader.isEmpty() && !leader.equals(lastFailed)) {
             return leader;
         }
-        final List<String> targets = view.targets();
+        final List<String> targets = view.candidates(failuresInRow);
         for (int i = 0; i < targets.size(); i++) {
             final String target = targets.get(next++ % targets.size());
             final boolean isAvoided = target.equals(avoided) && nowNs - avoidedUntilNs < 0;
@@ -107,15 +112,18 @@ final class LeaderSearch {
     }
 
     /** Measures the member's silence. Call this once per duty cycle while there is a connection, open or not. */
-    void watch(final MemberConnection connection, final long nowNs) {
-        silentNs = connection.lastHeardNs() == nowNs ? 0 : silentNs + Math.min(CYCLE_MAX_NS, nowNs - watchedNs);
+    void watch(final MemberConnection connection, final boolean awaitsReplies, final long nowNs) {
+        final long cycleNs = Math.min(CYCLE_MAX_NS, nowNs - watchedNs);
+        silentNs = connection.lastHeardNs() == nowNs ? 0 : silentNs + cycleNs;
+        unansweredNs = awaitsReplies ? unansweredNs + cycleNs : 0;
         watchedNs = nowNs;
     }
 
     /** Returns true if a read-only link with pending queries should try another member. */
     boolean isMemberSilent() {
+        final int shift = Math.min(silentCount, SHIFT_MAX);
         return readFrom != ReadFrom.LEADER && wasConnected && view.targets().size() > 1 &&
-            silentNs >> Math.min(silentCount, SHIFT_MAX) > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE);
+            (silentNs >> shift > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE) || unansweredNs >> shift > livenessNs);
     }
 
     /** Records that the link is leaving a member for which {@link #isMemberSilent} returned true. */
@@ -199,6 +207,7 @@ final class LeaderSearch {
     void onReply() {
         replyCount++;
         silentCount = 0;
+        unansweredNs = 0;
     }
 
     boolean wantsStandbys(final long nowNs) {

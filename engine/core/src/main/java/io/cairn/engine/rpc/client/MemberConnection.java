@@ -177,6 +177,9 @@ final class MemberConnection {
             if (fragments > 0) {
                 lastHeardNs = nowNs;
                 work += fragments;
+                if (state == State.OPEN) {
+                    view.onContact(clusterId);
+                }
             }
         }
         if (isTlsBegun && state != State.CLOSED) {
@@ -348,12 +351,19 @@ final class MemberConnection {
         } else if (state == State.OPEN && in.type == ClientMessage.ADMIN_REPLY) {
             listener.onAdminReply(in.context, in.body);
         } else if (state == State.OPEN && in.type == ClientMessage.HEARTBEAT) {
-            leaderId = in.leaderId;
-            leaderTerm = in.term;
+            onHeartbeat();
         } else if (state == State.GREETED && in.type == ClientMessage.CHALLENGE && in.body.capacity() <= Authenticator.MESSAGE_BYTES_MAX) {
             onChallenge();
         } else if ((state == State.GREETED || state == State.ANSWERED) && in.type == ClientMessage.CONNECTED) {
             onConnected();
+        }
+    }
+
+    private void onHeartbeat() {
+        leaderId = in.leaderId;
+        leaderTerm = in.term;
+        if (in.body.capacity() > 0 && in.clusterId == clusterId) {
+            learn();
         }
     }
 
@@ -390,7 +400,7 @@ final class MemberConnection {
     private boolean learn() {
         clusterId = in.clusterId;
         members = ConnectionBody.members(in.body);
-        return view.learn(clusterId, members);
+        return view.learn(clusterId, members, in.term, in.leaderId >= 0 && in.leaderId == in.memberId);
     }
 
     /** @param isTrusted true if the member list and leader in the message may be used. */
@@ -509,7 +519,7 @@ final class MemberConnection {
         return clusterId;
     }
 
-    /** Returns the endpoints by member id that the member sent when it accepted or refused the connection, or null if it sent none. */
+    /** Returns the endpoints by member id that the member last sent, or null if it sent none. */
     Map<Integer, String> members() {
         return members;
     }

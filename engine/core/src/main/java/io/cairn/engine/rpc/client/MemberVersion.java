@@ -10,7 +10,6 @@ import io.cairn.fsm.ApplyStatus;
 import org.agrona.DirectBuffer;
 
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -50,6 +49,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private boolean isQueued;
     /** The member that holds the version, or that is being asked for one. */
     private String target;
+    private int failureCount;
     private long askedNs;
     private boolean isPaused;
     /** The members that cannot pin a version, because they run an older release or are in invoker mode. */
@@ -219,8 +219,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             give(VersionReply.without(VersionReply.GONE, why));
             isOver = true;
         } else {
-            final List<String> targets = agent.targets();
-            target = targets.get((targets.indexOf(target) + 1) % targets.size());
+            target = agent.view().after(target, ++failureCount);
             askedNs = nowNs;
             isPaused = true;
         }

@@ -1,5 +1,7 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.rpc.client.WatchRefusals.Cause;
+import io.cairn.engine.rpc.client.WatchRefusals.Refusal;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.KeyFilter;
@@ -104,11 +106,11 @@ final class MemberWatches {
                 feed.bind(historyId);
             }
             if (historyId == 0) {
-                watches.skip(feed, null, nowNs);
+                watches.skip(feed, Refusal.DOWN, nowNs);
             } else if (feed.historyId() == 0 && agent.survey().isPending(nowNs)) {
                 watches.postpone(feed, nowNs);
             } else if (feed.historyId() == 0) {
-                watches.skip(feed, agent.conflict() == null ? null : refused(agent.conflict()), nowNs);
+                watches.skip(feed, agent.conflict() == null ? Refusal.DOWN : refused(agent.conflict()), nowNs);
             } else if (feed.historyId() != historyId && feed.isStarted()) {
                 feed.onOtherHistory(historyId);
                 watches.skip(feed, refused(""), nowNs);
@@ -116,8 +118,8 @@ final class MemberWatches {
         }
     }
 
-    private static ChangesReply refused(final String reason) {
-        return ChangesReply.without(ChangesReply.REFUSED, 0, reason);
+    private static Refusal refused(final String reason) {
+        return new Refusal(Cause.REFUSED, reason);
     }
 
     /** The current request on one of the two connections, from the time it is queued until its reply is delivered. */
@@ -177,7 +179,7 @@ final class MemberWatches {
             if (reply == null) {
                 fail(refused("member " + target + " runs a version that does not support watching; upgrade it"), nowNs);
             } else if (reply.code() != ChangesReply.OK) {
-                fail(reply.code() == ChangesReply.ELSEWHERE ? null : reply, nowNs);
+                fail(new Refusal(Cause.of(reply), reply.text()), nowNs);
             } else if (sent.has(ChangesRequest.DETAILS) && !reply.hasDetails()) {
                 fail(refused("member " + target + " runs a release that does not report expired keys; upgrade it"), nowNs);
             } else {
@@ -188,8 +190,8 @@ final class MemberWatches {
         }
 
         /** Handles a failed request. A refusal counts against a watch only if the request was exactly what that watch would have sent alone. */
-        private void fail(final ChangesReply why, final long nowNs) {
-            final boolean isAboutMember = why == null || why.code() == ChangesReply.LAGGING;
+        private void fail(final Refusal why, final long nowNs) {
+            final boolean isAboutMember = why.cause() == Cause.BUSY || why.cause() == Cause.LAGGING;
             for (final ChangeFeed feed : present()) {
                 if (isAboutMember || !isShared && feed.nextIndex() == sent.fromIndex()) {
                     watches.skip(feed, why, nowNs);
@@ -206,7 +208,8 @@ final class MemberWatches {
             if (isRejected && sent != null) {
                 fail(refused(reason), nowNs);
             } else {
-                watches.of(MemberWatches.this).forEach(feed -> watches.skip(feed, isRejected ? refused(reason) : null, nowNs));
+                final Refusal why = isRejected ? new Refusal(Cause.REJECTED, reason) : Refusal.DOWN;
+                watches.of(MemberWatches.this).forEach(feed -> watches.skip(feed, why, nowNs));
                 end();
             }
         }

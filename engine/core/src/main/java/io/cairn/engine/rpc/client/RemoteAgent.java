@@ -94,7 +94,7 @@ public final class RemoteAgent implements Agent {
         aeron = network.current();
         lastWorkNs = clock.nanoTime();
         standbys = new Standbys(this, view, lastWorkNs);
-        survey = new ClusterSurvey(this, view);
+        survey = new ClusterSurvey(this, view, lastWorkNs);
         channels = new SharedChannels(this);
         watches = new Watches(this, settings.timeoutNs());
         wakeup = new Wakeup(network.sleeper() != null, network.sleeper());
@@ -220,6 +220,10 @@ public final class RemoteAgent implements Agent {
 
     SharedChannels channels() {
         return channels;
+    }
+
+    ClusterView view() {
+        return view;
     }
 
     ClusterSurvey survey() {

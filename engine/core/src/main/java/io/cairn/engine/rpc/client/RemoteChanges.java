@@ -1,7 +1,6 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.node.changes.Changes;
-import io.cairn.engine.rpc.protocol.ChangesReply;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -78,7 +77,7 @@ final class RemoteChanges implements Changes {
         if (feed.failure() == null) {
             return CLOSED;
         }
-        if (feed.failure().code() == ChangesReply.COMPACTED) {
+        if (feed.failure().cause() == WatchRefusals.Cause.COMPACTED) {
             return COMPACTED;
         }
         throw feed.exception();

@@ -168,7 +168,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             onLost();
             return work + 1;
         }
-        search.watch(connection, nowNs);
+        search.watch(connection, connected && outstanding > 0, nowNs);
         if (store.head() < store.tail() && search.isMemberSilent()) {
             search.leaveSilent(connection, nowNs);
             leave();

@@ -1,7 +1,5 @@
 package io.cairn.engine.rpc.client;
 
-import io.cairn.engine.rpc.protocol.ChangesReply;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -53,7 +51,7 @@ final class Watches {
 
     void add(final ChangeFeed feed) {
         feeds.add(feed);
-        assign(feed, servingTarget != null && agent.targets().contains(servingTarget) ? servingTarget : agent.targets().get(0));
+        assign(feed, servingTarget != null && agent.view().candidates(0).contains(servingTarget) ? servingTarget : agent.targets().get(0));
     }
 
     private void assign(final ChangeFeed feed, final String target) {
@@ -109,14 +107,18 @@ final class Watches {
         servingTarget = target;
     }
 
-    /** Moves a watch to the next member. {@code why} is the member's refusal, or null if it gave no definite reason. */
-    void skip(final ChangeFeed feed, final ChangesReply why, final long nowNs) {
+    /** Moves a watch to the next member, or ends it if no member will serve it. */
+    void skip(final ChangeFeed feed, final WatchRefusals.Refusal why, final long nowNs) {
         final List<String> targets = agent.targets();
         final String failed = feed.member.target();
         // A paused watch has not really tried this member, so do not count it as failed. It may be back when the watch resumes.
-        final boolean isUntried = why == null && !(feed.isStarted() && feed.hasRoom());
-        final boolean isLongPause = isUntried || feed.skip(failed, why, targets, timeoutNs, nowNs);
-        move(feed, targets.get((targets.indexOf(failed) + 1) % targets.size()), nowNs + (isLongPause ? ROUND_PAUSE_NS : PAUSE_NS));
+        final boolean isUntried = why.cause().compareTo(WatchRefusals.Cause.BUSY) <= 0 && !(feed.isStarted() && feed.hasRoom());
+        if (!isUntried) {
+            feed.skip(failed, why, targets, timeoutNs, nowNs);
+        }
+        final boolean isLongPause = isUntried || feed.refusals.hasTried(targets);
+        final String next = agent.view().after(failed, isUntried ? targets.size() : feed.refusals.count());
+        move(feed, next, nowNs + (isLongPause ? ROUND_PAUSE_NS : PAUSE_NS));
     }
 
     /** Retries the watch on the same member after a pause. */

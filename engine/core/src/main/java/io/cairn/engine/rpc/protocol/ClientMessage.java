@@ -26,6 +26,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * <li>CONNECT, CHALLENGE and ANSWER: bytes from the {@code Authenticator}.
  * <li>CONNECTED: {@code u16 length, proof, members}, with the members as {@code id=HOST:PORT,…}.
  * <li>CLOSED: {@code u16 length, reason, members}.
+ * <li>HEARTBEAT: empty, or {@code u16 0, members} after the member's configuration has changed. Older clients ignore it.
  * <li>REQUESTS and REPLIES: a sequence of {@link RequestEntry} or {@link ReplyEntry}.
  * <li>PART: a piece of a longer body.
  * <li>ADMIN and ADMIN_REPLY: the application's own bytes, or a message for the engine. A digest request is {@code u8 all}, and its reply is {@code u8

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Encodes and decodes the body of CONNECTED and CLOSED: {@code u16 length, bytes, members}. The members are text, {@code id=HOST:PORT} separated by
- * commas, with an empty endpoint if it is unknown. This is not on the data path, so it allocates.
+ * Encodes and decodes the body of CONNECTED, CLOSED and HEARTBEAT: {@code u16 length, bytes, members}. The members are text, {@code id=HOST:PORT}
+ * separated by commas, with an empty endpoint if it is unknown. This is not on the data path, so it allocates.
  */
 public final class ConnectionBody {
     private static final int LENGTH_BYTES = 2;
@@ -22,7 +22,7 @@ public final class ConnectionBody {
     /**
      * Encodes a body.
      *
-     * @param first the member's authentication proof in CONNECTED, or the reason text in CLOSED.
+     * @param first the member's authentication proof in CONNECTED, the reason text in CLOSED, or nothing in HEARTBEAT.
      * @param configuration the members, or null to withhold them from the client.
      */
     public static byte[] encode(final byte[] first, final ClusterConfiguration configuration) {

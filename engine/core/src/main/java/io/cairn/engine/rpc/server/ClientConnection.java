@@ -5,6 +5,7 @@ import io.aeron.Image;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.pipeline.link.RequestSource;
+import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
@@ -64,6 +65,8 @@ final class ClientConnection {
     private boolean isRedirecting;
     private int toldLeaderId;
     private long toldTerm;
+    private ClusterConfiguration toldConfiguration;
+    private String identity;
     private int closeReason;
     private String explanation = "";
     private boolean isClosedSent;
@@ -133,6 +136,19 @@ final class ClientConnection {
     /** Returns true if the client has yet to authenticate. If no authentication is required, that ends once its reply stream connects. */
     boolean isUnauthenticated() {
         return handshake.isRequired() ? !handshake.isComplete() : state == State.AWAITING_PUBLICATION;
+    }
+
+    /**
+     * Returns true if the connection counts towards the member's limits. One that was refused with a certificate does not, so that its retries cannot
+     * keep out a client with another role or identity.
+     */
+    boolean holdsPlace() {
+        return (!handshake.isRequired() || handshake.isComplete()) && (tls == null || closeReason == CloseReason.GOODBYE);
+    }
+
+    /** Returns the subject of the client's certificate, or null unless TLS has authenticated the client. */
+    String identity() {
+        return identity;
     }
 
     boolean isServed() {
@@ -208,6 +224,7 @@ final class ClientConnection {
      */
     void onEncryptedConnect(final int flags, final long nowNs) {
         handshake.onTlsOpened();
+        identity = tls.session().peerSubject();
         publisher.encrypt(tls.session());
         state = State.ADMITTED;
         if (flags != request.flags()) {
@@ -387,7 +404,7 @@ final class ClientConnection {
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.requestBytesMax = settings.requestBytesMax();
-        if (!sendWithLeader(connected, new UnsafeBuffer(ConnectionBody.encode(handshake.proof(), sink.configuration())), sink, nowNs)) {
+        if (!sendWithMembers(connected, handshake.proof(), sink, nowNs)) {
             return 0;
         }
         state = State.OPEN;
@@ -410,6 +427,8 @@ final class ClientConnection {
         } else if (isRedirecting && isFlushed && (isQuiet || nowNs - sinceNs > REDIRECTING_NS)) {
             final String why = isReader() ? " knows no leader any more" : " does not lead any more";
             close(CloseReason.NOT_LEADER, "member " + settings.memberId() + why, nowNs);
+        } else if (toldConfiguration != sink.configuration() && publisher.blockedNs(nowNs) == 0) {
+            work += sendWithMembers(publisher.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;
         } else if (nowNs - publisher.lastSentNs() > HEARTBEAT_NS || toldLeaderId != leaderId(sink) || toldTerm != sink.term()) {
             work += sendWithLeader(publisher.begin(ClientMessage.HEARTBEAT), NO_BODY, sink, nowNs) ? 1 : 0;
         }
@@ -461,6 +480,13 @@ final class ClientConnection {
             return 1;
         }
         return 0;
+    }
+
+    private boolean sendWithMembers(final ClientMessage message, final byte[] first, final RequestSource.Sink sink, final long nowNs) {
+        final ClusterConfiguration configuration = sink.configuration();
+        final boolean isSent = sendWithLeader(message, new UnsafeBuffer(ConnectionBody.encode(first, configuration)), sink, nowNs);
+        toldConfiguration = isSent ? configuration : toldConfiguration;
+        return isSent;
     }
 
     private boolean sendWithLeader(final ClientMessage message, final DirectBuffer body, final RequestSource.Sink sink, final long nowNs) {

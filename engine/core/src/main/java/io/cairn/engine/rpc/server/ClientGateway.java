@@ -26,7 +26,6 @@ import org.agrona.DirectBuffer;
 import org.agrona.ErrorHandler;
 import org.agrona.collections.Int2ObjectHashMap;
 
-import java.io.File;
 import java.lang.invoke.MethodHandles;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,15 +49,6 @@ public final class ClientGateway implements RequestSource {
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 13;
     private static final long STOPPING_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int PORT_MAX = 65_535;
-    /**
-     * New clients are refused if the driver's directory has less free space than this. The reserve holds the term buffers that carry a few such
-     * refusals.
-     */
-    private static final long ROOM_BYTES_MIN = 24L << 20;
-    /** A client with eight auxiliary connections gets no more from the last quarter of the table. Older clients open one for each watch. */
-    private static final int RESERVED_SHARE = 4;
-    private static final int AUXILIARY_SHARE = 8;
-    private static final int MIB_SHIFT = 20;
 
     /*
      * Initializes the element classes of the duty cycle's collections before the JIT compiles that cycle. Otherwise their first instance would
@@ -77,6 +67,7 @@ public final class ClientGateway implements RequestSource {
     private final GatewaySettings settings;
     private final ReplyRingAllocator allocator;
     private final RequestIntake intake;
+    private final ConnectionLimits limits;
     private final List<byte[]> macKeys;
     private final PipelineCounts counts;
     private final ClientCodec codec = new ClientCodec();
@@ -120,6 +111,7 @@ public final class ClientGateway implements RequestSource {
         this.errorHandler = errorHandler;
         subscription = source.subscribe(settings.channel(), settings.streamId());
         intake = new RequestIntake(settings, this::violated);
+        limits = new ConnectionLimits(settings, clients);
         handler = this::onMessage;
         assembler = new ControlledFragmentAssembler(handler, ASSEMBLED_LENGTH_MIN, true);
         allocator = new ReplyRingAllocator(registry, settings.inFlightMax());
@@ -373,14 +365,12 @@ public final class ClientGateway implements RequestSource {
             return;
         }
         if (known != null || spent.contains(polled) || message.body.capacity() > Authenticator.MESSAGE_BYTES_MAX || !isResponsePossible() ||
-            !makeRoom() || clients.size() >= settings.connectionsMax() + UnauthenticatedClients.PLACES) {
+            !makeRoom() || limits.isTableFull()) {
             onRefused();
             return;
         }
-        final File directory = aeron.context().aeronDirectory();
-        final long roomBytes = directory.getUsableSpace();
-        final boolean isCrowded = roomBytes < ROOM_BYTES_MIN;
-        final ClientConnection client = newConnection(isCrowded);
+        final String lackOfRoom = limits.lackOfRoom(aeron.context().aeronDirectory(), 0);
+        final ClientConnection client = newConnection(lackOfRoom != null);
         bySession.put(polled.sessionId(), client);
         clients.add(client);
         publishClients();
@@ -393,13 +383,11 @@ public final class ClientGateway implements RequestSource {
             refuseOtherCluster(client);
         } else if (stopping) {
             client.close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
-        } else if (isCrowded) {
+        } else if (lackOfRoom != null) {
             onRefused();
-            client.close(CloseReason.FULL,
-                "member " + settings.memberId() + " has no room for one more client: " + (roomBytes >> MIB_SHIFT) + " MiB are free in " +
-                    directory.getParent() + "; close one, or make that larger", nowNs);
+            client.close(CloseReason.FULL, lackOfRoom, nowNs);
         } else if (settings.authenticator() == null && client.tlsSession() == null) {
-            refuseBeyondLimit(client, clients.size());
+            refuseBeyondLimit(client);
         }
     }
 
@@ -462,20 +450,14 @@ public final class ClientGateway implements RequestSource {
 
     private void onAuthenticated(final ClientConnection client) {
         source.gate().onClientProven(polled.sessionId());
-        refuseBeyondLimit(client, clients.size() - UnauthenticatedClients.count(clients, null));
+        refuseBeyondLimit(client);
     }
 
-    private void refuseBeyondLimit(final ClientConnection client, final int count) {
-        if (count > settings.connectionsMax()) {
+    private void refuseBeyondLimit(final ClientConnection client) {
+        final String refusal = limits.refusal(client, aeron.context().aeronDirectory());
+        if (refusal != null) {
             onRefused();
-            client.close(CloseReason.FULL,
-                "member " + settings.memberId() + " serves " + settings.connectionsMax() + " clients already: close one, or raise clients.max",
-                nowNs);
-        } else if (client.isAuxiliary() && count > settings.connectionsMax() - settings.connectionsMax() / RESERVED_SHARE &&
-            clients.stream().filter(other -> other.isAuxiliary() && other.source().equals(client.source())).count() > AUXILIARY_SHARE) {
-            onRefused();
-            client.close(CloseReason.FULL, "member " + settings.memberId() + " keeps its remaining connections for other clients: " +
-                "upgrade this client so that its watches share connections, make fewer requests at once, or raise clients.max", nowNs);
+            client.close(CloseReason.FULL, refusal, nowNs);
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.function.LongSupplier;
  * @param isSharedMemory true if clients share the member's media driver.
  * @param inFlightMax the maximum number of unanswered requests per client.
  * @param connectionsMax the maximum number of authenticated connections.
+ * @param identityConnectionsMax the maximum number of connections with one certificate subject, or 0 for no limit.
  * @param requestBytesMax the maximum length of a request's payload.
  * @param responseTermLength the maximum term buffer length of a reply stream.
  * @param mtuLength the datagram length for replies, or {@link io.cairn.engine.net.driver.Datagrams#BY_NETWORK}.
@@ -31,6 +32,7 @@ public record GatewaySettings(
     boolean isSharedMemory,
     int inFlightMax,
     int connectionsMax,
+    int identityConnectionsMax,
     int requestBytesMax,
     int responseTermLength,
     int mtuLength,

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * Pins versions (consistent views) for remote iterators and backups, and runs their queries. It uses its own thread, which exists only while there is
  * work or a pinned version, so readers take no time from the threads that commit.
  *
- * <p>A pinned version prevents pages from being reused, so there are at most {@value #VERSIONS_MAX}, and {@value #CLIENT_VERSIONS_MAX} per client. A
+ * <p>A pinned version prevents pages from being reused, so iterators get {@value #VERSIONS_MAX}, and {@value #CLIENT_VERSIONS_MAX} per client. A
  * version that is unused for {@value #IDLE_S} seconds is released; a live client sends keep-alives more often than that.
  *
  * <p>Thread-safe. Only the service's thread touches the versions.
@@ -31,6 +31,9 @@ import java.util.function.Supplier;
 public final class VersionService implements AutoCloseable {
     private static final int VERSIONS_MAX = 128;
     private static final int CLIENT_VERSIONS_MAX = 32;
+
+    /** Further versions for backups, so that iterators cannot keep the operator from taking one. */
+    private static final int BACKUP_VERSIONS = 4;
     private static final long IDLE_S = 60;
     private static final int QUESTIONS_MAX = 1_024;
     private static final long CATCH_UP_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -120,7 +123,8 @@ public final class VersionService implements AutoCloseable {
                     return VersionReply.without(VersionReply.ELSEWHERE,
                         "this client has " + CLIENT_VERSIONS_MAX + " iterators open at this member, which is the limit: close some");
                 }
-                if (versions.size() >= VERSIONS_MAX || appliedIndex.getAsLong() < request.leastIndex()) {
+                final int versionsMax = VERSIONS_MAX + (request.kind() == VersionRequest.SNAPSHOTS ? BACKUP_VERSIONS : 0);
+                if (versions.size() >= versionsMax || appliedIndex.getAsLong() < request.leastIndex()) {
                     return VersionReply.without(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
                         " versions for readers, and has applied entry " + appliedIndex.getAsLong());
                 }
