@@ -34,9 +34,11 @@ import java.util.concurrent.TimeUnit;
     description = {
         "Starts real member processes on the loopback, lets clients put, compare-and-set, increment, delete and read, and meanwhile kills (SIGKILL), "
             + "pauses (SIGSTOP) and restarts members at random: mostly one, now and then a majority or all; partitions the network, drops packets, "
-            + "and fills the disk of one (a small file system that is mounted for it, if that is permitted).",
+            + "fills the disk of one (a small file system that is mounted for it, if that is permitted) or stalls it; adds, removes and replaces "
+            + "members; and with --tls renews certificates, lets them expire and rotates the CA.",
+        "One writer, one reader and one watch live through the whole run, and must make progress whenever a majority is healthy.",
         "Afterwards every acknowledged write must be there exactly once, the history of all clients linearizable, every member up without help "
-            + "and all digests equal. Exit code 0 if so."
+            + "and all digests equal, and the watch must have every change exactly once. Exit code 0 if so."
     })
 final class TortureCommand implements Callable<Integer> {
     private static final int MEMBERS_MAX = 7;
@@ -54,6 +56,13 @@ final class TortureCommand implements Callable<Integer> {
         description = "Clients at the same time (default: ${DEFAULT-VALUE}).")
     private long clients;
 
+    @Option(names = "--rate", paramLabel = "N", converter = Converters.Count.class,
+        description = "Most operations per second of each client (default: no limit).")
+    private Long rate;
+
+    @Option(names = "--tls", description = "Use mutual TLS, with certificates that are made for the run.")
+    private boolean usesTls;
+
     @Option(names = "--duration", paramLabel = "TIME", defaultValue = "30s", converter = Converters.DurationNs.class,
         description = "How long faults are injected (default: ${DEFAULT-VALUE}).")
     private long durationNs;
@@ -65,7 +74,7 @@ final class TortureCommand implements Callable<Integer> {
     private Long seed;
 
     @Option(names = "--faults", paramLabel = "KIND", split = ",", converter = Faults.class,
-        defaultValue = "kill,pause,restart,partition,loss,full-disk",
+        defaultValue = "kill,pause,restart,partition,loss,full-disk,stall,membership,certificates",
         description = "Kinds of fault to inject, separated by commas (default: ${DEFAULT-VALUE}).")
     private Set<FaultKind> faults;
 
@@ -116,7 +125,8 @@ final class TortureCommand implements Callable<Integer> {
 
     private Torture.Plan plan(final Path directory, final long chosen) {
         final List<String> arguments = new EngineSettings(profile, durability, null, overrides).nodeArguments();
-        return new Torture.Plan((int) members, (int) clients, minutes == null ? durationNs : TimeUnit.MINUTES.toNanos(minutes), chosen, directory,
+        return new Torture.Plan((int) members, (int) clients, rate == null ? 0 : rate, usesTls,
+            minutes == null ? durationNs : TimeUnit.MINUTES.toNanos(minutes), chosen, directory,
             arguments, List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), faults);
     }
 
@@ -125,6 +135,7 @@ final class TortureCommand implements Callable<Integer> {
             + " of unknown outcome, " + report.count(Operation.Outcome.REFUSED) + " refused; longest time without an answer "
             + Figures.nanos(report.longestSilenceNs()));
         out.println("faults: " + report.harm());
+        out.println("progress required during " + report.progressChecks() + " faults; " + Figures.count(report.watchedCount()) + " changes watched");
         report.skipped().forEach(reason -> out.println("skipped: " + reason));
         out.println("digest of all members: " + report.digest());
         CheckHistoryCommand.explain(out, report.verdict());
@@ -153,6 +164,8 @@ final class TortureCommand implements Callable<Integer> {
         document.put("unknown", report.count(Operation.Outcome.UNKNOWN));
         document.put("refused", report.count(Operation.Outcome.REFUSED));
         document.put("longestSilenceNs", report.longestSilenceNs());
+        document.put("progressChecks", report.progressChecks());
+        document.put("watched", report.watchedCount());
         document.put("harm", report.harm());
         document.put("skipped", report.skipped());
         document.put("digest", report.digest());
@@ -171,7 +184,8 @@ final class TortureCommand implements Callable<Integer> {
                     return kind;
                 }
             }
-            throw new TypeConversionException("'" + text + "' is not kill, pause, restart, partition, loss or full-disk");
+            throw new TypeConversionException("'" + text + "' is not kill, pause, restart, partition, loss, full-disk, stall, membership " +
+                "or certificates");
         }
     }
 }

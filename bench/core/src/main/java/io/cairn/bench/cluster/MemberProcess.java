@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -34,6 +35,7 @@ public final class MemberProcess implements AutoCloseable {
     private final List<String> command;
     private final Path out;
     private final Path err;
+    private Map<String, String> environment = Map.of();
     private Process process;
     private long outBefore;
     private boolean isPaused;
@@ -49,7 +51,8 @@ public final class MemberProcess implements AutoCloseable {
         this(id, members, directory, arguments, jvmFlags, true);
     }
 
-    private MemberProcess(
+    /** @param bootstraps false for an empty member that waits to be added to an existing cluster. */
+    public MemberProcess(
         final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags,
         final boolean bootstraps) {
         this.id = id;
@@ -71,6 +74,12 @@ public final class MemberProcess implements AutoCloseable {
      */
     static MemberProcess joining(final int id, final String members, final Path directory, final List<String> arguments) {
         return new MemberProcess(id, members, directory, arguments, NODE_FLAGS, false);
+    }
+
+    /** Sets further environment variables for the process, and returns this member. */
+    public MemberProcess environment(final Map<String, String> variables) {
+        environment = variables;
+        return this;
     }
 
     public static Path dataDirectory(final Path directory, final int id) {
@@ -110,7 +119,9 @@ public final class MemberProcess implements AutoCloseable {
     public void start() {
         try {
             outBefore = Files.exists(out) ? Files.size(out) : 0;
-            process = new ProcessBuilder(command).redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
+            final ProcessBuilder builder = new ProcessBuilder(command);
+            builder.environment().putAll(environment);
+            process = builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(out.toFile())).redirectError(ProcessBuilder.Redirect.appendTo(err.toFile())).start();
             isPaused = false;
         } catch (final IOException ex) {

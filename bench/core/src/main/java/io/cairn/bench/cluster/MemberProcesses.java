@@ -16,24 +16,17 @@ public final class MemberProcesses implements AutoCloseable {
     private final List<String> addresses = new ArrayList<>();
     private final Path directory;
     private final List<String> arguments;
-    private final Links links;
 
-    private MemberProcesses(
-        final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags, final boolean areLinksLossy) {
+    private MemberProcesses(final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags) {
         this.directory = directory;
         this.arguments = arguments;
         final int port = LoopbackPorts.free(PORTS * count);
         for (int id = 0; id < count; id++) {
             addresses.add("127.0.0.1:" + (port + PORTS * id));
         }
-        links = new Links(directory.resolve("links"), count, port);
         final String list = list();
         for (int id = 0; id < count; id++) {
-            final List<String> flags = new ArrayList<>(jvmFlags.isEmpty() ? MemberProcess.NODE_FLAGS : jvmFlags);
-            if (areLinksLossy) {
-                flags.addAll(links.flags(id));
-            }
-            members.add(new MemberProcess(id, list, directory, arguments, flags));
+            members.add(new MemberProcess(id, list, directory, arguments, jvmFlags.isEmpty() ? MemberProcess.NODE_FLAGS : jvmFlags));
         }
     }
 
@@ -70,7 +63,6 @@ public final class MemberProcesses implements AutoCloseable {
      * @param directory parent of the members' data directories and output files.
      * @param arguments extra arguments for {@code cairn node}.
      * @param jvmFlags the JVM flags of each process, or an empty list for the launcher's defaults.
-     * @param areLinksLossy true to enable packet loss injection through {@link #links}.
      * @param timeoutNs how long to wait for each member to become ready.
      */
     public static MemberProcesses start(
@@ -78,14 +70,13 @@ public final class MemberProcesses implements AutoCloseable {
         final Path directory,
         final List<String> arguments,
         final List<String> jvmFlags,
-        final boolean areLinksLossy,
         final long timeoutNs) {
         try {
             Files.createDirectories(directory);
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
-        final MemberProcesses processes = new MemberProcesses(count, directory, arguments, jvmFlags, areLinksLossy);
+        final MemberProcesses processes = new MemberProcesses(count, directory, arguments, jvmFlags);
         try {
             processes.members.forEach(MemberProcess::start);
             processes.members.forEach(member -> member.awaitReady(timeoutNs));
@@ -99,11 +90,6 @@ public final class MemberProcesses implements AutoCloseable {
     /** Returns the members, indexed by id. The list is not a copy. */
     public List<MemberProcess> members() {
         return members;
-    }
-
-    /** Returns the packet loss controls, which take effect only if the cluster was started with {@code areLinksLossy}. */
-    public Links links() {
-        return links;
     }
 
     /** Returns the members' addresses in the format of {@code --cluster}. */

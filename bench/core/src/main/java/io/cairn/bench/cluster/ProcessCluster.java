@@ -49,7 +49,7 @@ public final class ProcessCluster implements ClusterRig {
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
-        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, List.of(), false, READY_NS);
+        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, List.of(), READY_NS);
         try {
             final CairnClient client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
                 .authenticator(secretFile == null ? null : SharedSecret.ofFile(secretFile))

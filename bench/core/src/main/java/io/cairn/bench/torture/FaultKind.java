@@ -15,7 +15,16 @@ public enum FaultKind {
     /** Drops a percentage of the packets between members. */
     LOSS,
     /** Fills the disk of one member. */
-    FULL_DISK;
+    FULL_DISK,
+
+    /** Makes every fsync of one member hang. */
+    STALL,
+
+    /** Adds, removes and replaces members and their disks. By the end of the run, all original members are replaced. */
+    MEMBERSHIP,
+
+    /** Renews certificates, lets one expire, and rotates the CA. */
+    CERTIFICATES;
 
     /** Returns the name used on the command line, in lower case with hyphens. */
     public String spelling() {

@@ -1,11 +1,8 @@
 package io.cairn.bench.torture;
 
 import io.cairn.bench.cluster.MemberProcess;
-import io.cairn.bench.cluster.MemberProcesses;
-import io.cairn.bench.cluster.SmallDisk;
 import io.cairn.bench.report.Json;
 import io.cairn.engine.CairnClient;
-import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -14,12 +11,14 @@ import io.cairn.engine.history.Operation;
 import io.cairn.engine.history.Operation.Kind;
 import io.cairn.engine.history.Operation.Outcome;
 import io.cairn.engine.history.Verdict;
+import io.cairn.engine.net.tls.TlsRole;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,26 +28,26 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * Injects faults into a cluster of real processes under load, and then verifies the outcome. Every acknowledged write must be applied exactly once,
- * the history must be linearizable, and the members must be alive, have equal digests and shut down cleanly.
+ * the history must be linearizable, and the members must be alive, have equal digests and shut down cleanly. A writer, a reader and a watch live
+ * through the whole run: they must make progress whenever a majority is healthy, and the watch must receive every change exactly once.
  *
  * <p>One thread controls the run, and each client has its own thread.
  */
 public final class Torture {
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(120);
-    private static final long CALM_NS = TimeUnit.SECONDS.toNanos(2);
+    /** How long anything that must happen may take. */
+    static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
+
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long STATUS_S = 60;
     private static final long READER = 1_000_000_000L;
-    private static final int BUFFER_LENGTH = 1 << 20;
-    private static final long DISK_BYTES = 96L << 20;
 
     private final Plan plan;
     private final Consumer<String> progress;
     private final List<String> findings = new ArrayList<>();
-    private final List<String> skipped = new ArrayList<>();
     private final List<Operation> history = new ArrayList<>();
     private volatile boolean isNemesisOver;
     private volatile boolean isOver;
@@ -56,13 +55,16 @@ public final class Torture {
     /**
      * The parameters of a torture run.
      *
-     * @param clients the number of concurrent clients.
+     * @param clients the number of concurrent clients that write.
+     * @param rate the most operations per second of each client, or 0 for no limit.
      * @param seed random seed for faults and client operations. Thread and OS timing still make runs non-deterministic.
      * @param directory parent of the members' data directories and output files.
      */
     public record Plan(
         int members,
         int clients,
+        long rate,
+        boolean usesTls,
         long durationNs,
         long seed,
         Path directory,
@@ -78,6 +80,8 @@ public final class Torture {
      * @param harm the number of injected faults, by kind.
      * @param skipped the kinds of fault that could not be injected on this machine, with the reasons.
      * @param longestSilenceNs the longest time for which any one client had no successful operation.
+     * @param progressChecks how many times clients were required to make progress while a fault lasted.
+     * @param watchedCount the number of changes that the watch received.
      * @param digest the members' common final digest, or null if their digests differ.
      */
     public record Report(
@@ -87,6 +91,8 @@ public final class Torture {
         Map<String, Integer> harm,
         List<String> skipped,
         long longestSilenceNs,
+        int progressChecks,
+        long watchedCount,
         String digest) {
 
         /** Returns the number of operations with the given outcome. */
@@ -101,105 +107,85 @@ public final class Torture {
     }
 
     public Report run() {
-        final int diskOf = (int) Math.floorMod(plan.seed(), (long) plan.members());
-        final SmallDisk disk = mount(diskOf);
-        try {
-            return run(disk, diskOf);
-        } finally {
-            if (disk != null) {
-                disk.close();
-            }
-        }
-    }
-
-    /** Mounts a small disk for the member. Returns null if disk-full faults are disabled or mounting fails. */
-    private SmallDisk mount(final int member) {
-        if (!plan.faults().contains(FaultKind.FULL_DISK)) {
-            return null;
-        }
-        try {
-            return SmallDisk.mount(MemberProcess.dataDirectory(plan.directory(), member), DISK_BYTES);
-        } catch (final IOException ex) {
-            skipped.add("full-disk: no small file system can be mounted here (" + ex.getMessage() + ")");
-            return null;
-        }
-    }
-
-    private Report run(final SmallDisk disk, final int diskOf) {
         progress.accept("starting " + plan.members() + " members");
-        try (MemberProcesses processes =
-            MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), plan.jvmFlags(), true, PATIENCE_NS)) {
-            awaitService(processes);
-            final List<TortureClient> clients = new ArrayList<>();
-            for (int i = 0; i < plan.clients(); i++) {
-                clients.add(new TortureClient(i, plan.clients(), processes.endpoints(), plan.seed() * 31 + i, () -> isOver));
+        try (TortureCluster cluster = new TortureCluster(plan)) {
+            cluster.start();
+            mark(cluster, "begun");
+            try (Operator operator = new Operator(cluster)) {
+                return run(cluster, operator);
             }
-            final Nemesis nemesis = new Nemesis(
-                processes.members(), processes.links(), disk, diskOf, plan.faults(), plan.seed(), () -> isNemesisOver);
-            torture(clients, nemesis);
-            long longestSilenceNs = 0;
-            for (final TortureClient client : clients) {
-                history.addAll(client.recorder().operations());
-                longestSilenceNs = Math.max(longestSilenceNs, client.recorder().longestSilenceNs());
-                if (client.failure() != null) {
-                    findings.add("a client ended by itself: " + client.failure());
-                }
-            }
-            progress.accept("reading everything back");
-            readBack(processes);
-            final String digest = awaitEqualDigests(processes);
-            progress.accept("checking the history");
-            final Verdict verdict = new LinearizabilityChecker(LinearizabilityChecker.BUDGET_DEFAULT).check(history);
-            if (verdict.answer() != Verdict.Answer.LINEARIZABLE) {
-                findings.add("the history is " + verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' '));
-            }
-            end(processes);
-            return new Report(List.copyOf(findings), List.copyOf(history), verdict, nemesis.counts(), List.copyOf(skipped), longestSilenceNs, digest);
         }
     }
 
-    private void torture(final List<TortureClient> clients, final Nemesis nemesis) {
-        final List<Thread> threads = new ArrayList<>();
-        for (final TortureClient client : clients) {
-            final Thread thread = new Thread(client, "torture-client-" + threads.size());
-            thread.setDaemon(true);
-            thread.start();
-            threads.add(thread);
-        }
-        final long startNs = System.nanoTime();
-        final Thread clock = new Thread(() -> {
-            while (System.nanoTime() - startNs < plan.durationNs()) {
-                progress.accept("torturing, " + TimeUnit.NANOSECONDS.toSeconds(plan.durationNs() - System.nanoTime() + startNs) + " s to go");
-                LockSupport.parkNanos(LOOK_NS);
-            }
-            isNemesisOver = true;
-        }, "torture-clock");
-        clock.setDaemon(true);
-        clock.start();
+    private Report run(final TortureCluster cluster, final Operator operator) {
+        final List<TortureClient> clients =
+            IntStream.rangeClosed(0, plan.clients()).mapToObj(number -> new TortureClient(number, plan, cluster, () -> isOver)).toList();
+        final TortureWatch watch = new TortureWatch(cluster.context(TlsRole.READ).timeout(Duration.ofNanos(TIMEOUT_NS)));
+        final ProgressCheck check = new ProgressCheck(cluster, operator, List.of(clients.get(0), clients.get(plan.clients()), watch));
+        final FaultSchedule schedule = new FaultSchedule(plan.seed(), () -> isNemesisOver);
+        final Thread watcher = start(watch, "torture-watch");
+        String digest = null;
         try {
-            nemesis.run();
-            calm(CALM_NS);
-        } catch (final IllegalStateException ex) {
+            torture(clients, check, new Nemesis(cluster, operator, plan.faults(), schedule, check));
+            progress.accept("reading everything back");
+            final long endIndex = mark(cluster, "ended");
+            watch.endAfter(endIndex);
+            final Map<String, String> finalValues = readBack(cluster);
+            join(watcher);
+            findings.addAll(watch.failure() == null ? watch.differences(history, finalValues) : List.of("the watch ended: " + watch.failure()));
+            digest = awaitEqualDigests(cluster);
+            end(cluster);
+        } catch (final IllegalStateException | EngineException | KeyValueException ex) {
+            // The fault may still last, so nothing more can be required of the cluster.
             findings.add(ex.getMessage());
+            watch.endAfter(0);
+        }
+
+        progress.accept("checking the history");
+        final Verdict verdict = new LinearizabilityChecker(LinearizabilityChecker.BUDGET_DEFAULT).check(history);
+        if (verdict.answer() != Verdict.Answer.LINEARIZABLE) {
+            findings.add("the history is " + verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' '));
+        }
+        final long longestSilenceNs = clients.stream().mapToLong(client -> client.recorder().longestSilenceNs()).max().orElse(0);
+        return new Report(
+            List.copyOf(findings), List.copyOf(history), verdict, schedule.counts(), List.copyOf(cluster.skipped()), longestSilenceNs,
+            check.duringFaultCount(), watch.successCount(), digest);
+    }
+
+    private void torture(final List<TortureClient> clients, final ProgressCheck check, final Nemesis nemesis) {
+        final List<Thread> threads = clients.stream().map(client -> start(client, "torture-client-" + clients.indexOf(client))).toList();
+        try {
+            check.require("before the first fault");
+            start(this::countDown, "torture-clock");
+            nemesis.run();
         } finally {
             isNemesisOver = true;
             isOver = true;
+            threads.forEach(this::join);
+            clients.forEach(client -> history.addAll(client.recorder().operations()));
         }
-        for (final Thread thread : threads) {
-            join(thread);
-        }
+        clients.stream().filter(client -> client.failure() != null).forEach(client -> findings.add(client.name() + " ended: " + client.failure()));
     }
 
-    private static void calm(final long durationNs) {
-        final long deadlineNs = System.nanoTime() + durationNs;
-        while (System.nanoTime() - deadlineNs < 0) {
+    private void countDown() {
+        final long startNs = System.nanoTime();
+        while (!isNemesisOver && System.nanoTime() - startNs < plan.durationNs()) {
+            progress.accept("torturing, " + TimeUnit.NANOSECONDS.toSeconds(plan.durationNs() - System.nanoTime() + startNs) + " s to go");
             LockSupport.parkNanos(LOOK_NS);
         }
+        isNemesisOver = true;
+    }
+
+    private static Thread start(final Runnable task, final String name) {
+        final Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        thread.start();
+        return thread;
     }
 
     private void join(final Thread thread) {
         try {
-            thread.join(TimeUnit.NANOSECONDS.toMillis(PATIENCE_NS));
+            thread.join(TimeUnit.NANOSECONDS.toMillis(TIMEOUT_NS));
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while clients were to end", ex);
@@ -209,19 +195,23 @@ public final class Torture {
         }
     }
 
-    private void awaitService(final MemberProcesses processes) {
-        try (CairnClient client = connect(processes); KeyValueStore store = client.keyValueStore()) {
-            store.put(TortureClient.bytes("service"), TortureClient.bytes("begun"));
+    /** Waits until the cluster takes a write, and returns its index. */
+    private static long mark(final TortureCluster cluster, final String value) {
+        try (CairnClient client = connect(cluster); KeyValueStore store = client.keyValueStore()) {
+            return store.put(TortureClient.bytes("service"), TortureClient.bytes(value));
         }
     }
 
-    private static CairnClient connect(final MemberProcesses processes) {
-        return CairnClient.connect(new CairnClientContext().cluster(processes.endpoints())
-            .timeout(Duration.ofNanos(PATIENCE_NS)).bufferLength(BUFFER_LENGTH));
+    private static CairnClient connect(final TortureCluster cluster) {
+        return CairnClient.connect(cluster.context(TlsRole.WRITE).timeout(Duration.ofNanos(TIMEOUT_NS)));
     }
 
-    /** Reads every key after the faults have ended. Adds the reads to the history, and checks that acknowledged writes were applied exactly once. */
-    private void readBack(final MemberProcesses processes) {
+    /**
+     * Reads every key after the faults have ended, and returns the values. Adds the reads to the history, and checks that acknowledged writes were
+     * applied exactly once.
+     */
+    private Map<String, String> readBack(final TortureCluster cluster) {
+        final Map<String, String> values = new HashMap<>();
         final Set<String> keys = new LinkedHashSet<>();
         final Set<String> acknowledged = new HashSet<>();
         final Set<String> attempted = new HashSet<>();
@@ -231,10 +221,11 @@ public final class Torture {
                 (operation.outcome() == Outcome.OK ? acknowledged : attempted).add(operation.key());
             }
         }
-        try (CairnClient client = connect(processes); KeyValueStore store = client.keyValueStore()) {
+        try (CairnClient client = connect(cluster); KeyValueStore store = client.keyValueStore()) {
             for (final String key : keys) {
                 final long start = System.nanoTime();
                 final String value = TortureClient.text(store.get(TortureClient.bytes(key)));
+                values.put(key, value);
                 history.add(new Operation(READER, Kind.GET, key, null, null, 0, start, System.nanoTime(), Outcome.OK, value, null));
                 if (acknowledged.contains(key) && !"1".equals(value)) {
                     findings.add("the write of " + key + " was acknowledged, once, and is there " + (value == null ? "0" : value) + " times");
@@ -245,16 +236,17 @@ public final class Torture {
         } catch (final EngineException | KeyValueException ex) {
             findings.add("what was written cannot be read back: " + ex.getMessage());
         }
+        return values;
     }
 
-    private String awaitEqualDigests(final MemberProcesses processes) {
+    private String awaitEqualDigests(final TortureCluster cluster) {
         progress.accept("waiting for equal digests");
-        final long deadlineNs = System.nanoTime() + PATIENCE_NS;
+        final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         String seen = "no status";
         do {
             try {
-                seen = status(processes.endpoints());
-                final String digest = commonDigest(seen);
+                seen = status(cluster);
+                final String digest = commonDigest(seen, cluster.members().size());
                 if (digest != null) {
                     return digest;
                 }
@@ -267,7 +259,7 @@ public final class Torture {
         return null;
     }
 
-    private String commonDigest(final String json) {
+    private static String commonDigest(final String json, final int memberCount) {
         final List<?> members = (List<?>) ((Map<?, ?>) Json.read(json)).get("members");
         final Set<Object> digests = new HashSet<>();
         int leaders = 0;
@@ -279,11 +271,13 @@ public final class Torture {
             digests.add(digest.get("index") + "=" + digest.get("value"));
             leaders += "LEADER".equals(member.get("role")) ? 1 : 0;
         }
-        return plan.members() == members.size() && digests.size() == 1 && leaders == 1 ? digests.iterator().next().toString() : null;
+        return memberCount == members.size() && digests.size() == 1 && leaders == 1 ? digests.iterator().next().toString() : null;
     }
 
-    private static String status(final String endpoints) throws IOException {
-        final Process process = MemberProcess.tool(List.of("cluster", "status", "--cluster", endpoints, "--digest", "--json"));
+    private static String status(final TortureCluster cluster) throws IOException {
+        final List<String> arguments = new ArrayList<>(List.of("cluster", "status", "--digest", "--json"));
+        arguments.addAll(cluster.toolArguments());
+        final Process process = MemberProcess.tool(arguments);
         final String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             if (!process.waitFor(STATUS_S, TimeUnit.SECONDS)) {
@@ -298,17 +292,10 @@ public final class Torture {
     }
 
     /** Stops each member with SIGTERM, and reports any that had already exited or does not exit cleanly. */
-    private void end(final MemberProcesses processes) {
-        for (final MemberProcess member : processes.members()) {
-            if (!member.isAlive()) {
-                findings.add("member " + member.id() + " ended by itself with code " + member.exitCode() + ": " + member.tail());
-                continue;
-            }
+    private void end(final TortureCluster cluster) {
+        for (final MemberProcess member : cluster.members()) {
             try {
-                member.terminate();
-                if (member.exitCode() != 0) {
-                    findings.add("member " + member.id() + " was told to stop and ended with code " + member.exitCode() + ": " + member.tail());
-                }
+                TortureCluster.stop(member);
             } catch (final IllegalStateException ex) {
                 findings.add(ex.getMessage());
             }

@@ -5,14 +5,18 @@ import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.history.Operation;
 import io.cairn.engine.history.Operation.Kind;
 import io.cairn.engine.history.Operation.Outcome;
+import io.cairn.engine.net.tls.TlsRole;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
@@ -20,19 +24,31 @@ import java.util.function.BooleanSupplier;
  * One client thread of a torture run. It issues seeded random operations one at a time through a blocking store and records each.
  *
  * <p>All clients put, compare-and-set, delete and read shared registers, and increment and read shared counters. Each client also increments private
- * keys exactly once each, so a lost or duplicated write shows in the key's value. The client periodically disconnects and opens a new session.
+ * keys exactly once each, so a lost or duplicated write shows in the key's value. How long the client lives depends on its {@link Type}.
  */
-final class TortureClient implements Runnable {
+final class TortureClient implements Runnable, ProgressCheck.Survivor {
+    enum Type {
+        /** Periodically disconnects, and connects again with the current members. */
+        SHORT_LIVED,
+
+        /** Connects once, with the original members. */
+        WRITER,
+
+        /** Connects once, with the original members, and only reads, from any member. */
+        READER
+    }
+
     static final int REGISTERS = 12;
     static final int COUNTERS = 4;
     private static final int OPERATIONS_PER_CLIENT = 2_000;
-    private static final int BUFFER_LENGTH = 1 << 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
     private static final long PAUSE_NS = 1_000_000;
 
     private final int number;
     private final int clients;
-    private final String endpoints;
+    private final Type type;
+    private final TortureCluster cluster;
+    private final long intervalNs;
     private final SplittableRandom random;
     private final BooleanSupplier isOver;
     private final HistoryRecorder recorder = new HistoryRecorder();
@@ -40,22 +56,29 @@ final class TortureClient implements Runnable {
     private int onceKeys;
     private int stamp;
     private String lastSeen;
+    private volatile long successCount;
     private volatile Throwable failure;
 
-    TortureClient(final int number, final int clients, final String endpoints, final long seed, final BooleanSupplier isOver) {
+    /** @param number 0 for the writer, the plan's number of clients for the reader, and anything in between for a short-lived client. */
+    TortureClient(final int number, final Torture.Plan plan, final TortureCluster cluster, final BooleanSupplier isOver) {
         this.number = number;
-        this.clients = clients;
-        this.endpoints = endpoints;
+        this.cluster = cluster;
         this.isOver = isOver;
-        random = new SplittableRandom(seed);
+        clients = plan.clients() + 1;
+        type = number == 0 ? Type.WRITER : number == plan.clients() ? Type.READER : Type.SHORT_LIVED;
+        intervalNs = plan.rate() == 0 ? 0 : TimeUnit.SECONDS.toNanos(1) / plan.rate();
+        random = new SplittableRandom(plan.seed() * 31 + number);
         process = number;
     }
 
     @Override
     public void run() {
         try {
+            if (type != Type.SHORT_LIVED) {
+                session(Long.MAX_VALUE);
+            }
             while (!isOver.getAsBoolean()) {
-                session();
+                shortSession();
                 process += clients;
             }
         } catch (final Throwable ex) {
@@ -63,29 +86,40 @@ final class TortureClient implements Runnable {
         }
     }
 
-    private void session() {
-        try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
-            for (int i = 0; i < OPERATIONS_PER_CLIENT && !isOver.getAsBoolean(); i++) {
-                if (operate(store) != Outcome.OK) {
-                    // The failed operation may still take effect later, so continue under a new process id in the history.
-                    process += clients;
-                    LockSupport.parkNanos(PAUSE_NS);
-                }
-            }
+    private void shortSession() {
+        try {
+            session(OPERATIONS_PER_CLIENT);
         } catch (final EngineException | KeyValueException ex) {
             // Connecting timed out or closing the session failed. Retry with a new session.
             LockSupport.parkNanos(PAUSE_NS);
         }
     }
 
+    private void session(final long operationCount) {
+        try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
+            for (long i = 0; i < operationCount && !isOver.getAsBoolean(); i++) {
+                if (operate(store) == Outcome.OK) {
+                    successCount++;
+                    LockSupport.parkNanos(intervalNs);
+                } else {
+                    // The failed operation may still take effect later, so continue under a new process id in the history.
+                    process += clients;
+                    LockSupport.parkNanos(PAUSE_NS);
+                }
+            }
+        }
+    }
+
     private CairnClient connect() {
-        return CairnClient.connect(new CairnClientContext().cluster(endpoints).timeout(TIMEOUT).bufferLength(BUFFER_LENGTH));
+        final CairnClientContext context =
+            type == Type.READER ? cluster.context(TlsRole.READ).readFrom(ReadFrom.ANY) : cluster.context(TlsRole.WRITE);
+        return CairnClient.connect(context.timeout(TIMEOUT));
     }
 
     private Outcome operate(final KeyValueStore store) {
         final int drawn = random.nextInt(100);
         final String register = register(random.nextInt(REGISTERS));
-        if (drawn < 25) {
+        if (drawn < 25 || type == Type.READER) {
             return record(store, Kind.GET, register, null, null);
         }
         if (drawn < 45) {
@@ -164,8 +198,18 @@ final class TortureClient implements Runnable {
         return recorder;
     }
 
-    /** Returns the exception that ended this client prematurely, or null. */
-    Throwable failure() {
+    @Override
+    public String name() {
+        return type == Type.SHORT_LIVED ? "client " + number : "the long-lived " + type.name().toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public long successCount() {
+        return successCount;
+    }
+
+    @Override
+    public Throwable failure() {
         return failure;
     }
 }

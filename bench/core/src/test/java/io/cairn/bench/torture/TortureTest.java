@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -26,22 +27,34 @@ final class TortureTest {
     @TempDir
     Path directory;
 
-    private void torture(final int members, final int clients, final long seconds, final long seed) {
-        final Torture.Plan plan = new Torture.Plan(members, clients, TimeUnit.SECONDS.toNanos(seconds), seed, directory,
-            List.of("--profile", "small", "--set", "durability=os"), List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"),
-            Set.of(FaultKind.values()));
+    private Torture.Report torture(final int members, final int clients, final long seconds, final long seed, final Set<FaultKind> faults) {
+        final boolean usesTls = faults.contains(FaultKind.CERTIFICATES);
+        final Torture.Plan plan = new Torture.Plan(members, clients, usesTls ? 100 : 0, usesTls, TimeUnit.SECONDS.toNanos(seconds), seed, directory,
+            List.of("--profile", "small", "--set", usesTls ? "durability=group" : "durability=os"),
+            List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), faults);
+
         final Torture.Report report = new Torture(plan, text -> { }).run();
 
         assertEquals(List.of(), report.findings(), () -> "seed " + seed + ", harm " + report.harm() + ", " + report.verdict());
         assertNotNull(report.digest());
-        assertTrue(report.count(Operation.Outcome.OK) > 0);
+        assertTrue(report.count(Operation.Outcome.OK) > 0 && report.watchedCount() > 0);
         assertTrue(report.harm().values().stream().anyMatch(count -> count > 0), "no harm was done");
+        return report;
     }
 
     @Test
     @Timeout(600)
     void shouldLoseNothingWhenMembersAreKilledPausedAndRestarted() {
-        torture(3, 3, 25, 3);
+        torture(3, 3, 25, 3, EnumSet.range(FaultKind.KILL, FaultKind.FULL_DISK));
+    }
+
+    @Test
+    @Timeout(600)
+    void shouldKeepClientsAndAWatchRunningWhileMembersAndCertificatesAreReplaced() {
+        final Torture.Report report = torture(3, 1, 12, 1, EnumSet.range(FaultKind.STALL, FaultKind.CERTIFICATES));
+
+        assertEquals(3, report.harm().get("replace member"));
+        assertEquals(1, report.harm().get("rotate CA"));
     }
 
     @Tag("soak")
@@ -49,6 +62,6 @@ final class TortureTest {
     @CsvSource({"3,4", "5,4"})
     @Timeout(1_200)
     void shouldLoseNothingInFiveMinutes(final int members, final int clients) {
-        torture(members, clients, 300, System.nanoTime() >>> 10);
+        torture(members, clients, 300, System.nanoTime() >>> 10, EnumSet.allOf(FaultKind.class));
     }
 }

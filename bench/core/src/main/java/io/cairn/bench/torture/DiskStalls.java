@@ -1,0 +1,72 @@
+package io.cairn.bench.torture;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * Makes a member's disk hang: a preloaded library holds every fsync, fdatasync and msync of its process while a marker file exists. This needs Linux
+ * and a C compiler, but no privileges. Immutable.
+ */
+final class DiskStalls {
+    private static final String SOURCE = """
+        #define _GNU_SOURCE
+        #include <stdlib.h>
+        #include <sys/syscall.h>
+        #include <unistd.h>
+        static void hold(void) { while (access(getenv("TORTURE_STALL"), F_OK) == 0) usleep(20000); }
+        int fsync(int fd) { hold(); return syscall(SYS_fsync, fd); }
+        int fdatasync(int fd) { hold(); return syscall(SYS_fdatasync, fd); }
+        int msync(void *address, size_t length, int flags) { hold(); return syscall(SYS_msync, address, length, flags); }
+        """;
+
+    private final Path library;
+
+    private DiskStalls(final Path library) {
+        this.library = library;
+    }
+
+    /**
+     * Compiles the library into an existing directory.
+     *
+     * @throws IOException if that is not possible on this machine.
+     */
+    static DiskStalls compile(final Path directory) throws IOException {
+        final Path source = Files.writeString(directory.resolve("stall.c"), SOURCE);
+        final Path library = directory.resolve("stall.so").toAbsolutePath();
+        if (library.toString().matches(".*[ :].*")) {
+            throw new IOException("LD_PRELOAD cannot name a path with a space or a colon");
+        }
+        final Process compiler =
+            new ProcessBuilder("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString()).redirectErrorStream(true).start();
+        final String output = new String(compiler.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (compiler.onExit().join().exitValue() != 0) {
+            throw new IOException(output.lines().findFirst().orElse("cc failed"));
+        }
+        return new DiskStalls(library);
+    }
+
+    /** Returns the environment variables for the member's process. */
+    Map<String, String> environment(final int member) {
+        return Map.of("LD_PRELOAD", library.toString(), "TORTURE_STALL", markerOf(member).toString());
+    }
+
+    void stall(final int member, final boolean isStalled) {
+        try {
+            if (isStalled) {
+                Files.write(markerOf(member), new byte[0]);
+            } else {
+                Files.deleteIfExists(markerOf(member));
+            }
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
+    }
+
+    private Path markerOf(final int member) {
+        return library.resolveSibling("member-" + member + ".stalled");
+    }
+}

@@ -1,0 +1,93 @@
+package io.cairn.bench.torture;
+
+import io.cairn.bench.cluster.MemberProcess;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Draws the victims and durations of faults from the run's seed, and counts the faults. Not thread-safe. */
+final class FaultSchedule {
+    private static final long QUIET_MIN_MS = 200;
+    private static final long HARM_MIN_MS = 50;
+    private static final long SHORT_MAX_MS = 3_000;
+
+    /** Upper bound of a long fault, chosen to exceed Aeron's ten-second timeouts. */
+    private static final long LONG_MAX_MS = 20_000;
+    private static final int LONG_ONE_OF = 4;
+    private static final int SECOND_FAULT_ONE_OF = 3;
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final SplittableRandom random;
+    private final BooleanSupplier isOver;
+    private final Map<String, Integer> counts = new LinkedHashMap<>();
+
+    /** @param isOver returns true once fault injection should stop, which also ends a random wait. */
+    FaultSchedule(final long seed, final BooleanSupplier isOver) {
+        random = new SplittableRandom(seed);
+        this.isOver = isOver;
+    }
+
+    SplittableRandom random() {
+        return random;
+    }
+
+    boolean isOver() {
+        return isOver.getAsBoolean();
+    }
+
+    /** Draws whether a second fault joins the current one. */
+    boolean addsSecondFault() {
+        return random.nextInt(SECOND_FAULT_ONE_OF) == 0;
+    }
+
+    List<MemberProcess> victims(final List<MemberProcess> members, final int count) {
+        final List<MemberProcess> left = new ArrayList<>(members);
+        final List<MemberProcess> victims = new ArrayList<>();
+        while (victims.size() < count) {
+            victims.add(left.remove(random.nextInt(left.size())));
+        }
+        return victims;
+    }
+
+    void waitBetweenFaults() {
+        waitFor(QUIET_MIN_MS, SHORT_MAX_MS);
+    }
+
+    void waitShort() {
+        waitFor(HARM_MIN_MS, SHORT_MAX_MS);
+    }
+
+    void waitLong() {
+        waitFor(HARM_MIN_MS, random.nextInt(LONG_ONE_OF) == 0 ? LONG_MAX_MS : SHORT_MAX_MS);
+    }
+
+    private void waitFor(final long minMs, final long maxMs) {
+        final long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(random.nextLong(minMs, maxMs));
+        while (!isOver() && System.nanoTime() - deadlineNs < 0) {
+            LockSupport.parkNanos(POLL_NS);
+        }
+    }
+
+    /** Waits for the whole duration, even if the run is over. */
+    static void sleep(final long durationNs) {
+        final long deadlineNs = System.nanoTime() + durationNs;
+        while (System.nanoTime() - deadlineNs < 0) {
+            LockSupport.parkNanos(POLL_NS);
+        }
+    }
+
+    void count(final String fault) {
+        counts.merge(fault, 1, Integer::sum);
+    }
+
+    /** Returns how often each fault was injected. The map is not a copy. */
+    Map<String, Integer> counts() {
+        return counts;
+    }
+}
