@@ -110,6 +110,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the certificate of {{ $labels.instance }} or its CA expires within a week; replace the files, which needs no restart"
+      - alert: CairnCertificateUnusable
+        expr: cairn_tls_certificate_problem > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the certificate files of {{ $labels.instance }} are damaged, or peers will refuse them; its log says why"
       - alert: CairnErrors
         expr: increase(cairn_errors_total[10m]) > 0
         labels: {severity: warning}

@@ -67,6 +67,8 @@ tests:
       - {series: 'cairn_tls_expiry_seconds{instance="a0"}', values: '605000-60x10'}
       - {series: 'cairn_tls_mode{instance="a1"}', values: '2+0x10'}
       - {series: 'cairn_tls_expiry_seconds{instance="a1"}', values: '9000000-60x10'}
+      - {series: 'cairn_tls_certificate_problem{instance="a0"}', values: '0+0x10'}
+      - {series: 'cairn_tls_certificate_problem{instance="a1"}', values: '0 0 1+0x8'}
       - {series: 'cairn_tls_mode{instance="b0"}', values: '0+0x10'}
       - {series: 'cairn_tls_expiry_seconds{instance="b0"}', values: '0+0x10'}
     alert_rule_test:
@@ -75,3 +77,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a0}
             exp_annotations: {summary: "the certificate of a0 or its CA expires within a week; replace the files, which needs no restart"}
+      - alertname: CairnCertificateUnusable
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a1}
+            exp_annotations: {summary: "the certificate files of a1 are damaged, or peers will refuse them; its log says why"}

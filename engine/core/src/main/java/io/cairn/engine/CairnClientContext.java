@@ -253,7 +253,7 @@ public final class CairnClientContext {
             isSharedMemory,
             clusterId,
             authenticator,
-            tls == null ? null : new TlsService(tls, false, SecurityEvents::logForClient, SystemEpochClock.INSTANCE),
+            tls == null ? null : new TlsService(tls, null, SecurityEvents::logForClient, SystemEpochClock.INSTANCE),
             timeoutNs,
             livenessNs,
             inFlightMax,

@@ -6,6 +6,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.TlsMode;
 import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.net.tls.RefusalLog;
+import io.cairn.engine.net.tls.TlsPeer;
 import io.cairn.engine.net.tls.TlsService;
 import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.storage.AuthRequiredMarker;
@@ -57,7 +58,9 @@ final class MemberCertificates {
         final boolean isNew,
         final SecurityEvents events) {
         final TlsMode mode = configured(configuration) == TlsMode.AUTO ? resolve(cluster, mark, isNew, events) : configured(configuration);
-        final TlsService service = mode == TlsMode.OFF ? null : new TlsService(cluster.tlsSettings(), true, events::log, SystemEpochClock.INSTANCE);
+        final String endpoint = cluster.isSharedMemory() ? null : cluster.initial().endpoint(cluster.memberId());
+        final TlsPeer self = TlsPeer.member(Integer.toString(cluster.memberId()), endpoint);
+        final TlsService service = mode == TlsMode.OFF ? null : new TlsService(cluster.tlsSettings(), self, events::log, SystemEpochClock.INSTANCE);
         if (mode == TlsMode.REQUIRE) {
             mark.require();
         } else {

@@ -233,8 +233,11 @@ final class TlsClusterTest {
                 IntStream.range(0, 4).forEach(i -> store.put(new byte[] {(byte)i}, value));
             }
             first.compact().join();
+            OTHER_CA.member().save(dir, "member-1", CA);
             try (StorageEngine second = launch.apply(1); KeyValueStore store = client.keyValueStore()) {
                 final AdminRequest add = AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, 1, "127.0.0.1:" + (port + 10))), false);
+                Members.await(() -> client.administer("127.0.0.1:" + port, add, PATIENCE).join().text().contains("not signed by a trusted CA"));
+                CA.member().save(dir, "member-1", CA);
                 Members.await(() -> client.administer("127.0.0.1:" + port, add, PATIENCE).join().code() == AdminReply.OK);
                 awaitLog(1, "installed a snapshot");
                 store.put(KEY, value);
@@ -321,6 +324,7 @@ final class TlsClusterTest {
 
             TestCa.write(files[0].keyFile(), "half");
             awaitLog(0, "the previous certificates stay in use");
+            Members.await(() -> members.counter(0, EngineCounter.TLS_CERTIFICATE_PROBLEM) == 1);
             connect("read").close();
         }
     }

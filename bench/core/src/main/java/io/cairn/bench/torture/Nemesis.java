@@ -29,7 +29,8 @@ final class Nemesis {
 
     /** Creates the nemesis. No fault is injected until {@link #run} is called. */
     Nemesis(
-        final TortureCluster cluster, final Operator operator, final Set<FaultKind> kinds, final FaultSchedule schedule, final ProgressCheck progress) {
+        final TortureCluster cluster, final Operator operator, final Set<FaultKind> kinds, final FaultSchedule schedule,
+        final ProgressCheck progress) {
         this.cluster = cluster;
         this.kinds = kinds.stream().filter(cluster::supports).sorted().toList();
         this.schedule = schedule;

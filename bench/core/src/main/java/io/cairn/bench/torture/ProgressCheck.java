@@ -62,7 +62,8 @@ final class ProgressCheck {
                     throw new IllegalStateException(survivor.name() + " ended " + when + ": " + survivor.failure());
                 }
                 if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(TIMEOUT_S)) {
-                    throw new IllegalStateException(survivor.name() + " made no progress for " + TIMEOUT_S + " s " + when + "; " + operator.describe());
+                    throw new IllegalStateException(
+                        survivor.name() + " made no progress for " + TIMEOUT_S + " s " + when + "; " + operator.describe());
                 }
                 LockSupport.parkNanos(POLL_NS);
             }

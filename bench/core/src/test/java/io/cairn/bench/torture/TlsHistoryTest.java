@@ -175,9 +175,9 @@ final class TlsHistoryTest {
         awaitProgress();
         distribute(shortLived, oldCa, newCa);
         awaitTimeToExpiry(4);
-        final long refusals = sum(EngineCounter.ACCESS_REFUSALS);
+        final long handshakesBefore = sum(EngineCounter.TLS_HANDSHAKES);
         distribute(null, newCa);
-        Members.await(() -> sum(EngineCounter.ACCESS_REFUSALS) > refusals);
+        Members.await(() -> sum(EngineCounter.TLS_HANDSHAKES) > handshakesBefore + 2 * MEMBERS);
         IntStream.range(0, MEMBERS).forEach(this::awaitCaughtUp);
         Members.await(() -> sum(EngineCounter.TLS_KEY_UPDATES) > 0);
         awaitProgress();

@@ -406,6 +406,7 @@ public final class EngineMonitor implements AutoCloseable {
         if (tls.service() != null) {
             set(EngineCounter.TLS_MODE, tls.isRequired() ? 2 : 1);
             set(EngineCounter.TLS_EXPIRY, tls.service().timeToExpiryNs());
+            set(EngineCounter.TLS_CERTIFICATE_PROBLEM, tls.service().hasCertificateProblem() ? 1 : 0);
             set(EngineCounter.TLS_HANDSHAKES, tls.service().handshakeCount());
             set(EngineCounter.TLS_KEY_UPDATES, tls.service().keyUpdateCount());
             set(EngineCounter.CLEAR_TEXT_PEERS, tls.clearTextPeers());

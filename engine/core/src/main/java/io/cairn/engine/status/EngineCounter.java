@@ -195,7 +195,8 @@ public enum EngineCounter {
     SNAPSHOT_REMOVAL_FAILURES(1086, Kind.COUNTER, Unit.NONE, "Removals of old snapshots that failed."),
     /** The member's condition, as {@code /ready} reports it; 0 on a single node. */
     MEMBER_CONDITION(1016, Kind.GAUGE, Unit.NONE,
-        "0 ready, 1 no leader, 2 joining, 3 catching up, 4 applying slowly, 5 log stalled, 6 log full, 7 snapshots failing, 8 unresponsive."),
+        "0 ready, 1 no leader, 2 joining, 3 catching up, 4 applying slowly, 5 log stalled, 6 log full, 7 snapshots failing, 8 unresponsive, " +
+            "9 membership change blocked, 10 not heard by the leader."),
     /** The state machine version in effect. */
     MACHINE_VERSION(1015, Kind.GAUGE, Unit.NONE, "Version of the state machine's rules that is in force."),
     /** The number of native features that are unavailable to this process. */
@@ -266,7 +267,10 @@ public enum EngineCounter {
     /** The part of {@link #WRITE_STALL} caused by {@code snapshot.trigger.replay}. */
     WRITE_STALL_BY_REPLAY(1213, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls that kept the replay within snapshot.trigger.replay."),
     /** The part of {@link #WRITE_STALL} caused by low disk space. */
-    WRITE_STALL_BY_SPACE(1214, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because the volume was short of space.");
+    WRITE_STALL_BY_SPACE(1214, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because the volume was short of space."),
+
+    /** 1 while the certificate files need repair. The event log has the reason. */
+    TLS_CERTIFICATE_PROBLEM(1141, Kind.GAUGE, Unit.NONE, "1 while the certificate files are unusable, or peers will refuse the certificate.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

@@ -482,6 +482,11 @@ public final class AeronTransport implements Transport {
     }
 
     @Override
+    public String refusal(final int id) {
+        return notices.of(id, nowNs);
+    }
+
+    @Override
     public long refusedCount() {
         return clearTextRefusedCount + (guard == null ? 0 : guard.refusedCount()) + (tls == null ? 0 : tls.refusedCount());
     }

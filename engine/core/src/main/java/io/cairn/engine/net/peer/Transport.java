@@ -89,6 +89,11 @@ public interface Transport extends AutoCloseable {
         return "";
     }
 
+    /** Returns why this member and the given one have just failed to authenticate each other, or null if they have not. */
+    default String refusal(final int id) {
+        return null;
+    }
+
     /** Returns the number of messages dropped because they were not authenticated as coming from a member. */
     default long refusedCount() {
         return 0;

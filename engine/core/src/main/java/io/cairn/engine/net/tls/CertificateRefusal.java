@@ -40,9 +40,13 @@ final class CertificateRefusal extends CertificateException {
             found = cause != null && (found == null || found == TlsCause.UNTRUSTED) ? cause : found;
         }
         if (found == TlsCause.UNTRUSTED && certificate != null) {
-            return new CertificateRefusal(found, certificate, "issued by " + quoted(certificate.getIssuerX500Principal()));
+            return untrusted(certificate);
         }
         return found == null ? null : new CertificateRefusal(found, certificate, found == TlsCause.WRONG_NAME && host != null ? host : "");
+    }
+
+    static CertificateRefusal untrusted(final X509Certificate certificate) {
+        return new CertificateRefusal(TlsCause.UNTRUSTED, certificate, "issued by " + quoted(certificate.getIssuerX500Principal()));
     }
 
     private static TlsCause classify(final Throwable error) {

@@ -6,42 +6,69 @@ import java.util.List;
 
 /**
  * Holds the current credentials and reloads them. It compares file contents and not timestamps, because Kubernetes and other tools replace the files
- * through symbolic links. Any thread may call {@link #current}, but only one may call {@link #reload}.
+ * through symbolic links. Any thread may call {@link #current}, but only one may call the other methods.
  */
 final class CredentialSource {
     private final TlsSettings settings;
-    private List<PemFile> loaded;
-    private volatile Credentials current;
+    private final boolean isMember;
+    private final String host;
 
-    /** @throws EngineException if the files cannot be used. */
-    CredentialSource(final TlsSettings settings) {
+    /** What the files held when they were last read. */
+    private OwnCertificate offered;
+
+    /** The CAs of {@link #offered} with the certificate that was in use before it, or null until it is needed. */
+    private OwnCertificate fallback;
+    private volatile OwnCertificate current;
+
+    /**
+     * @param host the host for which a member's certificate must be valid, or null if there is none.
+     * @throws EngineException if the files cannot be used.
+     */
+    CredentialSource(final TlsSettings settings, final boolean isMember, final String host) {
         this.settings = settings;
-        loaded = settings.context() == null ? read() : null;
-        current = loaded == null ? new Credentials(settings.context()) : parse(loaded);
+        this.isMember = isMember;
+        this.host = host;
+        current = settings.context() == null ? parse(read()) : new OwnCertificate(new Credentials(settings.context()), isMember, host);
+        offered = current;
     }
 
     Credentials current() {
-        return current;
+        return current.credentials();
     }
 
     /**
-     * Rereads the files, and returns true if they have changed and are now in use.
+     * Rereads the files, and returns true if other credentials are now in use. A certificate that peers will refuse does not replace one that they
+     * accept. A change of the CAs takes effect regardless, so that a bad certificate cannot keep a CA trusted.
      *
-     * @throws EngineException if they cannot be used, or would replace a certificate that peers accept with one that they refuse.
+     * @throws EngineException if the files cannot be used.
      */
-    boolean reload(final boolean isMember, final long nowMs) {
-        final List<PemFile> files = loaded == null ? null : read();
-        if (files == null || files.equals(loaded)) {
+    boolean reload(final long nowMs) {
+        if (settings.context() != null) {
             return false;
         }
-        final Credentials next = parse(files);
-        final String problem = next.ownProblem(isMember, nowMs);
-        if (problem != null && current.ownProblem(isMember, nowMs) == null) {
-            throw new EngineException(problem);
+        final List<PemFile> files = read();
+        if (!files.equals(offered.credentials().files())) {
+            offered = currentOrParse(files);
+            fallback = null;
         }
-        loaded = files;
-        current = next;
-        return true;
+        final OwnCertificate before = current;
+        if (offered != current && offered.problem(nowMs) != null) {
+            final List<PemFile> used = current().files();
+            fallback = fallback != null ? fallback : currentOrParse(List.of(files.get(0), used.get(1), used.get(2)));
+            current = fallback.problem(nowMs) == null ? fallback : offered;
+        } else {
+            current = offered;
+        }
+        return current != before;
+    }
+
+    /** Returns what an operator must repair in the files that were last read, or null if no problem is known. */
+    String problem(final long nowMs) {
+        if (offered != current) {
+            return "the previous certificate stays in use, because " + offered.problem(nowMs);
+        }
+        // A client learns of a refusal from its calls.
+        return isMember ? current.problem(nowMs) : null;
     }
 
     private List<PemFile> read() {
@@ -49,7 +76,11 @@ final class CredentialSource {
             PemFile.read("CA", settings.caFile()), PemFile.read("certificate", settings.certificateFile()), PemFile.read("key", settings.keyFile()));
     }
 
-    private static Credentials parse(final List<PemFile> files) {
-        return new Credentials(files.get(0), files.get(1), files.get(2));
+    private OwnCertificate currentOrParse(final List<PemFile> files) {
+        return files.equals(current().files()) ? current : parse(files);
+    }
+
+    private OwnCertificate parse(final List<PemFile> files) {
+        return new OwnCertificate(new Credentials(files.get(0), files.get(1), files.get(2)), isMember, host);
     }
 }

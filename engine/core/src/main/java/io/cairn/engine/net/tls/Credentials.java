@@ -5,6 +5,7 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -22,14 +23,19 @@ final class Credentials {
     private final X509Certificate[] chain;
     private final Authorities authorities;
 
+    /** The files of the CAs, the certificate and the key. Empty if the application supplied the {@code SSLContext}. */
+    private final List<PemFile> files;
+
     Credentials(final SSLContext context) {
         this.context = context;
         chain = null;
         authorities = null;
+        files = List.of();
     }
 
     /** @throws EngineException if a file is not valid, or the key does not belong to the certificate. */
     Credentials(final PemFile caFile, final PemFile certificateFile, final PemFile keyFile) {
+        files = List.of(caFile, certificateFile, keyFile);
         final List<X509Certificate> trusted = caFile.certificates();
         chain = certificateFile.certificates().toArray(new X509Certificate[0]);
         final PrivateKey key = keyFile.privateKey();
@@ -47,7 +53,11 @@ final class Credentials {
         }
     }
 
-    /** @param host the host for which the peer's certificate must be valid, or null to skip the name check. */
+    List<PemFile> files() {
+        return files;
+    }
+
+    /** @param host the host for which the peer's certificate must be valid, or null. After the handshake, also check it with {@link HostNames}. */
     SSLEngine newEngine(final TlsEnd end, final String host) {
         // Without a port the JDK caches no session, so every handshake exchanges the current certificates.
         final SSLEngine engine = context.createSSLEngine(host, -1);
@@ -56,31 +66,27 @@ final class Credentials {
         parameters.setProtocols(new String[] {PROTOCOL});
         parameters.setApplicationProtocols(new String[] {end.protocol()});
         parameters.setNeedClientAuth(true);
-        parameters.setEndpointIdentificationAlgorithm(host == null ? null : "HTTPS");
+        parameters.setEndpointIdentificationAlgorithm(HostNames.isCheckedByJdk(host) ? "HTTPS" : null);
         engine.setSSLParameters(parameters);
         return engine;
     }
 
-    /** Checks that a peer is still trusted. If the application supplied the {@code SSLContext}, only the dates can be checked. */
-    void checkPeer(final X509Certificate[] peerChain, final TlsEnd end, final long nowMs) throws CertificateRefusal {
-        Authorities.checkDates(peerChain, trusted(), nowMs);
+    /**
+     * Checks that a chain is still trusted, and returns the Unix time in ms until which it is. If the application supplied the {@code SSLContext},
+     * only the dates can be checked. CAs that had already expired when its trust manager accepted the chain were not needed, and are ignored.
+     */
+    long validUntilMs(final X509Certificate[] ofChain, final long acceptedMs, final long nowMs) throws CertificateRefusal {
         if (authorities != null) {
-            authorities.check(peerChain, !end.isTlsClient());
+            return authorities.validUntilMs(ofChain, nowMs);
         }
+        final long expiryMs = earliestExpiryMs(ofChain, acceptedMs);
+        Authorities.checkDates(ofChain[0], expiryMs, nowMs);
+        return expiryMs;
     }
 
-    /** Returns why peers will refuse this process's certificate, or null if no problem is known. */
-    String ownProblem(final boolean isMember, final long nowMs) {
-        if (chain == null) {
-            return null;
-        }
-        try {
-            Authorities.checkDates(chain, List.of(), nowMs);
-            checkRole(chain[0], isMember);
-            return null;
-        } catch (final CertificateRefusal refusal) {
-            return refusal.explain(isMember ? "this member" : "this client");
-        }
+    private static long earliestExpiryMs(final X509Certificate[] ofChain, final long notBeforeMs) {
+        return Stream.of(ofChain).mapToLong(Authorities::expiryMs).filter(expiryMs -> expiryMs >= notBeforeMs)
+            .reduce(Authorities.expiryMs(ofChain[0]), Math::min);
     }
 
     static void checkRole(final X509Certificate certificate, final boolean isMember) throws CertificateRefusal {
@@ -94,12 +100,12 @@ final class Credentials {
         return chain;
     }
 
-    /** Returns the Unix time in ms at which the chain or its CA expires. */
-    long expiryMs(final X509Certificate[] ofChain) {
-        return Authorities.expiryMs(ofChain, trusted());
-    }
-
-    private List<X509Certificate> trusted() {
-        return authorities == null ? List.of() : authorities.certificates();
+    /** Returns the Unix time in ms at which this process's chain or its CA expires, or has expired. The CA need not be in the bundle. */
+    long ownExpiryMs(final X509Certificate[] ownChain, final long nowMs) {
+        try {
+            return validUntilMs(ownChain, nowMs, nowMs);
+        } catch (final CertificateRefusal refusal) {
+            return Math.min(earliestExpiryMs(ownChain, nowMs), authorities == null ? Long.MAX_VALUE : authorities.expiredIssuerMs(ownChain, nowMs));
+        }
     }
 }

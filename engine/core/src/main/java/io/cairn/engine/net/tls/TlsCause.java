@@ -2,7 +2,7 @@ package io.cairn.engine.net.tls;
 
 /** Why a TLS session ended. The ordinal is sent to the peer, because TLS alerts do not distinguish these causes, so add new ones at the end. */
 public enum TlsCause {
-    /** Frames were lost, or the peer does not know the session. A new session will work. */
+    /** Frames were lost, the peer does not know the session, or it has outlived a certificate. A new session is expected to work. */
     INTERRUPTED("was interrupted", "it is opened again"),
     /** Too many handshakes are queued, or memory is short. */
     OVERLOADED("was dropped for lack of capacity", "it is opened again"),

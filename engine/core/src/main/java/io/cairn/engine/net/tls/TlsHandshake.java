@@ -25,6 +25,7 @@ final class TlsHandshake {
     // Written during a step, and published by the volatile write to {@code isRunning}.
     private X509Certificate[] peerChain;
     private Set<TlsRole> roles;
+    private long acceptedMs;
     private long expiryMs;
 
     TlsHandshake(final TlsEnd end, final TlsPeer peer, final TlsRecords records, final Runnable wakeOwner) {
@@ -69,9 +70,10 @@ final class TlsHandshake {
             peerChain = x509(session.getPeerCertificates());
             ownChain = x509(session.getLocalCertificates());
             // Check the peer again: the engine may have used CAs that a reload has since removed, or resumed a session that they admitted.
-            credentials.checkPeer(peerChain, end, nowMs);
+            acceptedMs = session.getCreationTime();
+            expiryMs = credentials.validUntilMs(peerChain, acceptedMs, nowMs);
+            HostNames.checkUnlessJdkDoes(peerChain[0], peer.host());
             Credentials.checkRole(peerChain[0], end != TlsEnd.GATEWAY);
-            expiryMs = credentials.expiryMs(peerChain);
             roles = TlsRole.of(peerChain[0]);
         }
     }
@@ -81,18 +83,18 @@ final class TlsHandshake {
     }
 
     /**
-     * Fails the session if the peer's certificate has expired or is no longer trusted. Runs on the service thread.
+     * Ends the session if the certificate that the peer opened it with has expired or is no longer trusted. That is routine, because the peer has
+     * usually renewed its certificate since. If it has not, the next handshake refuses it. Runs on the service thread.
      *
      * @return false once the session has ended.
      */
     boolean recheck(final Credentials credentials, final boolean isReloaded, final long nowMs) {
         try {
             if (!isAbandoned && (isReloaded || nowMs > expiryMs)) {
-                credentials.checkPeer(peerChain, end, nowMs);
-                expiryMs = credentials.expiryMs(peerChain);
+                expiryMs = credentials.validUntilMs(peerChain, acceptedMs, nowMs);
             }
         } catch (final CertificateRefusal | RuntimeException ex) {
-            refuse(ex);
+            fail(TlsCause.INTERRUPTED, "the certificate that it began with has expired or lost its CA");
             wakeOwner.run();
         }
         return !isAbandoned && failure == null;

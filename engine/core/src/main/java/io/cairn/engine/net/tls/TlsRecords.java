@@ -4,6 +4,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -20,7 +21,7 @@ final class TlsRecords {
 
     private static final int RECORD_HEADER_LENGTH = 5;
     private static final int RECORD_LENGTH_OFFSET = 3;
-    /** Large enough for the longest TLS record. */
+    /** Large enough for the longest TLS record. An engine may ask for more. */
     private static final int BUFFER_LENGTH = PLAINTEXT_MAX + 1_024;
     /** An output buffer that has grown beyond this size is replaced once it is empty. */
     private static final int KEPT_LENGTH_MAX = 256 << 10;
@@ -29,7 +30,7 @@ final class TlsRecords {
     private static final int HANDSHAKE_CALLS_MAX = 1_000;
 
     private final ByteBuffer empty = ByteBuffer.allocate(0);
-    private final ByteBuffer plaintext = ByteBuffer.allocate(BUFFER_LENGTH).flip();
+    private ByteBuffer plaintext = ByteBuffer.allocate(BUFFER_LENGTH).flip();
     private final UnsafeBuffer outputView = new UnsafeBuffer(0, 0);
     private final Runnable onKeyUpdate;
     private SSLEngine engine;
@@ -38,6 +39,9 @@ final class TlsRecords {
     /** Outgoing ciphertext. The unsent bytes lie between {@link #sentOffset} and position. */
     private ByteBuffer output;
     private int sentOffset;
+
+    /** The room that the engine requires for one record. */
+    private int packetLength = BUFFER_LENGTH;
     private int unsentKeyUpdates;
 
     TlsRecords(final Runnable onKeyUpdate) {
@@ -51,7 +55,23 @@ final class TlsRecords {
 
     void start(final SSLEngine newEngine) throws SSLException {
         engine = newEngine;
+        fitBuffers();
         engine.beginHandshake();
+    }
+
+    /** Adopts the buffer sizes that the engine's session asks for. They may grow during the handshake. Returns true if one has grown. */
+    private boolean fitBuffers() {
+        final SSLSession session = Objects.requireNonNullElseGet(engine.getHandshakeSession(), engine::getSession);
+        final boolean isGrown = session.getPacketBufferSize() > packetLength || session.getApplicationBufferSize() > plaintext.capacity();
+        packetLength = Math.max(packetLength, session.getPacketBufferSize());
+        if (session.getApplicationBufferSize() > plaintext.capacity()) {
+            plaintext = ByteBuffer.allocate(session.getApplicationBufferSize()).flip();
+        }
+        return isGrown;
+    }
+
+    private boolean needsLargerBuffers(final SSLEngineResult result) {
+        return result.getStatus() == SSLEngineResult.Status.BUFFER_OVERFLOW && fitBuffers();
     }
 
     SSLSession session() {
@@ -121,12 +141,13 @@ final class TlsRecords {
             return false;
         }
         final int length = RECORD_HEADER_LENGTH + (input.getShort(input.position() + RECORD_LENGTH_OFFSET) & 0xFFFF);
-        return input.remaining() >= length || length > BUFFER_LENGTH;
+        return input.remaining() >= length || length > packetLength;
     }
 
     private HandshakeStatus unwrap() throws SSLException {
         try {
-            return requireOk(engine.unwrap(input, plaintext.clear())).getHandshakeStatus();
+            final SSLEngineResult result = engine.unwrap(input, plaintext.clear());
+            return requireOk(needsLargerBuffers(result) ? engine.unwrap(input, plaintext.clear()) : result).getHandshakeStatus();
         } finally {
             plaintext.flip();
         }
@@ -142,13 +163,14 @@ final class TlsRecords {
     }
 
     private SSLEngineResult wrap(final ByteBuffer source) throws SSLException {
-        if (output.remaining() < BUFFER_LENGTH) {
+        if (output.remaining() < packetLength) {
             final int unsent = unsentLength();
             output.flip().position(sentOffset);
-            final boolean fits = output.capacity() - unsent >= BUFFER_LENGTH;
-            replaceOutput(fits ? output.compact() : ByteBuffer.allocate(2 * unsent + BUFFER_LENGTH).put(output));
+            final boolean fits = output.capacity() - unsent >= packetLength;
+            replaceOutput(fits ? output.compact() : ByteBuffer.allocate(2 * unsent + packetLength).put(output));
         }
-        return requireOk(engine.wrap(source, output));
+        final SSLEngineResult result = engine.wrap(source, output);
+        return needsLargerBuffers(result) ? wrap(source) : requireOk(result);
     }
 
     private static SSLEngineResult requireOk(final SSLEngineResult result) throws SSLException {
@@ -180,7 +202,7 @@ final class TlsRecords {
         sentOffset += length;
         if (unsentLength() == 0) {
             unsentKeyUpdates = 0;
-            replaceOutput(output.capacity() > KEPT_LENGTH_MAX ? ByteBuffer.allocate(BUFFER_LENGTH) : output.clear());
+            replaceOutput(output.capacity() > KEPT_LENGTH_MAX ? ByteBuffer.allocate(packetLength) : output.clear());
         }
     }
 }

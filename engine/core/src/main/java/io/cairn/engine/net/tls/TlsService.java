@@ -31,7 +31,6 @@ public final class TlsService implements AutoCloseable {
     }
 
     private final CredentialSource source;
-    private final boolean isMember;
     private final Log log;
     private final EpochClock clock;
     private final Queue<TlsHandshake> members = new ArrayBlockingQueue<>(QUEUE_MAX);
@@ -45,16 +44,18 @@ public final class TlsService implements AutoCloseable {
     // Owned by the service's thread.
     private final List<TlsHandshake> finished = new ArrayList<>();
     private String lastProblem;
-    private String loggedProblem;
+
+    /** Written by the service's thread. */
+    private volatile String loggedProblem;
 
     /**
      * Reads the certificate files. The thread does not run until {@link #start}.
      *
+     * @param member this member as its peers see it, or null for a client.
      * @throws EngineException if the files cannot be used.
      */
-    public TlsService(final TlsSettings settings, final boolean isMember, final Log log, final EpochClock clock) {
-        source = new CredentialSource(settings);
-        this.isMember = isMember;
+    public TlsService(final TlsSettings settings, final TlsPeer member, final Log log, final EpochClock clock) {
+        source = new CredentialSource(settings, member != null, member == null ? null : member.host());
         this.log = log;
         this.clock = clock;
         onOwnChain(source.current().chain());
@@ -76,6 +77,11 @@ public final class TlsService implements AutoCloseable {
      */
     public long timeToExpiryNs() {
         return TimeUnit.MILLISECONDS.toNanos(expiryMs - clock.time());
+    }
+
+    /** Returns true while the files cannot be used, or hold a certificate that peers will refuse. The log has the reason. */
+    public boolean hasCertificateProblem() {
+        return loggedProblem != null;
     }
 
     /** Returns the number of successful handshakes. */
@@ -140,8 +146,8 @@ public final class TlsService implements AutoCloseable {
         boolean isReloaded = false;
         String problem;
         try {
-            isReloaded = source.reload(isMember, nowMs);
-            problem = isMember ? source.current().ownProblem(true, nowMs) : null;
+            isReloaded = source.reload(nowMs);
+            problem = source.problem(nowMs);
         } catch (final RuntimeException ex) {
             problem = "the previous certificates stay in use, because " + ex.getMessage();
         }
@@ -161,7 +167,7 @@ public final class TlsService implements AutoCloseable {
 
     private void onOwnChain(final X509Certificate[] chain) {
         if (chain != null) {
-            expiryMs = source.current().expiryMs(chain);
+            expiryMs = source.current().ownExpiryMs(chain, clock.time());
         }
     }
 

@@ -29,6 +29,6 @@ public record TlsSettings(Path caFile, Path certificateFile, Path keyFile, SSLCo
 
     /** Reads the files once, and throws an {@code EngineException} that names the cause if they cannot be used. */
     public void check() {
-        new CredentialSource(this).current();
+        new CredentialSource(this, false, null).current();
     }
 }

@@ -397,6 +397,10 @@ final class MembershipController {
     private String absence(final PendingChange.Edit edit) {
         final int id = edit.id();
         if (!peerTable.isPresent(id, nowNs, SETTLED_NS)) {
+            final String refusal = transport.refusal(id);
+            if (refusal != null) {
+                return "member " + id + " at " + edit.endpoint() + " cannot be added: " + refusal;
+            }
             return "member " + id + " does not answer at " + edit.endpoint() + ": start it there first (cairn node --id " + id +
                 "), or add it with --force";
         }

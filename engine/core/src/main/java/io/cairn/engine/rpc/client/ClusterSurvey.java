@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which cluster a client uses, by connecting to all endpoints at once and comparing their cluster ids. It runs when the client connects, and
- * again when the client meets a member of another cluster. It also keeps the member list of a client without open connections up to date.
- * Owned by the client's network thread.
+ * again when the client meets a member of another cluster. It also keeps the member list of a client without open connections up to date. Owned by
+ * the client's network thread.
  * <ul>
  * <li>If all responding members have the same id, the client uses that cluster. So it follows a restore or recovery once the old members are stopped.
  * <li>If the ids differ, the client keeps its current cluster if that is among them, and otherwise uses none.

@@ -20,7 +20,7 @@ final class ClusterView {
 
     private final RemoteSettings settings;
     private final Map<Integer, String> endpoints = new TreeMap<>();
-    
+
     /** The endpoints that were in an earlier list but are not in the latest, oldest first. */
     private final Set<String> former = new LinkedHashSet<>();
     private volatile List<String> targets;

@@ -13,8 +13,8 @@ import java.util.Map;
  * <ul>
  * <li>If one has compacted the entry, the watch ends at once, so that the application can read the state instead.
  * <li>If one refuses the request, the watch ends at once, or after the timeout if another member may still serve it.
- * <li>If one rejects the connection, the fault may be in that member alone, and certificates may be replaced at any time. So the watch ends only after
- * no member has admitted it for the timeout.
+ * <li>If one rejects the connection, the fault may be in that member alone, and certificates may be replaced at any time. So the watch ends only
+ * after no member has admitted it for the timeout.
  * <li>If one lags, the watch ends after the timeout.
  * </ul>
  */

@@ -66,7 +66,7 @@ final class PemFileTest {
             ("\uFEFF" + both).getBytes(StandardCharsets.UTF_16LE),
             both.replace('\n', ' ').getBytes(StandardCharsets.UTF_16))) {
             final Path file = Files.write(dir.resolve("both"), saved);
-            assertEquals(1, new CredentialSource(TlsSettings.ofFiles(file, file, file)).current().chain().length);
+            assertEquals(1, new CredentialSource(TlsSettings.ofFiles(file, file, file), false, null).current().chain().length);
         }
     }
 

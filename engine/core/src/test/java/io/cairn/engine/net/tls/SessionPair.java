@@ -30,7 +30,8 @@ final class SessionPair implements AutoCloseable {
         private boolean hasSentFailure;
 
         End(final TlsSettings settings, final TlsEnd end, final TlsPeer peer) {
-            service = new TlsService(settings, end != TlsEnd.CLIENT, (isWarning, line) -> log.add(line), () -> System.currentTimeMillis() + skewMs);
+            final TlsPeer self = end == TlsEnd.CLIENT ? null : new TlsPeer("this member", null);
+            service = new TlsService(settings, self, (isWarning, line) -> log.add(line), () -> System.currentTimeMillis() + skewMs);
             service.start();
             session = new TlsSession(service, end, peer, new TlsFrame(end, 0, 0, 0, 1), MESSAGE_BYTES_MAX, () -> { });
         }
@@ -80,8 +81,12 @@ final class SessionPair implements AutoCloseable {
 
     /** A client's connection to the member at 127.0.0.1, or a stream between two members there. */
     SessionPair(final TlsSettings ofClient, final TlsSettings ofServer, final boolean isBetweenMembers) {
-        client = new End(ofClient, isBetweenMembers ? TlsEnd.SENDER : TlsEnd.CLIENT, TlsPeer.member("1", "127.0.0.1:24000"));
-        server = isBetweenMembers ? new End(ofServer, TlsEnd.RECEIVER, TlsPeer.member("0", "127.0.0.1:24010")) :
+        this(ofClient, ofServer, isBetweenMembers, "127.0.0.1");
+    }
+
+    SessionPair(final TlsSettings ofClient, final TlsSettings ofServer, final boolean isBetweenMembers, final String host) {
+        client = new End(ofClient, isBetweenMembers ? TlsEnd.SENDER : TlsEnd.CLIENT, TlsPeer.member("1", host + ":24000"));
+        server = isBetweenMembers ? new End(ofServer, TlsEnd.RECEIVER, TlsPeer.member("0", host + ":24010")) :
             new End(ofServer, TlsEnd.GATEWAY, new TlsPeer("the client", null));
     }
 

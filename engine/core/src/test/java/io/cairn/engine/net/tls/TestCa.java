@@ -51,7 +51,7 @@ public final class TestCa {
         }
     }
 
-    private final KeyPair keys = newKeys("EC");
+    private final KeyPair keys;
     private final X500Principal name;
     private final String certificate;
     private final String intermediates;
@@ -63,9 +63,19 @@ public final class TestCa {
 
     /** @param parent null for a root. */
     public TestCa(final String commonName, final TestCa parent, final Duration remaining) {
-        name = new X500Principal("CN=" + commonName);
+        this(new X500Principal("CN=" + commonName), newKeys("EC"), parent, remaining);
+    }
+
+    private TestCa(final X500Principal name, final KeyPair keys, final TestCa parent, final Duration remaining) {
+        this.name = name;
+        this.keys = keys;
         certificate = (parent == null ? this : parent).sign(name, keys, Duration.ofDays(-2), remaining, IS_CA);
         intermediates = parent == null ? "" : certificate + parent.intermediates;
+    }
+
+    /** @return a CA with this one's name and key, and a new certificate from the parent, or from itself if that is null. */
+    public TestCa reissued(final TestCa parent, final Duration remaining) {
+        return new TestCa(name, keys, parent, remaining);
     }
 
     /** @return this CA's certificate. */

@@ -13,11 +13,14 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -26,6 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -149,35 +153,117 @@ final class TlsSessionTest {
     void shouldCloseASessionThatExpiresOrLosesItsCa() {
         final SessionPair expiring = open();
         expiring.server.skewMs = Duration.ofDays(11).toMillis();
-        assertRefused(expiring, true, TlsCause.EXPIRED, "'CN=app,OU=write'");
+        assertClosedRoutinely(expiring);
 
         final TestCa.Identity member = CA.member();
         final SessionPair pair = new SessionPair(OTHER_CA.issue(WRITER).save(dir, "client", CA), member.save(dir, "server", CA, OTHER_CA), false);
         pair.open();
         member.save(dir, "server", CA);
-        assertRefused(pair, true, TlsCause.UNTRUSTED, "CN=other");
+        assertClosedRoutinely(pair);
+    }
+
+    private static void assertClosedRoutinely(final SessionPair pair) {
+        try (pair) {
+            pair.awaitFailure();
+            assertTrue(pair.server.session.failure().text().contains("has expired or lost its CA"), pair.server.session.failure().text());
+            assertFalse(pair.server.session.failure().needsAttention() || pair.client.session.failure().needsAttention());
+        }
+    }
+
+    @Test
+    void shouldTellCasOfOneNameApart() {
+        final TestCa expired = new TestCa("ca", null, Duration.ofHours(-1));
+        assertRefused(
+            new SessionPair(expired.issue(WRITER).save(dir, "client", CA), CA.member().save(dir, "server", expired, CA), false),
+            true, TlsCause.EXPIRED, "its CA");
+
+        final TestCa old = new TestCa("issuing", CA, Duration.ofHours(-1));
+        final TestCa renewed = new TestCa("issuing", CA, DAY);
+        final TlsSettings server = renewed.member().save(dir, "server", old, CA);
+        try (SessionPair pair = new SessionPair(renewed.issue(WRITER).save(dir, "client", old, CA), server, false).open()) {
+            assertEquals(23, TimeUnit.NANOSECONDS.toHours(pair.server.service.timeToExpiryNs()));
+        }
+    }
+
+    @Test
+    void shouldTakeTheExpiryFromThePathThatLastsLongest() {
+        final TestCa first = new TestCa("ca", null, DAY);
+        final long nowMs = System.currentTimeMillis();
+        final Function<TestCa, Long> daysBeside = other -> {
+            final Credentials own = new CredentialSource(first.member().save(dir, "server", first, other), true, null).current();
+            return Math.round((own.ownExpiryMs(own.chain(), nowMs) - nowMs) / (double)DAY.toMillis());
+        };
+
+        assertEquals(1, daysBeside.apply(CA));
+        assertEquals(5, daysBeside.apply(first.reissued(null, DAY.multipliedBy(5))));
+    }
+
+    @Test
+    void shouldCheckHostNamesWithAnUnderscore() {
+        final TlsSettings named = CA.issue(MEMBER, TestCa.names("App_db_1")).save(dir, "named", CA);
+        final TlsSettings wildcard = CA.issue(MEMBER, TestCa.names("*.app.test")).save(dir, "wildcard", CA);
+        new SessionPair(named, named, true, "app_db_1").open().close();
+        new SessionPair(wildcard, wildcard, true, "db_1.app.test").open().close();
+        assertRefused(new SessionPair(named, wildcard, true, "app_db_1"), false, TlsCause.WRONG_NAME, "(app_db_1)");
+        assertRefused(new SessionPair(wildcard, named, true, "app_db_1"), true, TlsCause.WRONG_NAME, "(app_db_1)");
+    }
+
+    /** The JDK reads this property for each session. */
+    @Test
+    void shouldUseTheBufferSizesThatTheEngineAsksFor() {
+        System.setProperty("jsse.SSLEngine.acceptLargeFragments", "true");
+        try (SessionPair pair = open()) {
+            assertTrue(pair.client.send(new byte[100_000]));
+            pair.await(() -> !pair.server.received.isEmpty());
+        } finally {
+            System.clearProperty("jsse.SSLEngine.acceptLargeFragments");
+        }
     }
 
     @Test
     void shouldKeepThePreviousFilesWhenAReloadFails() throws IOException {
         final TlsSettings files = CA.member().save(dir, "server", CA);
-        final CredentialSource source = new CredentialSource(files);
+        final CredentialSource source = new CredentialSource(files, true, "127.0.0.1");
         final Credentials first = source.current();
         final long nowMs = System.currentTimeMillis();
-        assertFalse(source.reload(true, nowMs));
+        assertFalse(source.reload(nowMs));
 
         final TestCa.Identity next = CA.member();
         TestCa.write(files.certificateFile(), next.certificate());
-        assertTrue(assertThrows(EngineException.class, () -> source.reload(true, nowMs)).getMessage().contains("does not match"));
+        assertTrue(assertThrows(EngineException.class, () -> source.reload(nowMs)).getMessage().contains("does not match"));
         Files.delete(files.keyFile());
-        assertTrue(assertThrows(EngineException.class, () -> source.reload(true, nowMs)).getMessage().contains("does not exist"));
-        CA.issue(WRITER).save(dir, "server", CA);
-        assertTrue(assertThrows(EngineException.class, () -> source.reload(true, nowMs)).getMessage().contains("lacks the role member"));
+        assertTrue(assertThrows(EngineException.class, () -> source.reload(nowMs)).getMessage().contains("does not exist"));
+        Map.of(
+            "lacks the role member", CA.issue(WRITER),
+            "has the wrong key usage", CA.issue(MEMBER, TestCa.names("127.0.0.1"), TestCa.SERVER_ONLY),
+            "host name (127.0.0.1)", CA.issue(MEMBER, TestCa.names("127.0.0.9")),
+            "not signed by a trusted CA", OTHER_CA.member(),
+            "not valid yet", dated(MEMBER, DAY, DAY.plus(DAY))).forEach((cause, identity) -> {
+                identity.save(dir, "server", CA);
+                assertFalse(source.reload(nowMs));
+                assertTrue(source.problem(nowMs).contains("stays in use") && source.problem(nowMs).contains(cause), source.problem(nowMs));
+                assertTrue(new CredentialSource(files, true, "127.0.0.1").problem(nowMs).contains(cause), cause);
+            });
         assertSame(first, source.current());
 
         next.save(dir, "server", CA);
-        assertTrue(source.reload(true, nowMs));
+        assertTrue(source.reload(nowMs));
         assertNotEquals(first.chain()[0], source.current().chain()[0]);
+        assertNull(source.problem(nowMs));
+    }
+
+    @Test
+    void shouldDropACaEvenIfTheNewCertificateIsBad() {
+        final CredentialSource source = new CredentialSource(CA.member().save(dir, "server", CA, OTHER_CA), true, null);
+        final X509Certificate[] own = source.current().chain();
+        final X509Certificate[] other = new CredentialSource(OTHER_CA.member().save(dir, "other", CA), true, null).current().chain();
+        final long nowMs = System.currentTimeMillis();
+        CA.issue(MEMBER, TestCa.SERVER_ONLY).save(dir, "server", CA);
+
+        assertTrue(source.reload(nowMs));
+        assertFalse(source.reload(nowMs));
+        assertArrayEquals(own, source.current().chain());
+        assertThrows(CertificateRefusal.class, () -> source.current().validUntilMs(other, nowMs, nowMs));
     }
 
     private TlsSettings contextOf(final TestCa.Identity identity) throws GeneralSecurityException, IOException {
