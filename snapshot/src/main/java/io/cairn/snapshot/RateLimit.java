@@ -3,8 +3,8 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.pace.Pacer;
 
 /**
- * Limits a byte rate, using times supplied by the caller: after n bytes, nothing is allowed for n / rate seconds. A caller that wakes up to 2 ms late
- * catches up, but idle time earns no credit, so there are no bursts. Not thread-safe.
+ * Limits a byte rate, using times supplied by the caller: after n bytes, nothing is allowed for n / rate seconds. A caller that wakes late
+ * makes up for at most 16 ms, which bounds a burst. Not thread-safe.
  *
  * @hidden
  */
@@ -23,6 +23,6 @@ public final class RateLimit {
 
     /** Records that {@code bytes} were transferred at the given monotonic time. */
     public void spent(final long bytes, final long nowNs) {
-        pacer.spent(bytes, nowNs);
+        pacer.spentSteadily(bytes, nowNs);
     }
 }

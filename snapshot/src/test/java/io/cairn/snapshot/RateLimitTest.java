@@ -2,6 +2,7 @@ package io.cairn.snapshot;
 
 import org.junit.jupiter.api.Test;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,8 +14,8 @@ final class RateLimitTest {
         rate.spent(500, 0);
         assertFalse(rate.allows(499_999_999));
         assertTrue(rate.allows(500_000_000));
-        rate.spent(1, 10_000_000_000L);
-        assertAllowsFrom(10_001_000_000L, rate, "idle time is not saved up");
+        rate.spent(17, 10_000_000_000L);
+        assertAllowsFrom(10_001_000_000L, rate, "only 16 ms of idle time are saved up");
     }
 
     @Test
@@ -24,8 +25,18 @@ final class RateLimitTest {
         assertTrue(rate.allows(1_500_000));
         rate.spent(1, 1_500_000);
         assertAllowsFrom(2_000_000, rate, "half a millisecond late");
-        rate.spent(1, 4_000_001);
-        assertAllowsFrom(5_000_001, rate, "more than two milliseconds late");
+        }
+
+    @Test
+    void shouldReachItsRateWhenEveryWakeUpIsLate() {
+        final RateLimit rate = new RateLimit(64 << 20);
+        long bytes = 0;
+        for (long nowNs = 0; nowNs <= 1_000_000_000L; nowNs += 10_000_000) {
+            for (; rate.allows(nowNs); bytes += 16 << 10) {
+                rate.spent(16 << 10, nowNs);
+            }
+        }
+        assertEquals(64 << 20, bytes, 32 << 10);
     }
 
     @Test

@@ -8,10 +8,13 @@ import java.util.function.LongPredicate;
 
 /**
  * Throttles background I/O by a byte rate, by the log's {@link IoBudget}, or by both. An agent polls {@link #allows}; a thread that may block calls
- * {@link #await}. A caller that is up to 2 ms late catches up, but idle time earns no credit, so there are no bursts. Not thread-safe.
+ * {@link #await}. A caller that is up to 2 ms late catches up, but idle time earns no credit, so there are no bursts. A caller that is never idle
+ * uses {@link #spentSteadily} instead. Not thread-safe.
  */
 public final class Pacer {
     private static final long LATE_MAX_NS = 2_000_000L;
+    /** A few of the scheduler's time slices. */
+    private static final long CREDIT_MAX_NS = 16_000_000L;
 
     private final long bytesPerSecond;
     private final IoBudget budget;
@@ -51,8 +54,20 @@ public final class Pacer {
 
     /** Counts bytes against the rate limit. */
     public void spent(final long bytes, final long nowNs) {
+        pay(bytes, hasSpent && nowNs - rateUntilNs <= LATE_MAX_NS ? rateUntilNs : nowNs);
+    }
+
+    /**
+     * Like {@link #spent}, but a late caller may make up for up to 16 ms. On a busy host every wake-up is late, and without that credit the caller
+     * would get one slice per wake-up, whatever the rate.
+     */
+    public void spentSteadily(final long bytes, final long nowNs) {
+        pay(bytes, hasSpent ? nowNs - Math.min(nowNs - rateUntilNs, CREDIT_MAX_NS) : nowNs);
+    }
+
+    private void pay(final long bytes, final long fromNs) {
         if (bytesPerSecond > 0 && bytes > 0) {
-            rateUntilNs = (hasSpent && nowNs - rateUntilNs <= LATE_MAX_NS ? rateUntilNs : nowNs) + (long)(bytes * 1e9 / bytesPerSecond);
+            rateUntilNs = fromNs + (long)(bytes * 1e9 / bytesPerSecond);
             hasSpent = true;
         }
     }
@@ -81,7 +96,7 @@ public final class Pacer {
      * @param keepWaiting called with the current time at least once, and after each park. Returning false ends the wait.
      */
     public void await(final long bytes, final long parkMaxNs, final LongPredicate keepWaiting) {
-        spent(bytes, clock.nanoTime());
+        spentSteadily(bytes, clock.nanoTime());
         charge(sliceStartNs, 1);
         long nowNs = clock.nanoTime();
         while (keepWaiting.test(nowNs) && !allows(nowNs)) {

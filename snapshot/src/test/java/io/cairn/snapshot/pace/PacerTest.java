@@ -48,6 +48,17 @@ final class PacerTest {
     }
 
     @Test
+    void shouldGiveNoCreditForIdleTime() {
+        final Pacer pacer = new Pacer(1_000, null, () -> nowNs);
+        pacer.spent(1, 0);
+        pacer.spent(1, 2 * MS);
+        assertEquals(2 * MS, pacer.nextNs(), "a millisecond late");
+
+        pacer.spent(1, 5 * MS);
+        assertEquals(6 * MS, pacer.nextNs());
+    }
+
+    @Test
     void shouldNotPauseWhenASliceDidNoWork() {
         final Pacer pacer = new Pacer(0, budget, () -> nowNs);
         budget.onLogSynced(0, MS);
