@@ -42,6 +42,8 @@ final class FileBytes {
     private int length;
     private int from;
     private int until;
+    private int zerosFrom;
+    private int zerosUntil;
 
     FileBytes(final int pieceLength) {
         this(pieceLength, true, () -> false);
@@ -88,6 +90,8 @@ final class FileBytes {
         length = lengthBytes;
         from = 0;
         until = 0;
+        zerosFrom = 0;
+        zerosUntil = 0;
         if (!unreadable.isEmpty()) {
             unreadable = new BitSet();
         }
@@ -128,19 +132,30 @@ final class FileBytes {
         return page * PAGE_LENGTH < offset + count ? page : -1;
     }
 
-    /** Returns the offset of the first non-zero byte in [start, end), or {@code end} if all bytes are zero. */
+    /**
+     * Returns the offset of the first non-zero byte in [start, end), or {@code end} if all bytes are zero. It remembers the longest run of zeros
+     * until the next {@link #open}, so that the unused part of a segment is read only once.
+     */
     int firstNonZero(final int start, final int end) {
         int at = start;
         while (at < end) {
+            if (at >= zerosFrom && at < zerosUntil) {
+                at = zerosUntil;
+                continue;
+            }
             final long address = at(at, 1);
             final int count = Math.min(end, until) - at;
-            final int dirty = SegmentDescriptor.firstNonZero(address, count);
-            at += dirty;
-            if (dirty < count) {
-                return at;
+            final int zeros = SegmentDescriptor.firstNonZero(address, count);
+            at += zeros;
+            if (zeros < count) {
+                break;
             }
         }
-        return end;
+        if (at - start > zerosUntil - zerosFrom) {
+            zerosFrom = start;
+            zerosUntil = at;
+        }
+        return Math.min(at, end);
     }
 
     /** Returns the pages found unreadable so far. The returned set no longer changes after the next {@link #open}. */

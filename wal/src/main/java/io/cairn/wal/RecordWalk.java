@@ -141,7 +141,8 @@ final class RecordWalk {
     }
 
     private boolean isResumed() {
-        for (int at = offset + RecordDescriptor.HEADER_LENGTH; at + RecordDescriptor.HEADER_LENGTH <= limit; at += RecordDescriptor.ALIGNMENT) {
+        int at = nextNonZeroWord(offset + RecordDescriptor.HEADER_LENGTH);
+        for (; at + RecordDescriptor.HEADER_LENGTH <= limit; at = nextNonZeroWord(at + RecordDescriptor.ALIGNMENT)) {
             final long header = bytes.at(at, RecordDescriptor.HEADER_LENGTH);
             final long found = UnsafeApi.getLong(header + RecordDescriptor.INDEX_OFFSET);
             if (found > index + 1 &&
@@ -158,6 +159,11 @@ final class RecordWalk {
             }
         }
         return false;
+    }
+
+    /** Skips zeros, because a header starts with its length. */
+    private int nextNonZeroWord(final int from) {
+        return bytes.firstNonZero(from, limit) & -RecordDescriptor.ALIGNMENT;
     }
 
     private void noteFloor(final long at, final long of) {

@@ -52,8 +52,13 @@ final class WalRecovery {
      * @param names the sorted names of the files in the log directory.
      */
     RecoveredLog run(final List<String> names) {
-        names.stream().filter(SegmentNames::isActive).forEach(log.active::add);
-        names.stream().filter(SegmentNames::isSpare).forEach(log.spares::add);
+        for (final String name : names) {
+            if (SegmentNames.isActive(name)) {
+                log.active.add(name);
+            } else if (SegmentNames.isSpare(name)) {
+                log.spares.add(name);
+            }
+        }
         boolean isDone = false;
         while (!isDone) {
             try {
@@ -316,7 +321,8 @@ final class WalRecovery {
 
     private boolean isEndMarkMissing(final SegmentScan scan) {
         final Segment tail = scan.segment();
-        return scan.marks().announcesEndMarks(metadata.floor()) &&
+        final boolean endsAtOnlyEndMark = scan.unusedFrom() == log.end.offset() + EndMark.LENGTH && !scan.isDirtyAfterIntactEnd();
+        return !endsAtOnlyEndMark && scan.marks().announcesEndMarks(metadata.floor()) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset());
     }
 

@@ -308,6 +308,10 @@ public final class SegmentDescriptor {
     /** Returns the offset from {@code address} of the first non-zero byte, or {@code length} if all bytes are zero. */
     public static int firstNonZero(final long address, final int length) {
         int at = 0;
+        while (at + 32 <= length && (UnsafeApi.getLong(address + at) | UnsafeApi.getLong(address + at + 8) |
+            UnsafeApi.getLong(address + at + 16) | UnsafeApi.getLong(address + at + 24)) == 0) {
+            at += 32;
+        }
         while (at + 8 <= length && UnsafeApi.getLong(address + at) == 0) {
             at += 8;
         }
