@@ -3,7 +3,6 @@ package io.cairn.wal.io;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -229,11 +228,12 @@ final class ChannelStorageFile implements StorageFile {
                 StorageException.Kind.NO_SPACE, path, lengthBytes + " bytes cannot be allocated: the disk has room for " + usable);
         }
         // Fallocate is unavailable or failed, so extend the file with zeros. That either succeeds or reports the real error. Existing bytes are kept.
-        final UnsafeBuffer zeros = new UnsafeBuffer(ByteBuffer.allocateDirect(PAGE_LENGTH));
+        // Linux gets single pages, because larger writes would leave large folios, which a small fsync writes back whole.
+        final int pieceLength = OperatingSystem.CURRENT.hasLinuxInterfaces() ? PAGE_LENGTH : ZEROS.capacity();
         long position = size();
         while (position < lengthBytes) {
-            final int count = (int)Math.min(PAGE_LENGTH, lengthBytes - position);
-            write(position, zeros, 0, count);
+            final int count = (int)Math.min(pieceLength, lengthBytes - position);
+            write(position, ZEROS.duplicate().limit(count));
             position += count;
         }
         if (PosixMemory.isAvailable()) {

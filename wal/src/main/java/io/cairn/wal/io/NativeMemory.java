@@ -1,18 +1,27 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.BitUtil;
 import org.agrona.BufferUtil;
 
+import java.io.IOException;
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 /**
  * Allocates large off-heap buffers as anonymous mappings. They do not count against {@code -XX:MaxDirectMemorySize}, and use physical memory only for
  * the pages that are written. {@link #release} frees that memory at once, but the addresses stay valid while the buffer or a view of it is reachable.
  * A thread that still uses a released buffer therefore reads zeros and cannot crash the process.
  *
- * <p>Without native code these are ordinary direct buffers, which the garbage collector frees. Thread-safe.
+ * <p>Without native code these are ordinary direct or mapped buffers, which the garbage collector frees. Thread-safe.
  *
  * @hidden
  */
@@ -21,6 +30,8 @@ public final class NativeMemory {
     private static final Cleaner CLEANER = Cleaner.create();
     /** Shorter buffers come from the C heap, which is cheaper than the system calls for a mapping. */
     private static final int MAPPED_LENGTH_MIN = 64 << 10;
+    /** On macOS, a buffer of this length takes longer to zero than to map. */
+    private static final int LAZY_LENGTH_MIN = 4 << 20;
     private static final int ALIGNMENT = 128;
     /** Buffers use huge pages only up to this page size, because larger ones would waste too much memory. */
     private static final int HUGE_PAGE_BYTES_MAX = 2 << 20;
@@ -46,7 +57,23 @@ public final class NativeMemory {
                 "mmap refused " + length + " bytes, so buffers come from direct memory, which -XX:MaxDirectMemorySize bounds;" +
                     " check ulimit -v and vm.max_map_count");
         }
-        return BufferUtil.allocateDirectAligned(length, ALIGNMENT);
+        final ByteBuffer lazy = length >= LAZY_LENGTH_MIN && OperatingSystem.CURRENT == OperatingSystem.MACOS ? mapSparseFile(length) : null;
+        return lazy != null ? lazy : BufferUtil.allocateDirectAligned(length, ALIGNMENT);
+    }
+
+    /**
+     * Maps an empty, deleted file copy-on-write, or returns null if that fails. Nothing is ever written to the file. Unlike a direct buffer, the
+     * mapping need not be zeroed, and takes memory only where it is used.
+     */
+    private static ByteBuffer mapSparseFile(final int length) {
+        try {
+            final Path path = Files.createTempFile("cairn-memory-", null);
+            try (FileChannel file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE)) {
+                return file.map(FileChannel.MapMode.PRIVATE, 0, length);
+            }
+        } catch (final IOException refused) {
+            return null;
+        }
     }
 
     /**
