@@ -9,7 +9,7 @@ die() {
     exit 1
 }
 
-# Sets java and java_version (the feature number). The release file of a JDK costs nothing to read; starting java -version does.
+# Sets java, java_build and java_version (the feature number). The release file of a JDK costs nothing to read; starting java -version does.
 find_java() {
     if [ -n "${JAVA_HOME:-}" ]; then
         java=$JAVA_HOME/bin/java
@@ -22,6 +22,7 @@ find_java() {
     [ -r "$release" ] && version=$(sed -n 's/^JAVA_VERSION="\([^"]*\)".*/\1/p' "$release")
     [ -n "$version" ] || version=$("$java" -version 2>&1 | sed -n 's/.* version "\([^"]*\)".*/\1/p')
     java_version=${version%%[.-]*}
+    java_build="$release $version"
     case $java_version in
         '' | *[!0-9]*) die "cannot tell the version of $java" ;;
     esac
@@ -152,6 +153,43 @@ yield_collector() {
     flags=("${kept[@]}")
 }
 
+# Adds the class-data archive in the given directory to the flags, which lets the program start about twice as fast. If there is none for this JDK and
+# these jars, and archive_main names a class, one is recorded from a run of that class. It holds code, so it is kept only beside the jars.
+use_class_archive() {
+    local archive=$1/classes-$java_version.jsa key made= options
+    options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JVM_OPTS:-} ${_JAVA_OPTIONS:-}"
+    [[ ! $options =~ Archive|Xshare|AOT ]] || return 0
+    [ ! -r "$archive.key" ] || made=$(<"$archive.key")
+    [ -n "$made${archive_main:-}" ] || return 0
+    key="$java_build $(list_jars)"
+    if [ "$made" != "$key" ]; then
+        [ -n "${archive_main:-}" ] && [ -w "$1" ] || return 0
+        record_class_archive "$archive" "$key" </dev/null >/dev/null 2>&1 || true
+    fi
+    # Java ignores an archive that does not suit its flags, but would say so on standard output.
+    [ ! -s "$archive" ] || flags+=("-XX:SharedArchiveFile=$archive" '-Xlog:cds*=off')
+}
+
+# Prints the name, size and time of each jar on the class path.
+list_jars() {
+    local IFS=:
+    # shellcheck disable=SC2086 # split at the colons, and expand a wildcard
+    LC_ALL=C TZ=UTC0 ls -lLn ${class_path/%\*/*.jar} 2>/dev/null || true
+}
+
+# The archive gets its name only when it is complete and on the disk. The key is written even if the run fails, so that no start tries again.
+record_class_archive() {
+    rm -f "$1"
+    # shellcheck disable=SC2086 # flags are words
+    if env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS "$java" $needed -XX:+UseSerialGC -XX:-UsePerfData -XX:TieredStopAtLevel=1 \
+        "-XX:ArchiveClassesAtExit=$1.$$" -cp "$class_path" "$archive_main"; then
+        sync "$1.$$"
+        mv -f "$1.$$" "$1"
+    fi
+    rm -f "$1.$$"
+    printf '%s\n' "$2" >"$1.key"
+}
+
 launch() {
     name=$1 module=$2
     local main=$3
@@ -170,10 +208,11 @@ launch() {
     target=$root/$module/target
     stamp=$target/launcher.stamp
     find_java
-    local class_path=${CAIRN_CLASSPATH:-} needed
+    local class_path=${CAIRN_CLASSPATH:-} needed jar_directory=$target
     if [ -f "$root/lib/jvm.flags" ]; then
         # From an archive: all is there.
         class_path=${class_path:-$root/lib/*}
+        jar_directory=$root/lib
         needed=$(cat "$root/lib/jvm.flags")
     else
         if [ -z "$class_path" ]; then
@@ -186,6 +225,7 @@ launch() {
     [ "$java_version" -lt 24 ] || needed="$needed --sun-misc-unsafe-memory-access=allow"
     ensure_charset
     yield_collector
+    [ -n "${CAIRN_CLASSPATH:-}" ] || use_class_archive "$jar_directory"
     # shellcheck disable=SC2086 # flags are words
     # Libraries log through SLF4J; that nothing listens is not worth a line on standard error.
     exec "$java" $needed -Dslf4j.internal.verbosity=ERROR "${flags[@]}" ${CAIRN_JVM_OPTS:-} -cp "$class_path" "$main" "$@"

@@ -82,7 +82,7 @@ public final class CairnCli {
         int code;
         EventLines.hide();
         try {
-            code = commandLine(console).execute(arguments);
+            code = commandLine(console, arguments).execute(arguments);
         } catch (final Throwable ex) {
             // Picocli does not handle errors such as OutOfMemoryError or a missing class. Report them in one line too.
             code = fail(console, ex);
@@ -96,8 +96,13 @@ public final class CairnCli {
         return code;
     }
 
-    static CommandLine commandLine(final Console console) {
-        return new CommandLine(new CairnCommand(console))
+    /** Builds the parser, with only the subcommand that the arguments start with if they do. */
+    static CommandLine commandLine(final Console console, final String... arguments) {
+        final CommandLine cairn = new CommandLine(new CairnCommand(console));
+        for (final Class<?> subcommand : CairnCommand.subcommandsFor(arguments.length == 0 ? "" : arguments[0])) {
+            cairn.addSubcommand(subcommand);
+        }
+        return cairn
             .registerConverter(Path.class, CairnCli::path)
             // Take arguments literally: a key or value that starts with @ must not be expanded as an argument file.
             .setExpandAtFiles(false)

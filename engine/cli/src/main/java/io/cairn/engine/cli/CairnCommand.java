@@ -4,23 +4,26 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
+import java.util.List;
+
 /** The top-level {@code cairn} command. It holds the console and the options that all subcommands share. */
 @Command(
     name = "cairn",
     description = "Runs, inspects and tunes Cairn, a log-structured storage engine.",
     versionProvider = CairnVersion.class,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {
-        KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, ProfileGroup.class, WalGroup.class, SnapshotGroup.class,
-        CompactCommand.class, BackupCommand.class, RestoreCommand.class, ExportCommand.class, ImportCommand.class,
-        StatCommand.class, DoctorCommand.class
-    },
     footer = {
         "",
         "Exit code: 0 success, 1 failure, 2 invalid command line.",
         "Pass system properties, including cairn.* keys, like this: CAIRN_JVM_OPTS=\"-Dcairn.durability=os\"."
     })
 public final class CairnCommand {
+    /** The subcommands, in the order of the help text. */
+    private static final List<Class<?>> SUBCOMMANDS = List.of(
+        KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, ProfileGroup.class, WalGroup.class, SnapshotGroup.class,
+        CompactCommand.class, BackupCommand.class, RestoreCommand.class, ExportCommand.class, ImportCommand.class,
+        StatCommand.class, DoctorCommand.class);
+
     private final Console console;
 
     @Option(names = {"-h", "--help"}, usageHelp = true, scope = ScopeType.INHERIT, description = "Show this help and exit.")
@@ -34,6 +37,16 @@ public final class CairnCommand {
 
     CairnCommand(final Console console) {
         this.console = console;
+    }
+
+    /** Returns the subcommand of that name, or all if there is none. Picocli inspects each by reflection, which takes longer than a short command. */
+    static List<Class<?>> subcommandsFor(final String name) {
+        for (final Class<?> subcommand : SUBCOMMANDS) {
+            if (subcommand.getAnnotation(Command.class).name().equals(name)) {
+                return List.of(subcommand);
+            }
+        }
+        return SUBCOMMANDS;
     }
 
     public Console console() {
