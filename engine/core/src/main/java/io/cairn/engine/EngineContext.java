@@ -92,6 +92,10 @@ public final class EngineContext {
         return this;
     }
 
+    boolean hasBackgroundThreads() {
+        return backgroundThreads;
+    }
+
     ClusterContext cluster() {
         return cluster;
     }

@@ -89,6 +89,7 @@ public final class StorageEngine implements AutoCloseable {
     private final EventLog events;
     private final ClusterNetwork network;
     private final EngineFailure failure;
+    /** Null on a single node, which has no remote clients. */
     private final AdminServer administration;
     private final NodeSource backupSource;
     private final LocalReads localReads;
@@ -149,7 +150,17 @@ public final class StorageEngine implements AutoCloseable {
         events = openedEvents;
         network = openedNetwork;
         backupSource = new NodeSource(settings, pipeline);
-        administration = new AdminServer(
+        administration = cluster == null ? null : newAdminServer();
+        localReads = newLocalReads(cluster != null);
+        stores = newStoreGroup(cluster != null)
+            .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, LocalWriter.Scheduler.THREADS) : null);
+        shutdown = new AutoCloseable[] {
+            pipeline::handOver, administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
+        launched = true;
+    }
+
+    private AdminServer newAdminServer() {
+        return new AdminServer(
             pipeline.control(),
             pipeline::takeSnapshot,
             new CompactionService(pipeline::compact, pipeline::compactionStatus),
@@ -158,12 +169,6 @@ public final class StorageEngine implements AutoCloseable {
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
             new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
             new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));
-        localReads = newLocalReads(cluster != null);
-        stores = newStoreGroup(cluster != null)
-            .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, LocalWriter.Scheduler.THREADS) : null);
-        shutdown = new AutoCloseable[] {
-            pipeline::handOver, administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
-        launched = true;
     }
 
     private LocalReads newLocalReads(final boolean isMember) {
@@ -208,10 +213,20 @@ public final class StorageEngine implements AutoCloseable {
     public static StorageEngine launch(final EngineContext context) {
         LibraryVersions.check(context.cluster() != null);
         JvmFlags.check();
-        final NodeSettings settings = context.conclude();
+        final ClassPreloader preloader = context.hasBackgroundThreads() ? ClassPreloader.startOnce() : null;
+        try {
+            return launch(context.conclude(), context.cluster());
+        } finally {
+            if (preloader != null) {
+                preloader.finish();
+            }
+        }
+    }
+
+    private static StorageEngine launch(final NodeSettings settings, final ClusterContext cluster) {
         final boolean interrupted = Thread.interrupted();
         try {
-            return new StorageEngine(settings, context.cluster());
+            return new StorageEngine(settings, cluster);
         } catch (final OutOfMemoryError ex) {
             throw new EngineException(
                 "this process has too little memory to start an engine (" + ex.getMessage() +
@@ -580,7 +595,9 @@ public final class StorageEngine implements AutoCloseable {
         Throwable first = null;
         for (final AutoCloseable step : shutdown) {
             try {
-                step.close();
+                if (step != null) {
+                    step.close();
+                }
             } catch (final Throwable ex) {
                 heap.awaitAfter(ex);
                 if (first == null) {

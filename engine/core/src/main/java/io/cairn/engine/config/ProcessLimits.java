@@ -1,9 +1,9 @@
 package io.cairn.engine.config;
 
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +27,8 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     private static final int ROOT_FIELD = 3;
     private static final int POINT_FIELD = 4;
     private static final long KIB = 1_024;
+    private static final int DIGITS_MAX = 18;
+    private static final String TOTAL = "MemTotal:";
     /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
     private static final long OVERHEAD_BYTES = 256L << 20;
     /** The page cache always gets at least 1 / SHARE_MIN of the memory. */
@@ -52,14 +54,23 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return of(system, Runtime.getRuntime().availableProcessors());
     }
 
+    /** Every start of an engine runs this, so it avoids streams and regular expressions, which are slow in a new JVM. */
     static ProcessLimits of(final Path system, final int javaCores) {
-        final double quota = groups(system, "cpu").stream().mapToDouble(ProcessLimits::quotaCores).min().orElse(Double.POSITIVE_INFINITY);
+        final List<String> memberships = lines(system.resolve("proc/self/cgroup"));
+        final List<String> mounts = lines(system.resolve("proc/self/mountinfo"));
+        double quota = Double.POSITIVE_INFINITY;
+        for (final Path group : groups(system, memberships, mounts, "cpu")) {
+            quota = Math.min(quota, quotaCores(group));
+        }
         // Round down only if the JVM's count came from the quota, and not from the affinity mask or -XX:ActiveProcessorCount.
         final int cores = Math.ceil(quota) == javaCores ? Math.max(1, (int)quota) : javaCores;
-        final int machineCores = (int)lines(system.resolve("proc/cpuinfo")).stream().filter(line -> line.startsWith("processor")).count();
+        int machineCores = 0;
+        for (final String line : lines(system.resolve("proc/cpuinfo"))) {
+            machineCores += line.startsWith("processor") ? 1 : 0;
+        }
         final long total = totalBytes(system);
         ProcessLimits limits = none(cores);
-        for (final Path group : groups(system, "memory")) {
+        for (final Path group : groups(system, memberships, mounts, "memory")) {
             limits = limits.narrowed(group);
         }
         final boolean isLimited = limits.memoryBytes < total;
@@ -68,8 +79,13 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     private static long totalBytes(final Path system) {
-        return lines(system.resolve("proc/meminfo")).stream().filter(line -> line.startsWith("MemTotal:"))
-            .mapToLong(line -> number(line.replaceAll("[^0-9]", "")) * KIB).findFirst().orElse(UNLIMITED);
+        for (final String line : lines(system.resolve("proc/meminfo"))) {
+            if (line.startsWith(TOTAL)) {
+                final long kibibytes = number(line.substring(TOTAL.length()).replace("kB", ""));
+                return kibibytes == UNLIMITED ? UNLIMITED : kibibytes * KIB;
+            }
+        }
+        return UNLIMITED;
     }
 
     /** Returns the memory limit, or else the machine's memory. If that is unknown, it is taken to be four times the heap, as in a default JVM. */
@@ -86,12 +102,12 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     /** Returns the directories of the process's cgroups that may have this controller, and of their ancestors. */
-    private static List<Path> groups(final Path system, final String controller) {
+    private static List<Path> groups(final Path system, final List<String> memberships, final List<String> mounts, final String controller) {
         final List<Path> groups = new ArrayList<>();
-        for (final String group : lines(system.resolve("proc/self/cgroup"))) {
+        for (final String group : memberships) {
             final String[] fields = group.split(":", 3);
             if (fields.length == 3 && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains(controller))) {
-                groups.addAll(ancestry(system, controller, fields[1].isEmpty(), fields[2]));
+                groups.addAll(ancestry(system, mounts, controller, fields[1].isEmpty(), fields[2]));
             }
         }
         return groups;
@@ -101,9 +117,10 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
      * Returns the directories of a cgroup and its visible ancestors. In a container, either the path or the mount is rooted at the container's own
      * cgroup.
      */
-    private static List<Path> ancestry(final Path system, final String controller, final boolean isUnified, final String path) {
+    private static List<Path> ancestry(
+        final Path system, final List<String> mounts, final String controller, final boolean isUnified, final String path) {
         final List<Path> groups = new ArrayList<>();
-        for (final String mount : lines(system.resolve("proc/self/mountinfo"))) {
+        for (final String mount : mounts) {
             final String[] fields = mount.split(" ");
             final int dash = List.of(fields).indexOf("-");
             final boolean isMeant = dash > POINT_FIELD && fields.length > dash + 3 && (isUnified ? "cgroup2".equals(fields[dash + 1]) :
@@ -111,7 +128,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
             if (isMeant) {
                 final String root = "/".equals(fields[ROOT_FIELD]) ? "" : fields[ROOT_FIELD];
                 final Path top = system.resolve(fields[POINT_FIELD].substring(1));
-                final Path group = path.startsWith(root) ? top.resolve(path.substring(root.length()).replaceFirst("^/+", "")).normalize() : top;
+                final Path group = path.startsWith(root) ? top.resolve("./" + path.substring(root.length())).normalize() : top;
                 for (Path at = group.startsWith(top) ? group : top; at.startsWith(top); at = at.getParent()) {
                     groups.add(at);
                 }
@@ -151,8 +168,13 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     private static long statistic(final List<String> statistics, final String name, final long otherwise) {
-        return statistics.stream().filter(line -> line.startsWith(name + " ")).mapToLong(line -> number(line.substring(name.length() + 1)))
-            .findFirst().orElse(otherwise);
+        final String prefix = name + " ";
+        for (final String line : statistics) {
+            if (line.startsWith(prefix)) {
+                return number(line.substring(prefix.length()));
+            }
+        }
+        return otherwise;
     }
 
     private static long first(final Path file) {
@@ -162,14 +184,20 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
 
     /** Parses a limit. Anything that is not a number, such as {@code max}, means unlimited. */
     private static long number(final String text) {
-        return text.strip().matches("\\d{1,18}") ? Long.parseLong(text.strip()) : UNLIMITED;
+        final String digits = text.strip();
+        boolean isNumber = !digits.isEmpty() && digits.length() <= DIGITS_MAX;
+        for (int i = 0; isNumber && i < digits.length(); i++) {
+            isNumber = digits.charAt(i) >= '0' && digits.charAt(i) <= '9';
+        }
+        return isNumber ? Long.parseLong(digits) : UNLIMITED;
     }
 
     /** Returns the lines of a file; empty if it cannot be read. */
     private static List<String> lines(final Path file) {
         // Read with a fixed large limit, because files in /proc and /sys do not report their real size.
-        try (InputStream stream = Files.newInputStream(file)) {
-            return new String(stream.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8).lines().toList();
+        try (InputStream stream = new FileInputStream(file.toFile())) {
+            final String text = new String(stream.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8);
+            return text.isEmpty() ? List.of() : List.of(text.split("\n"));
         } catch (final IOException ex) {
             return List.of();
         }

@@ -128,7 +128,11 @@ public final class ThreadChoice {
 
     /** Returns the number of threads that keep a core busy while the node is idle: those with {@code busy-spin} or {@code yield}. */
     public int spinningThreads() {
-        return spinningKeys().stream().mapToInt(this::threads).sum();
+        int count = 0;
+        for (final ConfigKey key : IDLE_KEYS) {
+            count += spins(key) ? threads(key) : 0;
+        }
+        return count;
     }
 
     /** Returns a one-line warning with a remedy if the spinning threads leave no core for the application. */

@@ -54,9 +54,25 @@ public final class ForeignFiles {
 
     /** @throws EngineException if a file is in the way. A simulated disk holds no files of others, and is not checked. */
     static void check(final NodeSettings settings) {
-        if (settings.storageIo() instanceof MappedStorageIo) {
+        if (settings.storageIo() instanceof MappedStorageIo && !isBlank(settings)) {
             new ForeignFiles(settings).check();
         }
+    }
+
+    /** Returns true if every directory of the node is missing or empty, so that there is nothing to check. */
+    private static boolean isBlank(final NodeSettings settings) {
+        for (final Path place : List.of(settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings))) {
+            final String[] names = place.toFile().list();
+            if (names == null ? place.toFile().exists() : names.length > 0) {
+                return false;
+            }
+        }
+        return !countersFile(settings).toFile().exists();
+    }
+
+    private static Path countersFile(final NodeSettings settings) {
+        return settings.configuration().directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory())
+            .resolve(settings.configuration().text(ConfigKeys.COUNTERS_FILE));
     }
 
     /** Refuses to replace another program's file with a {@link CheckedLine}, in a real directory that holds nothing of Cairn's yet. */
@@ -85,8 +101,7 @@ public final class ForeignFiles {
             checkLock(wal);
             List.of("stable", "identity.tmp").forEach(name -> checkScratch(wal.resolve(name), head -> !isText(head)));
         }
-        final Path counters = settings.configuration().directory(ConfigKeys.COUNTERS_DIR, dir)
-            .resolve(settings.configuration().text(ConfigKeys.COUNTERS_FILE));
+        final Path counters = countersFile(settings);
         if (settings.backgroundThreads()) {
             // The signature is written last, into a file of zeros.
             checkScratch(counters, head -> head.startsWith("CRNCTRS1") || head.startsWith("\0".repeat(Long.BYTES)) ||
