@@ -23,7 +23,8 @@ import java.util.function.Consumer;
 /** Runs the capacity benchmarks ("rows") on each product in turn, each time in a new directory, and collects the results. Not thread-safe. */
 public final class CapacityRun {
     /** The names of the available benchmarks. {@code large} measures only Cairn. */
-    public static final List<String> ROWS = List.of("open", "restart", "compacted", "space", "steady", "speed", "load", "memory", "large");
+    public static final List<String> ROWS =
+        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "after-load", "memory", "large");
     /** Product name for Cairn with {@code snapshot.fallback=false}. */
     public static final String NO_FALLBACK = "no-fallback";
     /** Product name for the other Cairn build given by {@link CapacityPlan#baseline}. */
@@ -45,6 +46,12 @@ public final class CapacityRun {
     private static final long SETTLE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long STEADY_NS = TimeUnit.MINUTES.toNanos(5);
     private static final long SPEED_PUTS_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final int START_CALLS_PER_SECOND = 4_000;
+    private static final int START_THREADS = 16;
+    private static final long START_PHASE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long AFTER_LOAD_NS = TimeUnit.MINUTES.toNanos(2);
+    private static final int AFTER_LOAD_PARTS = 12;
+    private static final double NS_PER_US = 1e3;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
@@ -92,7 +99,7 @@ public final class CapacityRun {
         isJson = "json".equals(values);
         label = isNamed ? values + ": " : "";
         final boolean hasTurns = "memory".equals(row) || "load".equals(row) && plan.hasGets();
-        final boolean isLimited = isOrdered || "memory".equals(row) || "load".equals(row);
+        final boolean isLimited = List.of("load", "after-load", "memory", "large").contains(row);
         keys = isLimited ? (int) (plan.sizeBytes() / StoreWorker.ENTRY_BYTES) : plan.keys();
         final List<String> names = isOrdered ? products.stream().filter(CapacityRun::isCairn).toList() : products;
         try {
@@ -119,6 +126,8 @@ public final class CapacityRun {
         try {
             switch (row) {
                 case "open" -> open(run);
+                case "start" -> firstSeconds();
+                case "after-load" -> afterLoad();
                 case "restart" -> restart();
                 case "compacted" -> compacted();
                 case "space" -> space();
@@ -152,6 +161,35 @@ public final class CapacityRun {
         }
         try (StoreProcess store = start()) {
             note("launch to first get after SIGKILL, ms", ask(store, "open") / NS_PER_MS);
+        }
+    }
+
+    /** Measures the latency of a paced mix in a new JVM, from the moment that the store is open. */
+    private void firstSeconds() throws IOException {
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            ask(store, "load");
+            ask(store, "close");
+            store.evictFiles();
+        }
+        try (StoreProcess store = start()) {
+            note("start, first get with a cold page cache, ms", ask(store, "open synced") / NS_PER_MS);
+            for (final String phase : List.of("first", "next")) {
+                ask(store, "paced " + START_CALLS_PER_SECOND + " " + START_THREADS + " " + START_PHASE_NS);
+                note("start, p90 of the " + phase + " 2 s, us", store.ask("steady-latency 90") / NS_PER_US);
+            }
+        }
+    }
+
+    /** Measures one reader directly after a load beyond memory, while the store finishes its background work. */
+    private void afterLoad() throws IOException {
+        try (StoreProcess store = start()) {
+            ask(store, "create");
+            note("after a load, the load, puts/s", load(store, Long.MAX_VALUE));
+            final long partNs = (plan.sustainNs() > 0 ? plan.sustainNs() : AFTER_LOAD_NS) / AFTER_LOAD_PARTS;
+            for (int part = 1; part <= AFTER_LOAD_PARTS; part++) {
+                note("after a load, gets/s, part " + part + " of " + AFTER_LOAD_PARTS, ask(store, "get uniform 1 " + partNs + " 0"));
+            }
         }
     }
 

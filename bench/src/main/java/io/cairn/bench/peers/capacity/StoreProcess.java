@@ -4,6 +4,8 @@ import io.cairn.bench.peers.service.StoreWorker;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageIo;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /** Controls a {@link StoreWorker} in a child JVM and measures its disk and memory use. Not thread-safe. */
 final class StoreProcess implements AutoCloseable {
@@ -96,6 +99,15 @@ final class StoreProcess implements AutoCloseable {
     /** Writes the dirty pages of the store's file system to the disk. */
     void sync() throws IOException {
         execute("sync", "-f", directory.toString());
+    }
+
+    /** Drops the store's files from the operating system's page cache. The store must be closed. */
+    void evictFiles() throws IOException {
+        sync();
+        final StorageIo io = new MappedStorageIo();
+        try (Stream<Path> files = Files.walk(directory)) {
+            files.filter(Files::isRegularFile).forEach(file -> io.evict(file, 0, file.toFile().length()));
+        }
     }
 
     Path directory() {

@@ -42,6 +42,8 @@ import java.util.stream.Stream;
             + "in a new JVM with a heap of 128 MiB (more from 2 GiB of data on), without fsync, on the data of the service workload (360 bytes a "
             + "row), loaded in batches of 200.",
         "Rows: open (launch to first get, after a clean close and after SIGKILL), restart (the same after SIGKILL at the end of a load), "
+            + "start (latency of the first seconds after a clean start with a cold page cache, at 4,000 calls/s, half of them fsynced puts), "
+            + "after-load (gets of one thread in twelve parts of the two minutes after a load under a memory limit), "
             + "compacted (disk of a new store, and after a load and a compaction), space (peak disk and memory during overwrites, and after "
             + "deleting 90 %%), steady (bytes written, peak disk and latency of overwrites at a fixed rate), speed (open, gets and sustained puts), "
             + "load (random load and gets under a memory limit), memory (the same, then Zipfian gets and a mix), large (Cairn only: load in key "
@@ -57,7 +59,8 @@ final class CapacityCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
-        description = "Some of open, restart, compacted, space, steady, speed, load, memory and large (default: ${DEFAULT-VALUE}).")
+        description = "Some of open, start, restart, compacted, space, steady, speed, load, after-load, memory and large "
+            + "(default: ${DEFAULT-VALUE}).")
     private List<String> rows;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",", defaultValue = "cairn,rocksdb,lmdb",
@@ -89,7 +92,7 @@ final class CapacityCommand implements Callable<Integer> {
     private long warmUpNs;
 
     @Option(names = "--sustain", paramLabel = "TIME", converter = Converters.DurationNs.class,
-        description = "steady, speed: time of the recorded puts (default: 5min for steady, 30s for speed).")
+        description = "steady, speed: time of the recorded puts (default: 5min for steady, 30s for speed). after-load: time of the gets (2min).")
     private long sustainNs;
 
     @Option(names = "--no-gets", description = "load: stop after the load, without the compaction and the gets.")
@@ -104,14 +107,15 @@ final class CapacityCommand implements Callable<Integer> {
     private long idleNs;
 
     @Option(names = "--size", paramLabel = "SIZE", defaultValue = "2g", converter = Converters.SizeBytes.class,
-        description = "load, memory, large: keys and values to load (default: ${DEFAULT-VALUE}).")
+        description = "load, after-load, memory, large: keys and values to load (default: ${DEFAULT-VALUE}).")
     private long sizeBytes;
 
     @Option(names = "--memory", paramLabel = "SIZE", defaultValue = "1g", converter = Converters.SizeBytes.class,
-        description = "load, memory, large: limit of the store's control group, page cache included (default: ${DEFAULT-VALUE}).")
+        description = "load, after-load, memory, large: limit of the store's control group, page cache included (default: ${DEFAULT-VALUE}).")
     private long memoryBytes;
 
-    @Option(names = "--no-cgroup", description = "load, memory, large: make no control group, because this command already runs under a limit.")
+    @Option(names = "--no-cgroup",
+        description = "load, after-load, memory, large: make no control group, because this command already runs under a limit.")
     private boolean isLimitedAlready;
 
     @Option(names = "--threads", paramLabel = "N", defaultValue = "4",

@@ -29,8 +29,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The child process of a capacity benchmark. It runs one store without fsync, on the data of the service workload. It reads one command per line from
- * standard input, replies to each with {@link #ANSWER} and a number, and exits at the end of input.
+ * The child process of a capacity benchmark. It runs one store on the data of the service workload, without fsync unless it is opened with "open
+ * synced". It reads one command per line from standard input, replies to each with {@link #ANSWER} and a number, and exits at the end of input.
  *
  * <p>Arguments: the product, the directory, the number of keys, the memory limit in bytes, and Cairn's settings as KEY=VALUE.
  *
@@ -103,7 +103,7 @@ public final class StoreWorker {
      * <li>"load" and "delete": the live bytes.
      * <li>"loaded": the number of keys written by the last load.
      * <li>"get", "put" and "mix": operations per second.
-     * <li>"steady-...": a measurement of the last steady writer.
+     * <li>"steady-...": a measurement of the last steady writer, or of the last "paced" mix.
      * <li>Any other command: its duration in nanoseconds.
      * </ul>
      */
@@ -114,9 +114,9 @@ public final class StoreWorker {
                 isOrdered = "ordered".equals(words[1]);
                 isJson = "json".equals(words[2]);
             }
-            case "create" -> open();
+            case "create" -> open(false);
             case "open" -> {
-                open();
+                open(words.length > 1);
                 read(1);
             }
             case "load" -> {
@@ -134,6 +134,9 @@ public final class StoreWorker {
             case "read" -> read(keys);
             case "steady" -> writer = WorkloadRunner.start(
                 store, workload("put").with("rate", words[1]).lasting(0, STEADY_NS_MAX), 1, new SplittableRandom(++seed));
+            case "paced" -> written = WorkloadRunner.run(
+                store, workload("mix-fsync").with("rate", words[1]).lasting(0, Long.parseLong(words[3])), Integer.parseInt(words[2]),
+                new SplittableRandom(++seed));
             case "steady-stop" -> {
                 written = writer.stop();
                 return written.durationNs();
@@ -163,8 +166,8 @@ public final class StoreWorker {
         return System.nanoTime() - startNs;
     }
 
-    private void open() throws Exception {
-        store.open(directory, false);
+    private void open(final boolean isSynced) throws Exception {
+        store.open(directory, isSynced);
         client = store.newClient();
     }
 
@@ -228,7 +231,7 @@ public final class StoreWorker {
         return Math.round(outcome.total("", Map.of()).achievedRate());
     }
 
-    /** Returns a built-in workload on this store's data. Its durability is ignored, because the store is already open without fsync. */
+    /** Returns a built-in workload on this store's data. Its durability is ignored, because the store is already open. */
     private Workload workload(final String name) {
         return WorkloadFile.builtIn(name).with("keys", keys).with("value.kind", isJson ? "json" : "random");
     }
