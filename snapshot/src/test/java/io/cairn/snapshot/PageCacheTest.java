@@ -6,6 +6,7 @@ import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.PageVersions;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
@@ -162,6 +163,44 @@ class PageCacheTest {
             final long misses = cache.missCount();
             assertEquals(digest, state.digest());
             assertEquals(misses, cache.missCount());
+        }
+    }
+
+    @Test
+    void shouldWarmWithFewReadsAndSurviveTheirFailure() {
+        final long digest = writeOneSnapshot();
+        cache.capacityBytes(1 << 20);
+        for (final boolean isFailing : List.of(false, true)) {
+            try (SnapshotStore store = new SnapshotStore(context(io).preloadBytes(0).conclude()); TestState state = restore(store)) {
+                final PageMemory memory = state.tables().arena().memory();
+                final int[] reads = new int[1];
+                io.faults((number, operation, path) ->
+                    operation == SimulatedOperation.READ && reads[0]++ % 2 == 0 && isFailing ? StorageException.Kind.IO : null);
+                assertTrue(memory.mayMiss());
+                settle(store);
+                assertFalse(memory.mayMiss());
+                assertEquals(isFailing, reads[0] > state.tables().arena().livePages() / 10, reads[0] + " reads");
+                final long misses = cache.missCount();
+                assertEquals(digest, state.digest());
+                assertEquals(misses, cache.missCount());
+                io.faults(FaultPlan.NONE);
+            }
+        }
+    }
+
+    @Test
+    void shouldLeaveDamageThatItReadsAheadForTheFirstUseToFind() {
+        writeOneSnapshot();
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = restore(store)) {
+            final Path file = DIR.resolve(store.newest().orElseThrow().name()).resolve("pages.dat");
+            final int middle = (int)io.sizeOf(file) / 2;
+            io.damage(file, middle, (byte)(io.byteAt(file, middle) ^ 4));
+            final PageMemory memory = state.tables().arena().memory();
+            final long loaded = IntStream.range(0, state.tables().arena().pageCount()).filter(memory::tryLoad).count();
+            assertTrue(loaded > 100, loaded + " pages");
+            assertFalse(memory.isDamaged());
+            assertTrue(cache.usedBytes() <= cache.capacityBytes(), cache.usedBytes() + " bytes");
+            assertThrows(DamagedPageException.class, state::digest);
         }
     }
 

@@ -33,6 +33,11 @@ public interface SimulationHooks {
         return false;
     }
 
+    /** Called after pages were loaded for log entries that the Applier has not reached yet. */
+    default void onPagesReadAhead(final int count) {
+        // Only the simulator counts them.
+    }
+
     /** Called when a snapshot starts, with the reason that triggered it. */
     default void onSnapshotBegun(final Reason reason) {
         // Only the simulator counts snapshot triggers.

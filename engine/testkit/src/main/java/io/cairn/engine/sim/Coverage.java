@@ -72,6 +72,7 @@ final class Coverage {
         SLOW_APPLY,
         ROT_WHILE_RUNNING,
         PAGE_EVICTED,
+        PAGE_READ_AHEAD,
         PAGE_FLIPPED,
         PAGE_UNREADABLE,
         STATE_REBUILT,

@@ -59,6 +59,11 @@ final class MemberHooks implements NanoClock, SimulationHooks {
     }
 
     @Override
+    public void onPagesReadAhead(final int count) {
+        coverage.add(Coverage.Event.PAGE_READ_AHEAD, count);
+    }
+
+    @Override
     public void onSnapshotBegun(final Reason trigger) {
         switch (trigger) {
             case ENTRIES -> coverage.add(Coverage.Event.SNAPSHOT_BY_ENTRIES);

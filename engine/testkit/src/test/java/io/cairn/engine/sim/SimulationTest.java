@@ -67,6 +67,7 @@ final class SimulationTest {
     void shouldEvictPagesAndRebuildAStateWithDamagedOnes() {
         final Coverage coverage = run(12, Reduction.BASIC, mix -> mix.hasPageDamage() && mix.cache().cachePages() <= 12);
         assertTrue(coverage.count(Coverage.Event.PAGE_EVICTED) > 0 && coverage.count(Coverage.Event.STATE_REBUILT) > 0, coverage.toString());
+        assertTrue(coverage.count(Coverage.Event.PAGE_READ_AHEAD) > 0, coverage.toString());
     }
 
     @Tag("full")

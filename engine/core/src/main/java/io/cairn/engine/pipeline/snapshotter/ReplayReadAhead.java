@@ -8,9 +8,9 @@ import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.fsm.CommandPages;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WalException;
@@ -37,8 +37,12 @@ final class ReplayReadAhead implements AutoCloseable {
     private static final int ENTRIES_MIN = 4096;
     /** A reader takes entries until it has this many keys, whose disk reads then overlap. */
     private static final int GROUP_KEYS_MAX = 128;
-    private static final int GROUPS_AHEAD_MAX = 32;
     private static final int CACHE_SHARE = 32;
+    private static final int KEYS_AHEAD_MAX = 64 << 10;
+    /** A full cache keeps a new page only briefly unless it is used, whatever its size. */
+    private static final int KEYS_AHEAD_IN_FULL_CACHE_MAX = 4 << 10;
+    /** The Applier prefetches for this many entries itself. */
+    private static final int APPLIER_WINDOW = LookupBatch.CAPACITY;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     /** A reader ends after this many pauses in a row, in case the Applier is blocked. */
     private static final int PAUSES_MAX = 1000;
@@ -57,7 +61,7 @@ final class ReplayReadAhead implements AutoCloseable {
 
     /** The last index of each group that was taken recently, as a ring. It and the three fields below are guarded by this object's monitor. */
     private final long[] groupEnds;
-    private int oldestGroup;
+    private int nextGroup;
     private long nextIndex;
     private LogCursor cursor;
 
@@ -74,7 +78,7 @@ final class ReplayReadAhead implements AutoCloseable {
         this.errors = errors;
         entriesMin = Math.max(2, settings.hooks().scaled(ENTRIES_MIN));
         final long cachePages = storage.cache().capacityBytes() / storage.cache().pageSize();
-        keysAheadMax = (int)Math.max(2, Math.min(GROUP_KEYS_MAX * GROUPS_AHEAD_MAX, cachePages / CACHE_SHARE));
+        keysAheadMax = (int)Math.max(2, Math.min(KEYS_AHEAD_MAX, cachePages / CACHE_SHARE));
         groupKeys = Math.min(GROUP_KEYS_MAX, keysAheadMax / 2);
         groupEnds = new long[keysAheadMax / groupKeys];
         threads = new Thread[(int)settings.configuration().integer(ConfigKeys.SNAPSHOT_READ_THREADS)];
@@ -157,7 +161,11 @@ final class ReplayReadAhead implements AutoCloseable {
             return warm(memory);
         }
         final LiveState live = state.views().live();
-        return live != null && take(group) ? 1 + group.load(live) : 0;
+        if (live == null || !take(group, memory.exceedsCache())) {
+            return 0;
+        }
+        settings.hooks().onPagesReadAhead(group.load(live));
+        return 1;
     }
 
     private static int warm(final PageMemory memory) {
@@ -170,19 +178,22 @@ final class ReplayReadAhead implements AutoCloseable {
     }
 
     /** Adds the keys of the next entries to the group. Returns false if there are none, or if the readers are far enough ahead. */
-    private synchronized boolean take(final CommandPages group) {
+    private synchronized boolean take(final CommandPages group, final boolean isCacheFull) {
         final long applied = positions.applied.get();
         final long committed = positions.committed.get();
-        final long first = Math.max(nextIndex, applied + 1);
-        if (groupEnds[oldestGroup] > applied || first > committed) {
+        // If the Applier has caught up with the readers, they skip ahead, so that both do not read the same pages.
+        final long first = nextIndex > applied + APPLIER_WINDOW ? nextIndex :
+            Math.max(nextIndex, applied + 1 + Math.min(2 * APPLIER_WINDOW, (committed - applied) / 2));
+        final int groupsAhead = isCacheFull ? Math.min(groupEnds.length, KEYS_AHEAD_IN_FULL_CACHE_MAX / groupKeys) : groupEnds.length;
+        if (groupEnds[Math.floorMod(nextGroup - groupsAhead, groupEnds.length)] > applied || first > committed) {
             return false;
         }
         final long last = Math.min(committed, first + groupKeys - 1);
         nextIndex = read(first, last, group);
         // A large batch counts as several groups.
         for (int keys = 0; keys == 0 || keys + groupKeys / 2 < group.keyCount(); keys += groupKeys) {
-            groupEnds[oldestGroup] = nextIndex - 1;
-            oldestGroup = (oldestGroup + 1) % groupEnds.length;
+            groupEnds[nextGroup] = nextIndex - 1;
+            nextGroup = (nextGroup + 1) % groupEnds.length;
         }
         return true;
     }

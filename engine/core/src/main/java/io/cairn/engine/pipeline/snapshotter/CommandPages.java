@@ -1,11 +1,9 @@
-package io.cairn.fsm;
+package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.fsm.codec.BatchDecoder;
-import io.cairn.fsm.codec.CompareAndSetDecoder;
-import io.cairn.fsm.codec.DeleteDecoder;
-import io.cairn.fsm.codec.IncrementDecoder;
-import io.cairn.fsm.codec.PutDecoder;
-import io.cairn.fsm.codec.PutIfAbsentDecoder;
+import io.cairn.fsm.Bytes;
+import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;
@@ -19,17 +17,15 @@ import org.agrona.collections.IntArrayList;
  *
  * <p>The commands are only hints and need not be valid. The state is read as by any other reader of the {@link LiveState}, and never changed. Used by
  * one thread.
- *
- * @hidden
  */
-public final class CommandPages {
+final class CommandPages {
     /** Longer keys are rare, and are left to the Applier. */
     private static final int KEY_BYTES_MAX = 512;
     /** Enough for the levels of any tree that fits on a disk, and a value's overflow page. */
     private static final int ROUNDS_MAX = 8;
     private static final int DONE = -1;
 
-    private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
+    private final CommandChanges changes = new CommandChanges();
     private final int keysMax;
     private final ExpandableArrayBuffer keyBytes = new ExpandableArrayBuffer();
     private final IntArrayList keyEnds = new IntArrayList();
@@ -40,35 +36,27 @@ public final class CommandPages {
     private final byte[][] keysByLength = new byte[KEY_BYTES_MAX + 1][];
 
     /** Creates an empty group that ignores all keys after the first {@code keysMax}. */
-    public CommandPages(final int keysMax) {
+    CommandPages(final int keysMax) {
         this.keysMax = keysMax;
     }
 
     /** Returns the number of keys in the group. */
-    public int keyCount() {
+    int keyCount() {
         return keyEnds.size();
     }
 
     /** Adds the keys of a command to the group, by copying them. */
-    public void add(final DirectBuffer command, final int offset, final int length) {
-        switch (reader.read(command, offset, length, Limits.VALUE_BYTES_CAP)) {
-            case PutDecoder.TEMPLATE_ID, DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID,
-                PutIfAbsentDecoder.TEMPLATE_ID -> add(reader.tableId(), reader.key());
-            case BatchDecoder.TEMPLATE_ID -> add(reader.batch());
-            default -> { }
-        }
-    }
-
-    private void add(final BatchReader batch) {
-        batch.firstOperation();
-        for (int i = 0; i < batch.operations(); i++) {
-            batch.nextOperation();
-            add(batch.tableId(), batch.key());
+    void add(final DirectBuffer command, final int offset, final int length) {
+        changes.wrap(command, offset, length);
+        while (changes.next()) {
+            if (changes.kind() != CommandChanges.Kind.CREATE_TABLE && changes.kind() != CommandChanges.Kind.DROP_TABLE) {
+                add(changes.tableId(), changes.key());
+            }
         }
     }
 
     private void add(final int tableId, final Bytes key) {
-        if (key.length() <= KEY_BYTES_MAX && tableId >= 0 && keyCount() < keysMax) {
+        if (!key.isEmpty() && key.length() <= KEY_BYTES_MAX && tableId >= 0 && keyCount() < keysMax) {
             final int start = start(keyCount());
             keyBytes.putBytes(start, key.buffer(), key.offset(), key.length());
             keyEnds.addInt(start + key.length());
@@ -77,7 +65,7 @@ public final class CommandPages {
     }
 
     /** Loads the pages of all keys and empties the group. Returns the number of pages read. A page that cannot be read is skipped. */
-    public int load(final LiveState state) {
+    int load(final LiveState state) {
         final PageMemory memory = state.tree(KeyValueCommands.DEFAULT_TABLE).arena().memory();
         int loaded = 0;
         try {
