@@ -124,6 +124,37 @@ class LauncherBuildTest {
     }
 
     @Test
+    void shouldRecordAClassArchiveOnceAndAgainWhenAJarChanges() throws IOException, InterruptedException {
+        executable("jdk/bin/java", """
+            #!/usr/bin/env bash
+            root=$(dirname "$0")/../..
+            use=none
+            while [ "$1" != -cp ]; do
+                case $1 in
+                    -XX:ArchiveClassesAtExit=*) use=record; [ ! -e "$root/refuse" ] && echo classes >"${1#*=}" || use=refused ;;
+                    -XX:SharedArchiveFile=*) use=$(cat "${1#*=}") ;;
+                esac
+                shift
+            done
+            echo "$use" >>"$root/uses"
+            echo "$2"
+            [ "$use" != refused ]
+            """);
+        for (final String command : List.of("stat", "kv", "kv", "stat")) {
+            start("engine/bin/cairn", command);
+        }
+        assertEquals(List.of("none", "record", "classes", "classes", "classes"), Files.readAllLines(root.resolve("uses")));
+
+        Files.delete(root.resolve("uses"));
+        Files.writeString(root.resolve("wal/target/wal-1.jar"), "longer");
+        Files.createFile(root.resolve("refuse"));
+        for (final String command : List.of("stat", "kv", "kv")) {
+            assertEquals("", start("engine/bin/cairn", command));
+        }
+        assertEquals(List.of("none", "refused", "none", "none"), Files.readAllLines(root.resolve("uses")));
+    }
+
+    @Test
     void shouldUseWhatMavenBuilt() throws IOException, InterruptedException {
         assertEquals(0, new ProcessBuilder(root.resolve("tools/mvn").toString(), "install").start().waitFor());
         assertEquals("", start("engine/bin/cairn"));
