@@ -157,7 +157,12 @@ final class ClusterGroup {
 
     @Command(name = "abandon", description = "Gives up a change that cannot finish: the voters stay, and new members remain as learners.")
     void abandon() {
-        change(List.of(new AdminRequest.Edit(MemberChange.ABANDON, 0, "")), false);
+        try {
+            change(List.of(new AdminRequest.Edit(MemberChange.ABANDON, 0, "")), false);
+        } catch (final CliFailure ex) {
+            final boolean isUnknown = ex.getMessage().startsWith("no such change");
+            throw isUnknown ? new CliFailure("the leader's release cannot abandon a change: upgrade it, or remove the new members") : ex;
+        }
     }
 
     private List<AdminRequest.Edit> edits(final int action, final List<String> members) {
