@@ -126,6 +126,10 @@ final class Cleaning implements PageProvider, AutoCloseable {
         return copiedBytes;
     }
 
+    PageBitmap copiedPages() {
+        return copied;
+    }
+
     boolean contains(final int pageId) {
         return copied.contains(pageId);
     }

@@ -1,7 +1,9 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.SnapshotManifest.PageImage;
+import io.cairn.snapshot.chain.ChainUsage;
 import io.cairn.snapshot.format.MachineFiles;
+import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageEncoder;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.snapshot.format.StoredFile;
@@ -44,33 +46,45 @@ final class SnapshotRewrite {
     }
 
     private void open(final SnapshotShelf shelf, final ChainUpkeep upkeep, final List<SnapshotManifest> chain) {
-        final PageImage image = top.pages();
-        Cleaning.follow(upkeep.usage, chain);
-        buffers.live().reset(image.pageCount());
-        buffers.stored().reset(image.pageCount());
-        for (int page = 0; page < image.pageCount(); page++) {
-            if (upkeep.usage.depth(page) >= 0) {
-                buffers.live().add(page);
-            }
-        }
+        findLivePages(upkeep.usage, chain, buffers.live());
+        buffers.stored().reset(top.pages().pageCount());
         cleaning = new Cleaning(context, upkeep.usage, chain, buffers.live(), buffers.stored());
         cleaning.open(upkeep.chooseStep(chain, cleaning.neededBytes()), encoder);
+
+        final SnapshotManifest.Builder manifest = describeSameState(top, buffers.stored().cardinality());
+        manifest.createdMs = shelf.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
+        cleaning.describe(manifest);
+        build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes() + top.machineBytes());
+        build.open();
+    }
+
+    /** Makes {@code usage} describe the chain, and {@code live} hold its live pages. */
+    static void findLivePages(final ChainUsage usage, final List<SnapshotManifest> chain, final PageBitmap live) {
+        final int pageCount = chain.get(0).pages().pageCount();
+        Cleaning.follow(usage, chain);
+        live.reset(pageCount);
+        for (int page = 0; page < pageCount; page++) {
+            if (usage.depth(page) >= 0) {
+                live.add(page);
+            }
+        }
+    }
+
+    /** Starts the manifest of another snapshot of the same state. Its creation time and its base are not set. */
+    static SnapshotManifest.Builder describeSameState(final SnapshotManifest top, final int storedPages) {
+        final PageImage image = top.pages();
         final SnapshotManifest.Builder manifest = new SnapshotManifest.Builder();
         manifest.formatVersion = top.formatVersion();
         manifest.index = top.index();
         manifest.term = top.term();
         manifest.timestampMs = top.timestampMs();
-        manifest.createdMs = shelf.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
         manifest.walChain = top.walChain();
         manifest.clusterId = top.clusterId();
         manifest.machineName = top.machineName();
         manifest.machineVersion = top.machineVersion();
         manifest.configuration = top.configuration();
-        manifest.pages =
-            new PageImage(image.epoch(), image.catalogRoot(), image.pageSize(), image.pageCount(), image.livePages(), buffers.stored().cardinality());
-        cleaning.describe(manifest);
-        build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes() + top.machineBytes());
-        build.open();
+        manifest.pages = new PageImage(image.epoch(), image.catalogRoot(), image.pageSize(), image.pageCount(), image.livePages(), storedPages);
+        return manifest;
     }
 
     SnapshotManifest top() {

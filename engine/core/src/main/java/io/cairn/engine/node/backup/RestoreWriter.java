@@ -8,6 +8,7 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotSplit;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.DirectoryLock;
@@ -70,14 +71,23 @@ public final class RestoreWriter {
             }
             clear(snapshots);
             clear(wal);
-            new SnapshotCopy(options.io(), options.directory(), io, snapshots)
-                .throttle(options.throttle()).progress(options.progress()).run(plan.snapshot().name());
+            writeSnapshot(plan.snapshot().name());
             writeLog(plan);
             // Without the clock file, a member would resume log time at the end of the backup, and keys that have expired since would reappear.
             new ClockFile(io, dir).write(catalog.info().clockOffsetMs());
             History.begin(io, dir, historyId);
             RestoreMarker.remove(io, dir);
             elsewhere.forEach(place -> RestoreMarker.remove(io, place));
+        }
+    }
+
+    private void writeSnapshot(final String name) {
+        io.createDirectories(snapshots);
+        final SnapshotSplit split = new SnapshotSplit(options.io(), options.directory(), name, io, snapshots);
+        if (split.isNeeded()) {
+            split.run(options.throttle(), options.progress());
+        } else {
+            new SnapshotCopy(options.io(), options.directory(), io, snapshots).throttle(options.throttle()).progress(options.progress()).run(name);
         }
     }
 

@@ -1,0 +1,123 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.chain.ChainUsage;
+import io.cairn.snapshot.format.MachineFiles;
+import io.cairn.snapshot.format.PageBitmap;
+import io.cairn.snapshot.format.PageEncoder;
+import io.cairn.snapshot.format.SnapshotBuffers;
+import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Copies the live pages of a snapshot into an empty directory, as a chain of small files. Cleaning a file takes as much free space as the file has
+ * live bytes, so a large file on a small volume would leave no room for writes.
+ *
+ * <p>The result is what a compaction of the source would leave. Only its last element is restorable, so the caller must start over after a crash.
+ * Not thread-safe.
+ *
+ * @hidden
+ */
+public final class SnapshotSplit {
+    private static final int PARTS = 32;
+
+    /** A file is too large if it exceeds the space that a plain copy would leave free, divided by this. */
+    private static final int FREE_BYTES_PER_FILE_BYTE = 4;
+
+    private final SnapshotContext source;
+    private final SnapshotContext target;
+    private final List<SnapshotManifest> chain;
+    private final SnapshotManifest top;
+
+    /** @param name a restorable snapshot in {@code sourceDir}. */
+    public SnapshotSplit(final StorageIo sourceIo, final Path sourceDir, final String name, final StorageIo io, final Path targetDir) {
+        source = new SnapshotContext().dir(sourceDir).storageIo(sourceIo);
+        target = new SnapshotContext().dir(targetDir).storageIo(io).spaceReserveBytes(0);
+        final SnapshotCatalog catalog = new SnapshotCatalog();
+        new CatalogReader(source, catalog).readAll();
+        top = catalog.get(name);
+        chain = top == null ? null : catalog.chain(top);
+    }
+
+    /** Returns true if the chain can be split, and has a file that the target's volume could hardly clean. The target directory must exist. */
+    public boolean isNeeded() {
+        if (chain == null || !top.layout().header().hasRecords() || !MachineFiles.of(top.layout()).isEmpty()) {
+            return false;
+        }
+        final long largestBytes = chain.stream().mapToLong(SnapshotManifest::storedBytes).max().orElse(0);
+        final long leftBytes = target.storageIo().usableSpaceBytes(target.dir()) - chain.stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        return largestBytes > Math.max(2 * partBytes(), leftBytes / FREE_BYTES_PER_FILE_BYTE);
+    }
+
+    private long partBytes() {
+        return Math.max(top.pages().pageSize(), top.liveStoredBytes() / PARTS);
+    }
+
+    /**
+     * Writes the parts. Each page is verified as it is copied.
+     *
+     * @throws SnapshotException if the source is damaged.
+     */
+    public void run(final ReadPace pace, final SnapshotCopy.Progress progress) {
+        final ChainUsage usage = new ChainUsage(source.storageIo(), source.dir());
+        final PageBitmap copied = new PageBitmap();
+        copied.reset(top.pages().pageCount());
+        final PageEncoder encoder = new PageEncoder(top.pages().pageSize(), top.formatVersion());
+        try (SnapshotBuffers buffers = new SnapshotBuffers(target.sliceBytes())) {
+            SnapshotRewrite.findLivePages(usage, chain, buffers.live());
+            final Parts parts = new Parts(buffers, pace, progress);
+            while (copied.cardinality() < buffers.live().cardinality()) {
+                try (Cleaning cleaning = new Cleaning(source, usage, chain, buffers.live(), copied)) {
+                    cleaning.open(new CleaningPace.Choice(partBytes(), 0), encoder);
+                    parts.write(cleaning);
+                }
+            }
+        } catch (final DamagedChainException damage) {
+            throw new SnapshotException(source.dir() + ": " + damage.findings().get(0), damage);
+        } finally {
+            encoder.close();
+        }
+    }
+
+    private final class Parts {
+        private final SnapshotBuffers buffers;
+        private final ReadPace pace;
+        private final SnapshotCopy.Progress progress;
+        private SnapshotManifest first;
+        private SnapshotManifest previous = top;
+        private long copiedBytes;
+
+        Parts(final SnapshotBuffers buffers, final ReadPace pace, final SnapshotCopy.Progress progress) {
+            this.buffers = buffers;
+            this.pace = pace;
+            this.progress = progress;
+        }
+
+        void write(final Cleaning cleaning) {
+            buffers.stored().copyFrom(cleaning.copiedPages());
+            final SnapshotManifest.Builder manifest = SnapshotRewrite.describeSameState(top, buffers.stored().cardinality());
+            manifest.createdMs = previous.createdMs() + 1;
+            cleaning.describe(manifest);
+            final boolean isLast = manifest.base == null;
+            manifest.oldest = isLast && first != null ? first.name() : manifest.oldest;
+            manifest.base = isLast && first == null ? null : ManifestText.reference(previous);
+            manifest.liveRecordBytes += copiedBytes;
+            final SnapshotBuild build = new SnapshotBuild(target, buffers, manifest, cleaning.copiedBytes());
+            try {
+                build.open();
+                for (int written = build.pagesSlice(cleaning); written >= 0; written = build.pagesSlice(cleaning)) {
+                    pace.onRead(written);
+                }
+                previous = build.publish();
+            } catch (final RuntimeException failure) {
+                build.discard();
+                throw failure;
+            }
+            first = first == null ? previous : first;
+            copiedBytes += cleaning.copiedBytes();
+            progress.onCopied(top.name(), isLast ? top.liveStoredBytes() : Math.min(copiedBytes, top.liveStoredBytes()), top.liveStoredBytes());
+        }
+    }
+}
