@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
@@ -96,12 +97,45 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     @Override
     public KeyValueTable createTable(final String name) {
-        return await(createTable(true, name));
+        try {
+            return await(createTable(true, name));
+        } catch (final KeyValueException refusal) {
+            if (!isRefusedAsFull(refusal)) {
+                throw refusal;
+            }
+            try {
+                return table(name);
+            } catch (final KeyValueException notFound) {
+                throw refusal;
+            }
+        }
     }
 
     @Override
     public CompletableFuture<KeyValueTable> createTableAsync(final String name) {
-        return createTable(false, name);
+        final CompletableFuture<KeyValueTable> result = new CompletableFuture<>();
+        createTable(false, name).whenComplete((created, failure) -> {
+            if (isRefusedAsFull(failure)) {
+                table(false, name).whenComplete((found, notFound) -> complete(result, found, failure));
+            } else {
+                complete(result, created, failure);
+            }
+        });
+        return result;
+    }
+
+    private static void complete(final CompletableFuture<KeyValueTable> result, final KeyValueTable table, final Throwable failure) {
+        if (table == null) {
+            result.completeExceptionally(failure);
+        } else {
+            result.complete(table);
+        }
+    }
+
+    /** A full store logs no command that may add data, so a table that exists must be looked up instead. */
+    private static boolean isRefusedAsFull(final Throwable failure) {
+        return failure instanceof KeyValueException refused &&
+            (refused.status() == ReplyStatus.NO_SPACE || refused.status() == ApplyStatus.STATE_FULL);
     }
 
     private CompletableFuture<KeyValueTable> createTable(final boolean isAwaited, final String name) {
