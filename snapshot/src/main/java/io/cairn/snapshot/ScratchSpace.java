@@ -17,13 +17,14 @@ final class ScratchSpace implements RemovedFiles.Store {
 
     @Override
     public boolean isRemoved(final String snapshot) {
-        return shelf.catalog.get(snapshot) == null && !upkeep.isWriting(snapshot) && !shelf.isKnownDamaged(snapshot);
+        return upkeep.isRemoved(snapshot);
     }
 
     /** Offers half of the free space that a running snapshot does not need, because the log and the next snapshot keep growing during the copy. */
     @Override
     public long roomBytes() {
-        return (context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - upkeep.unwrittenBytes()) / 2;
+        final long freeBytes = context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - upkeep.unwrittenBytes();
+        return Math.min(upkeep.scratchBytesMax(), freeBytes / 2);
     }
 
     @Override

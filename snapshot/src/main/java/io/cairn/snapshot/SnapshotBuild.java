@@ -58,6 +58,11 @@ final class SnapshotBuild {
         return PageFile.HEADER_LENGTH + storedPages * 8L + pageCount / 4L + 8192L;
     }
 
+    /** Returns about what the header and the bitmaps take in a snapshot of any size. */
+    static long fixedBytes(final int pageCount) {
+        return 2L * PageFile.HEADER_LENGTH + pageCount / 4L;
+    }
+
     /** Throws before anything is written if the snapshot would use up the disk's reserved free space. */
     static void checkSpace(final SnapshotContext context, final long neededBytes) {
         final long usable = context.storageIo().usableSpaceBytes(context.dir());

@@ -344,6 +344,11 @@ public final class SnapshotStore implements AutoCloseable {
         return upkeep;
     }
 
+    /** Returns true while a snapshot is being received, or a part of its chain has arrived. */
+    public boolean isInstalling() {
+        return installs.installer() != null || shelf.arrivingIndex > shelf.newestIndex() && !shelf.arriving.isEmpty();
+    }
+
     /** Returns the controls for reporting damage and failures, and for reinstating quarantined snapshots. */
     public SnapshotDamage damage() {
         return damage;

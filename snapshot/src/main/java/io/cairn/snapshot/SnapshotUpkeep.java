@@ -1,5 +1,8 @@
 package io.cairn.snapshot;
 
+import io.cairn.fsm.page.PageArena;
+import io.cairn.snapshot.cache.CachedPages;
+import io.cairn.snapshot.cache.HeldSpace;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Planner;
@@ -33,6 +36,7 @@ public final class SnapshotUpkeep {
     private final Pacer rate;
     private final boolean isFallbackConfigured;
     private final Set<String> givenUp = new HashSet<>();
+    private final HeldSpace heldSpace = new HeldSpace(this::isRemoved);
 
     private SnapshotWriter writer;
     private SnapshotRewrite rewrite;
@@ -42,12 +46,14 @@ public final class SnapshotUpkeep {
     private int readFailures;
     private boolean isFallbackDropped;
     private boolean isShortOfSpace;
+    private boolean isCompactionPaused;
     private boolean isIdle;
     /** True if the current compaction was started because the store is {@linkplain #idle idle}. */
     private boolean isIdleCompaction;
     private long settledAt = UNSETTLED;
     private long measuredAt = -1;
     private boolean isLogApart;
+    private long scratchBytesMax = Long.MAX_VALUE;
     private long roomBytes;
     private long roomBesideFallbackBytes;
     private volatile long removedCount;
@@ -149,6 +155,15 @@ public final class SnapshotUpkeep {
         chain.copyBytesMax = bytes;
     }
 
+    /** Limits the size of a new scratch file for the pages of views. By default only the free space limits it. */
+    public void limitScratch(final long bytes) {
+        scratchBytesMax = bytes;
+    }
+
+    long scratchBytesMax() {
+        return scratchBytesMax;
+    }
+
     /**
      * Retains only the newest snapshot, regardless of the context, to free disk space. Passing false retains a fallback again if the context enabled
      * one.
@@ -240,6 +255,16 @@ public final class SnapshotUpkeep {
             SnapshotBuild.overheadBytes(newest.pages().pageCount(), newest.pages().livePages()));
     }
 
+    /** Like {@link #deadBytes}, without the headers and indexes of as many files as a compaction leaves on a volume that is short of space. */
+    public long cleanableBytes() {
+        final SnapshotManifest newest = shelf.catalog.newest();
+        if (newest == null) {
+            return 0;
+        }
+        final long files = Math.min(Planner.FILES_PER_CHAIN, shelf.catalog.chain(newest).size());
+        return Math.max(0, deadBytes() - (files - 1) * SnapshotBuild.fixedBytes(newest.pages().pageCount()));
+    }
+
     /** Returns the total bytes that a compaction would free: dead pages in the newest chain and the fallback, and the log between the two. */
     public long wasteBytes() {
         final SnapshotManifest newest = shelf.catalog.newest();
@@ -258,6 +283,32 @@ public final class SnapshotUpkeep {
      */
     public long unwrittenBytes() {
         return writer != null ? writer.bytesLeftMax() : rewrite != null ? Math.max(0, rewrite.bytesExpected() - rewrite.bytesWritten()) : 0;
+    }
+
+    /** Returns the bytes that the running snapshot or compaction step has written. */
+    public long unpublishedBytes() {
+        return writer != null ? writer.bytesWritten() : rewrite != null ? rewrite.bytesWritten() : 0;
+    }
+
+    /** Measures the disk space that the arena's views keep in use. The result is valid until the next call. */
+    public HeldSpace heldSpace(final PageArena arena, final boolean hasViews, final long nowNs) {
+        if (arena.memory() instanceof CachedPages pages) {
+            heldSpace.measure(pages, hasViews, shelf.newest() == null ? 0 : shelf.newest().liveStoredBytes(), nowNs);
+        }
+        return heldSpace;
+    }
+
+    /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
+    boolean isRemoved(final String name) {
+        return shelf.catalog.get(name) == null && !isWriting(name) && !shelf.isKnownDamaged(name);
+    }
+
+    /** Keeps a compaction from starting its next step while {@code value} is true. */
+    public void pauseCompaction(final boolean value) {
+        if (value != isCompactionPaused) {
+            isCompactionPaused = value;
+            settledAt = UNSETTLED;
+        }
     }
 
     /** Returns how many bytes of the running snapshot or compaction step replace live pages in older files, and so will be freed there. */
@@ -494,7 +545,7 @@ public final class SnapshotUpkeep {
 
     private boolean beginRewrite() {
         final SnapshotManifest newest = shelf.catalog.newest();
-        if (newest == null || newest.name().equals(failedTop) || chain.isClosing) {
+        if (newest == null || newest.name().equals(failedTop) || chain.isClosing || isCompactionPaused) {
             return false;
         }
         if (isIdle && (chain.compactionIndex == 0 || isIdleCompaction && isCompacted()) &&

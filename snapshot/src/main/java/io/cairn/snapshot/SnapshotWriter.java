@@ -76,6 +76,7 @@ public final class SnapshotWriter {
     private int storedPages;
     private int changedPagesLeft;
     private long copiedBytesLeft;
+    private long fullBytesMax;
     /** Null if the arena has no page cache, and after all pages have been written. */
     private RetiredPageRelease retired;
     private UnwrittenPages unwritten;
@@ -203,15 +204,14 @@ public final class SnapshotWriter {
         return build == null ? null : build.name();
     }
 
-    /**
-     * Estimates an upper bound on the size of the pages not yet written. A full snapshot is assumed to compress about as well as the previous one.
-     */
+    /** Returns an upper bound on the size of the pages not yet written. Unchanged pages are taken to compress as well as the base's average. */
     long bytesLeftMax() {
         if (state != State.PAGES) {
             return 0;
         }
         final long rawBytes = (long)changedPagesLeft * arena.pageSize();
-        return isFull ? Math.min(rawBytes, Math.max(0, bytesExpected - bytesWritten) / 2 * 3) : rawBytes + Math.max(0, copiedBytesLeft);
+        final long fullBytes = Math.max(fullBytesMax, bytesExpected) - bytesWritten;
+        return isFull ? Math.min(rawBytes, Math.max(0, fullBytes)) : rawBytes + Math.max(0, copiedBytesLeft);
     }
 
     /** Returns true if this is a full snapshot. Always false during {@link State#WALKING}. */
@@ -329,6 +329,8 @@ public final class SnapshotWriter {
         isFull =
             base == null || upkeep.prefersFull(chain, request.index, manifest.formatVersion, stored.cardinality(), live.cardinality(), isInMemory);
         if (isFull) {
+            final long unchangedBytes = base == null ? 0 : ChainUpkeep.estimatedBytes(base, live.cardinality() - stored.cardinality());
+            fullBytesMax = (long)stored.cardinality() * arena.pageSize() + unchangedBytes;
             stored.copyFrom(live);
         }
         unwritten = new UnwrittenPages(stored);

@@ -14,6 +14,7 @@ import java.util.Arrays;
  */
 final class LogIndex {
     private static final int CAPACITY_INITIAL = 4;
+    private static final int NEARLY_EMPTY_SHARE = 8;
 
     private long baseIndex;
     private final int stride;
@@ -45,6 +46,11 @@ final class LogIndex {
     boolean hasRoom(final int type, final long term) {
         return (term == lastTerm || termCount < SegmentDescriptor.TERMS_MAX) &&
             (type != RecordDescriptor.CONFIGURATION || configurationCount < SegmentDescriptor.CONFIGURATIONS_MAX);
+    }
+
+    /** Returns true if the segment is full of terms but nearly empty of records, as many short runs leave it. */
+    boolean isFilledByTerms() {
+        return termCount == SegmentDescriptor.TERMS_MAX && sparseCount <= sparseMax / NEARLY_EMPTY_SHARE;
     }
 
     /** Returns true if {@link #add} must be called for this record. Most records are not indexed, and cost only these three comparisons. */

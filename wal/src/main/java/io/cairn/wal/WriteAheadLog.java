@@ -561,6 +561,25 @@ public final class WriteAheadLog implements AutoCloseable {
         return sizeBytesBefore(first, index);
     }
 
+    /**
+     * Returns the part of {@link #sizeBytesBefore} that is in nearly empty segments, which were rolled because their footers had no room for another
+     * term. Any thread may call this.
+     */
+    public long nearlyEmptyBytesBefore(final long index) {
+        long bytes = 0;
+        Segment segment = first;
+        for (Segment next = segment.next(); next != null && next.baseIndex() <= index; next = segment.next()) {
+            bytes += segment.index().isFilledByTerms() ? segment.length() : 0;
+            segment = next;
+        }
+        return bytes;
+    }
+
+    /** Returns the size of a log that is compacted completely: the active segment and the prepared ones, each as short as possible. */
+    public long diskBytesMin() {
+        return (1L + context.segmentsAhead()) * context.segmentBytesMin();
+    }
+
     private static long sizeBytesBefore(final Segment from, final long index) {
         long bytes = 0;
         Segment segment = from;

@@ -8,6 +8,7 @@ import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.SpaceLedger;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.storage.NodeState;
@@ -16,7 +17,9 @@ import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.TreeVerifier;
+import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
@@ -141,6 +144,29 @@ public final class EngineAccess {
 
     public static SnapshotStore snapshots(final StorageEngine engine) {
         return engine.storage().snapshots();
+    }
+
+    /** Returns true while the snapshot directory holds a snapshot from another member that is not in use yet. */
+    public static boolean isReceivingSnapshot(final StorageEngine engine) {
+        return snapshots(engine).isInstalling() || snapshots(engine).newestIndex() > engine.appliedIndex();
+    }
+
+    public static String describeSpace(final StorageEngine engine) {
+        final SpaceLedger ledger = engine.pipeline().positions().space;
+        return ledger.freeBytes + " bytes free, " + ledger.reservedBytes + " reserved, " + snapshots(engine).allBytes() + " in snapshots of which " +
+            snapshots(engine).liveStoredBytes() + " live, " + log(engine).diskBytes() + " in the log, " + engine.storage().cache().dirtyBytes() +
+            " dirty, " + ledger.command.bytes() + " and " + ledger.entry.bytes() + " awaited";
+    }
+
+    /** Returns the most bytes that the snapshot in progress and the next one have yet to write. Call between duty cycles. */
+    public static long unwrittenSnapshotBytes(final StorageEngine engine) {
+        final PageCache cache = engine.storage().cache();
+        final SnapshotUpkeep upkeep = snapshots(engine).upkeep();
+        if (upkeep.isRewriting() || upkeep.unwrittenBytes() + upkeep.unpublishedBytes() == 0) {
+            return upkeep.unwrittenBytes() + cache.dirtyBytes();
+        }
+        final long changedBytes = cache.changedBytes(engine.storage().state().tables().arena());
+        return upkeep.unwrittenBytes() + Math.min(cache.dirtyBytes(), changedBytes - engine.pipeline().positions().space.capturedChangedBytes);
     }
 
     /** Returns the number of pages evicted from the 2Q probation queue, which holds pages read only once. Requires a page cache. */

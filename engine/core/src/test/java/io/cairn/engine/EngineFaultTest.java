@@ -178,18 +178,14 @@ final class EngineFaultTest {
     @Tag("full")
     void shouldGoOnWritingWhereTheLogsOwnDiskHoldsFarLessThanIsWritten() {
         disk.capacityBytes(Path.of("/log"), 600_000);
-        long refused = 0;
         for (int start = 0; start < 3; start++) {
             try (StorageEngine engine = launchWithLogDisk(); AsyncKeyValue client = engine.newClient()) {
                 for (long number = 0; number < 2_000; number++) {
-                    while (put(client, start * 2_000L + number) != ReplyStatus.OK) {
-                        assertEquals(ReplyStatus.NO_SPACE, replyStatus);
-                        assertTrue(++refused < 1_000_000, "no snapshot makes room");
-                    }
+                    assertEquals(ReplyStatus.OK, put(client, start * 2_000L + number));
                 }
+                assertTrue(engine.firstIndex() > start * 2_000L + 1, "the disk was never full");
             }
         }
-        assertTrue(refused > 0, "the disk was never full");
         try (StorageEngine engine = launchWithLogDisk(); AsyncKeyValue client = engine.newClient()) {
             for (long number = 0; number < 6_000; number += 7) {
                 assertEquals(ReplyStatus.OK, get(client, number));

@@ -67,6 +67,10 @@ public final class Tables {
         return arena;
     }
 
+    int catalogRootPageId() {
+        return catalog.rootPageId();
+    }
+
     /**
      * Creates an empty table and returns its tree.
      *

@@ -20,6 +20,9 @@ final class OpenFile {
     long neededBytes;
     /** The file's length, or -1 until {@link RemovedFiles} has noticed that the file was deleted. */
     long lengthBytes = -1;
+
+    /** How often {@link RemovedFiles} has checked the file since it was deleted. The count stops once a copy has been considered. */
+    int checkCount;
     /** True while a {@link ScratchCopy} is moving pages out of this file, or into it. */
     boolean isCopySource;
     boolean isCopyTarget;

@@ -19,6 +19,9 @@ import java.util.concurrent.TimeUnit;
  */
 public final class RemovedFiles {
     public static final int FILES_MAX = 16;
+
+    /** The first check of a deleted file only notes it, and the second may start to copy it. */
+    static final int CHECKS_BEFORE_COPY = 2;
     /** A check scans the page table, so a large arena is checked less often. */
     private static final long INTERVAL_NS_PER_PAGE = 500;
     private static final long INTERVAL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -62,8 +65,7 @@ public final class RemovedFiles {
     /** Checks the open files if that is due, and copies one slice if a copy is running. Returns the amount of work done. */
     public int doWork(final long nowNs) {
         try {
-            final long intervalNs = Math.max(INTERVAL_MIN_NS, Math.min(INTERVAL_MAX_NS, pages.pageCount() * INTERVAL_NS_PER_PAGE));
-            if (Math.abs(nowNs - checkedNs) >= intervalNs) {
+            if (Math.abs(nowNs - checkedNs) >= intervalNs(pages)) {
                 checkedNs = nowNs;
                 hasFailed &= Math.abs(nowNs - failedNs) < RETRY_NS;
                 check();
@@ -78,6 +80,10 @@ public final class RemovedFiles {
             endCopy();
             return 1;
         }
+    }
+
+    static long intervalNs(final CachedPages pages) {
+        return Math.max(INTERVAL_MIN_NS, Math.min(INTERVAL_MAX_NS, pages.pageCount() * INTERVAL_NS_PER_PAGE));
     }
 
     /** Closes the deleted files whose pages have all been freed. */
@@ -107,6 +113,7 @@ public final class RemovedFiles {
         long spareBytes = 0;
         for (int i = removed.size() - 1; i >= 0; i--) {
             final OpenFile file = removed.get(i);
+            file.checkCount = Math.min(CHECKS_BEFORE_COPY, file.checkCount + 1);
             if (file.lengthBytes < 0) {
                 // Skip a newly deleted file until the next check, because its pages may be unpinned already and about to be freed.
                 file.lengthBytes = file.file.size();

@@ -1,16 +1,14 @@
 package io.cairn.snapshot.plan;
 
 /**
- * Pure functions that calculate the disk space budget of a volume. The <i>headroom</i> is the free space, minus what the next snapshot and its
- * cleaning need, minus a margin for deletes and already admitted commands. As long as the headroom is not far below zero, dead bytes can still be
- * reclaimed.
+ * Pure functions that calculate the disk space budget of a volume. The next snapshot and one step of cleaning <i>need</i> a part of the free
+ * space, and as long as they have it, dead bytes can be reclaimed. The <i>headroom</i> is the rest, minus a margin for deletes.
  */
 final class Headroom {
     private static final int MARGINS_PER_VOLUME = 32;
     private static final int MARGIN_UNITS_MIN = 2;
     private static final int MARGIN_UNITS_MAX = 64;
     private static final int MARGINS_PER_LOW_WATER = 4;
-    private static final int FILES_PER_CHAIN = 32;
     private static final int LIVE_BYTES_PER_SLACK_BYTE = 8;
 
     private Headroom() {
@@ -27,44 +25,69 @@ final class Headroom {
     }
 
     /**
-     * Returns the space to reserve for cleaning. Every new file must eventually be cleaned, which takes its size again. If the fallback is mandatory,
-     * nothing is freed until a whole cleaning cycle ends.
+     * Returns the space to reserve for cleaning. A new file must be cleaned too, but the pages that it replaces pay for that, except for what the
+     * state has grown. If the fallback is mandatory, nothing is freed until a whole cleaning cycle ends.
      */
-    static long cleaningBytes(final PlanLimits limits, final Measurements now) {
+    private static long cleaningBytes(final PlanLimits limits, final Measurements now) {
         if (mustKeepFallback(limits)) {
-            return now.cycleRoomBytes + Math.max(now.writingBytes - now.copyingBytes, now.nextDirtyBytes);
+            return now.cycleRoomBytes + Math.max(now.writingBytes - now.copyingBytes, now.unchosenBytes + now.nextDirtyBytes);
         }
-        return Math.max(Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now)), Math.max(now.writingBytes, now.nextDirtyBytes));
+        final long leastBytes = stepBytesMin(limits, now);
+        return Math.max(Math.max(now.cleaningRoomBytes, leastBytes), storedGrowthBytes(now) + leastBytes / 2);
+    }
+
+    /** Returns an upper bound on how much the stored state has grown since the newest snapshot. */
+    private static long storedGrowthBytes(final Measurements now) {
+        return Math.min(now.dirtyBytes, Math.max(now.grownBytes, Planner.STORED_PER_LOG_BYTE_MAX * now.logBytes));
     }
 
     /**
-     * Returns how much a snapshot may copy while leaving enough space to clean its own file later. Less headroom thus leads to smaller files, which
-     * in turn need a smaller reserve.
+     * Returns how much a snapshot may copy, out of the cleaning reserve and {@code extraBytes}. Less headroom thus leads to smaller files, which in
+     * turn need a smaller reserve.
      */
-    static long cleaningBytesMax(final PlanLimits limits, final Measurements now, final long headroomBytes) {
-        final long leastBytes = stepBytesMin(limits, now);
-        final long fileBytes = Math.max(leastBytes, now.cleaningRoomBytes / 2) + Math.max(0, headroomBytes) / 2;
+    static long cleaningBytesMax(final PlanLimits limits, final Measurements now, final long extraBytes) {
         if (now.isWriting && copiesFreeNothing(limits, now)) {
-            return Math.max(0, headroomBytes) / 2;
+            return extraBytes;
         }
-        final long fittingBytes = mustKeepFallback(limits) ? Math.max(0, copyRoomBytes(now) - now.nextDirtyBytes) : Long.MAX_VALUE;
-        return canCompact(limits, now) ? Math.min(fittingBytes, Math.max(leastBytes / 2, fileBytes - now.nextDirtyBytes)) : 0;
+        if (!canCompact(limits, now)) {
+            return 0;
+        }
+        final long leastBytes = stepBytesMin(limits, now);
+        final long changedBytes = now.unchosenBytes + now.nextDirtyBytes;
+        final long fileBytes = Math.max(leastBytes, now.cleaningRoomBytes / 2) + extraBytes;
+        final long fittingBytes = Math.max(0, copyRoomBytes(now) - changedBytes);
+        return Math.min(mustKeepFallback(limits) ? fittingBytes : Long.MAX_VALUE, Math.max(leastBytes / 2, fileBytes - changedBytes));
+    }
+
+    /** Returns by how much a compaction would lower the cleaning reserve, because it replaces a large file with smaller ones. */
+    static long excessReserveBytes(final PlanLimits limits, final Measurements now) {
+        return mustKeepFallback(limits) ? 0 : Math.max(0, now.cleaningRoomBytes - 2 * stepBytesMin(limits, now));
     }
 
     /** Returns the minimum size of a cleaning step. Smaller files would make the chain too long. */
     private static long stepBytesMin(final PlanLimits limits, final Measurements now) {
-        return Math.min(now.liveStoredBytes, Math.max(marginBytes(limits, now.freeBytes + now.usedBytes), now.liveStoredBytes / FILES_PER_CHAIN));
+        final long marginBytes = marginBytes(limits, now.freeBytes + now.usedBytes);
+        return Math.min(now.liveStoredBytes, Math.max(marginBytes, now.liveStoredBytes / Planner.FILES_PER_CHAIN));
+    }
+
+    /** Returns the free space beyond what is needed, if all dead bytes and the log were reclaimed. */
+    static long potentialBytes(final PlanLimits limits, final Measurements now) {
+        final long shrunkBytes = (long)((double)now.liveStoredBytes * Math.min(now.shrunkBytes, now.liveBytes) / Math.max(1, now.liveBytes));
+        final long logBytes = now.isLogApart ? 0 : now.logUsedBytes;
+        final long keptBytes = Math.min(logBytes, now.logBytesMin) + now.machineBytes + 2 * now.overheadBytes;
+        if (mustKeepFallback(limits)) {
+            return now.freeBytes + now.wasteBytes + logBytes + shrunkBytes - now.liveStoredBytes - keptBytes;
+        }
+        final long reserveBytes = Math.max(now.cleaningRoomBytes - excessReserveBytes(limits, now), stepBytesMin(limits, now));
+        return now.freeBytes + now.usedBytes + shrunkBytes - now.liveStoredBytes - now.machineBytes - reserveBytes - keptBytes;
     }
 
     /**
-     * Returns the headroom that would remain after reclaiming all dead bytes and the log. It subtracts some slack, because cleaning a completely full
-     * volume would copy far more than it frees.
+     * Returns how much of {@link #potentialBytes} the state may never take: room for the largest batch of deletes, and some slack, because cleaning a
+     * completely full volume would copy far more than it frees.
      */
-    static long capacityLeftBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
-        final long reclaimableBytes =
-            now.wasteBytes + now.cleanedBytes + (now.isLogApart ? 0 : now.logUsedBytes) + Math.min(now.shrunkBytes, now.liveStoredBytes);
-        final long reserveBytes = mustKeepFallback(limits) ? now.liveStoredBytes : Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now));
-        return now.freeBytes + reclaimableBytes - reserveBytes - marginBytes - now.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE;
+    static long unusableBytes(final Measurements now, final long marginBytes) {
+        return Math.max(marginBytes + now.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE, now.largestDeleteBytes + marginBytes / 2);
     }
 
     static boolean mustKeepFallback(final PlanLimits limits) {
@@ -82,25 +105,13 @@ final class Headroom {
     /** Returns the space that must stay free on the snapshot volume for the next snapshot and its cleaning. */
     static long neededBytes(final PlanLimits limits, final Measurements now) {
         final long creditBytes = copiesFreeNothing(limits, now) ? 0 : now.copyingBytes;
-        return snapshotBytes(now) + now.overheadBytes + Math.max(0, cleaningBytes(limits, now) - creditBytes);
+        final long leastBytes = mustKeepFallback(limits) ? 0 : storedGrowthBytes(now);
+        return snapshotBytes(now) + now.overheadBytes + Math.max(leastBytes, cleaningBytes(limits, now) - creditBytes);
     }
 
     /** Returns the space needed to finish the snapshot in progress and to write the next one. */
     static long snapshotBytes(final Measurements now) {
-        return now.unwrittenBytes + now.nextDirtyBytes + now.machineBytes + now.overheadBytes;
-    }
-
-    /**
-     * Returns the space that the log must leave free. Space taken by the log cannot be recovered without a snapshot, so the reserve also applies
-     * while a failed snapshot backs off. The log may use the cleaning reserve only if it is full and nothing is being reclaimed. It may use the rest
-     * only if no snapshot fits, so that deletes can shrink the state. A follower cannot reject writes, so it falls behind instead.
-     */
-    static long reservedBytes(final PlanLimits limits, final Measurements now, final boolean isReclaiming) {
-        if (now.isLogApart || !now.isFollowing && now.isFailing && now.freeBytes < snapshotBytes(now)) {
-            return 0;
-        }
-        final boolean isStuck = !now.isFollowing && now.isLogFull && !isReclaiming && !now.isFailing && now.unappliedBytes == 0;
-        return isStuck ? snapshotBytes(now) : neededBytes(limits, now) + now.unappliedBytes;
+        return now.unwrittenBytes + now.unchosenBytes + now.nextDirtyBytes + now.machineBytes + now.overheadBytes;
     }
 
     /** Returns true if every volume has enough space that a new fallback would not soon have to be dropped again. */

@@ -11,8 +11,9 @@ public final class Measurements {
     public long replayNs;
     /** The uncompressed size of the pages that are in no snapshot yet. */
     public long dirtyBytes;
-    /** How much the state has shrunk since the newest snapshot. */
+    /** How much the state has shrunk or grown since the newest snapshot, uncompressed. */
     public long shrunkBytes;
+    public long grownBytes;
 
     /** The sizes of the newest snapshot: its live pages uncompressed, its live pages as stored, and its whole chain. */
     public long liveBytes;
@@ -21,12 +22,13 @@ public final class Measurements {
     /** The bytes that a compaction would free in the newest chain, and in total including the fallback and the log. */
     public long deadBytes;
     public long wasteBytes;
-    /** If no fallback is kept, the size of the snapshots outside the newest chain, which are about to be deleted. */
-    public long cleanedBytes;
     /** How long the last snapshot took to write. */
     public long durationNs;
 
     public boolean isDemanded;
+
+    /** True if the log since the newest snapshot has a sealed segment that is nearly empty, and that its bytes therefore do not show. */
+    public boolean hasNearlyEmptySegment;
     /** Whether the last snapshot failed, and whether the backoff after that failure is still running. */
     public boolean isFailing;
     public boolean isBackingOff;
@@ -54,10 +56,10 @@ public final class Measurements {
     /** True if the old page versions that copy-on-write keeps for the snapshot use too much memory. */
     public boolean hasTooManyCopies;
 
-    /** The free space on the snapshot volume, and the space that this node uses there. */
+    /** The free space on the snapshot volume, and the space that this node uses there, including an unfinished snapshot. */
     public long freeBytes = Long.MAX_VALUE / 4;
     public long usedBytes;
-    /** Whether the log is on a separate volume and, if so, that volume's free and used space. */
+    /** Whether the log is on a separate volume, the free space there, and the space that the log uses. */
     public boolean isLogApart;
     public long logFreeBytes;
     public long logUsedBytes;
@@ -65,11 +67,31 @@ public final class Measurements {
     public boolean isLogFull;
     /** An upper bound on the space for changed pages in the next snapshot, not counting one in progress. */
     public long nextDirtyBytes;
-    /** The bytes of log not yet applied. They are assumed to dirty about the same number of bytes in pages. */
-    public long unappliedBytes;
+
+    /** The same for the snapshot in progress, from its capture until it has chosen its pages. */
+    public long unchosenBytes;
+    /** True if the log has entries that are not applied yet. */
+    public boolean hasUnapplied;
+
+    /** The space that the log keeps after it has been compacted completely. */
+    public long logBytesMin;
+
+    /** The cost of the command that waits to be logged, or 0, and whether it may add data. */
+    public long commandBytes;
+    public boolean isCommandGrowth;
+
+    /** The cost of the committed entry that waits to be applied, or 0. */
+    public long entryBytes;
+
+    /** The cost of the largest batch of deletes, and whether it is still a loose guess. */
+    public long largestDeleteBytes;
+    public boolean isLargestDeleteGuessed;
+
+    /** The stored size of the dead pages that open views still need. */
+    public long heldBytes;
     /** The free space that any snapshot needs beyond its contents. */
     public long overheadBytes;
-    /** For the running snapshot or compaction step: the bytes still to write, the bytes copied from old files, and the total size. */
+    /** For the running snapshot or compaction step: the most bytes still to write, the bytes copied from old files, and the total size. */
     public long unwrittenBytes;
     public long copyingBytes;
     public long writingBytes;
@@ -90,7 +112,8 @@ public final class Measurements {
     public boolean isFreeing;
     /** True if the fallback must not be dropped right now, for example because the newest snapshot cannot be verified. */
     public boolean isFallbackNeeded;
-    /** The outcome of earlier plans: whether the fallback is currently dropped, and whether the volume counts as full. */
+    /** The outcome of earlier plans: whether the fallback is currently dropped, and whether the volume counts as short of space, or as full. */
     public boolean isFallbackDropped;
+    public boolean wasShortOfSpace;
     public boolean isFull;
 }

@@ -24,23 +24,41 @@ public final class Plan {
     public long cleaningBytesMax;
 
     /**
-     * Write throttling starts after {@code slowAfterBytes} more bytes of log. The bytes remaining up to {@code slowUntilBytes} are then spread over
-     * {@code horizonNs}.
+     * To bound the replay time, write throttling starts after {@code slowAfterBytes} more bytes of log. The bytes remaining up to
+     * {@code slowUntilBytes} are then spread over {@code horizonNs}.
      */
     public long slowAfterBytes;
     public long slowUntilBytes;
     /** The minimum bytes of log allowed per {@code horizonNs}, so that writers never stall completely. */
     public long slowRoomBytesMin;
     public long horizonNs;
-    /** The reason for throttling writes, or {@link Reason#NONE} if there is no limit. */
-    public Reason slowReason = Reason.NONE;
 
     /** True if the trailing log and spare segments should be deleted to free space. */
     public boolean isShortOfSpace;
     /** True if commands that could grow the state must be rejected. */
     public boolean isFull;
+    /** The cost that may be added from now on: by commands that may add data, by other commands, and by applying committed entries. */
+    public long growthGrantBytes;
+    public long deleteGrantBytes;
+    public long applyGrantBytes;
+
+    /** A delete of up to this cost is accepted on a full volume. */
+    public long deleteReserveBytes;
+
+    /** True if the waiting command does not fit, and waiting would not help. */
+    public boolean refusesCommand;
+
+    /** True if cleaning would free little, because open views need most of the dead pages. */
+    public boolean isHeldByViews;
+
+    /** The part of the free space that commands which add data may take; negative on a full volume. */
+    public long growthRoomBytes;
+
     /** The space that the log must leave free on its volume. */
     public long reservedBytes;
+    /** The space that the pages of views may take in scratch files, which free deleted snapshots. It includes the cleaning reserve. */
+    public long scratchBytesMax;
+
     /** The space that a temporary file may use on the snapshot volume. */
     public long temporaryBytesMax;
     /** The bytes that can still be written before the volume counts as full, after all reserves. */

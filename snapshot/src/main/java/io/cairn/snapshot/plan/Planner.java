@@ -1,20 +1,25 @@
 package io.cairn.snapshot.plan;
 
 /**
- * Decides what the Snapshotter does next, why and how fast, and how much writers must be throttled. It is a pure function from measurements to a
+ * Decides what the Snapshotter does next, why and how fast, and how much writers may write. It is a pure function from measurements to a
  * plan, and allocates nothing.
  *
- * <p>As a volume fills, the planner escalates in this order: take snapshots early, drop the fallback, clean continuously, throttle writers, and
- * finally reject commands that could grow the state.
+ * <p>As a volume fills, the planner escalates in this order: take snapshots early, drop the fallback, clean continuously, make writers wait,
+ * and finally reject commands that could grow the state.
  */
 public final class Planner {
+    /** A byte of log adds at most this many bytes to the stored state: a key with a time to live is stored twice. */
+    public static final int STORED_PER_LOG_BYTE_MAX = 2;
+
+    /** On a volume that is short of space, cleaning divides the state into about this many files. */
+    public static final int FILES_PER_CHAIN = 32;
+
     private static final long HORIZON_MIN_NS = 20_000_000L;
     /**
-     * These set the minimum write rate. Past a limit, writers may still log the size of the throttling range once in this time, or in sixteen
+     * Sets the minimum write rate. Past the replay limit, writers may still log the size of the throttling range once in this time, or in sixteen
      * horizons if that is longer.
      */
     private static final long REPLAY_FLOOR_NS = 4_000_000_000L;
-    private static final long SPACE_FLOOR_NS = 600_000_000_000L;
     /** A snapshot starts at this fraction of the replay limit. Starting earlier would throttle writers less, but write much more. */
     private static final double REPLAY_DUE = 0.65;
     /** Writers are throttled between these fractions of the replay limit. The remainder allows for the minimum write rate. */
@@ -23,14 +28,12 @@ public final class Planner {
     /** A snapshot ignores its rate limit if the used fraction of the next snapshot's trigger exceeds HEAD_START + COMPLETION_TARGET * progress. */
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
-    /**
-     * When space is short, a byte of log is assumed to use at least this much headroom: one byte each for the log, the dirtied page, and cleaning
-     * that page.
-     */
-    private static final double HEADROOM_PER_LOG_BYTE_MIN = 3;
-    /** Cleaning a full volume copies at most this many bytes per byte freed, unless the node is idle or deletes are using up the margin. */
+    /** Cleaning a full volume copies at most this many bytes per byte freed, unless the node is idle or a writer waits. */
     private static final int COPIED_PER_FREED_MAX = 16;
     private static final int IDLE_WASTE_UNITS = 4;
+
+    /** Only a snapshot shows whether deletes have made room on a full volume. It is taken this often, unless they need the space sooner. */
+    private static final long FULL_INTERVAL_NS = 500_000_000L;
 
     private Planner() {
     }
@@ -51,50 +54,89 @@ public final class Planner {
     /** Computes the plan for the given measurements, overwriting every field of {@code plan}. */
     public static void plan(final PlanLimits limits, final Measurements now, final Plan plan) {
         final long neededBytes = Headroom.neededBytes(limits, now);
-        long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
-        long headroom = now.freeBytes - neededBytes - margin;
-        plan.cleaningBytesMax = Headroom.cleaningBytesMax(limits, now, headroom);
-        plan.temporaryBytesMax = Math.max(0, headroom + margin / 2);
-        final boolean keepsMoreThanItMust = limits.mayDropFallback() && !now.isFallbackDropped;
-        final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !keepsMoreThanItMust;
-        final long capacityLeft = Headroom.capacityLeftBytes(limits, now, margin);
+        final long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
+        final long spareBytes = now.freeBytes - neededBytes - Grants.cushionBytes(margin);
+        final long takenBytes = neededBytes + Grants.cushionBytes(margin) + Grants.divide(limits, now, spareBytes, margin, plan);
+        plan.temporaryBytesMax = Math.max(0, now.freeBytes - takenBytes - margin / 4);
+        plan.scratchBytesMax = now.freeBytes - takenBytes + neededBytes - Headroom.snapshotBytes(now);
+        plan.deleteReserveBytes = now.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
+
+        final long potentialBytes = Headroom.potentialBytes(limits, now);
+        final long capacityLeft = potentialBytes - Headroom.unusableBytes(now, margin);
+        final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !now.isFreeing && !now.isLargestDeleteGuessed;
         final boolean isAtCapacity = now.isFull ? capacityLeft < margin / 2 : isSettled && capacityLeft < 0;
+
+        long headroom = now.freeBytes - neededBytes - margin;
+        long tighterMargin = margin;
         final long logMargin = Headroom.marginBytes(limits, now.logFreeBytes + now.logUsedBytes);
         if (now.isLogApart && (double)(now.logFreeBytes - logMargin) / logMargin < (double)headroom / margin) {
-            margin = logMargin;
+            tighterMargin = logMargin;
             headroom = now.logFreeBytes - logMargin;
         }
         plan.headroomBytes = now.isLogFull ? Math.min(0, headroom) : headroom;
-        plan.isShortOfSpace = isAtCapacity || plan.headroomBytes < Headroom.lowWaterBytes(margin);
+        plan.growthRoomBytes = Math.min(headroom, capacityLeft);
 
-        chooseAction(limits, now, margin, plan);
-        final boolean isReclaiming = !now.isFailing && (now.isWriting || now.isFreeing || plan.action != Plan.Action.NONE);
-        final boolean isExhausted = headroom <= 0 && !isReclaiming || headroom < -margin && !now.isFreeing;
-        plan.isFull = isAtCapacity || (now.isFull ? headroom < margin / 4 : isExhausted);
+        // Only a snapshot shows how much of the capacity the new pages take.
+        final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && now.grownBytes <= capacityLeft + margin / 8;
+        plan.growthGrantBytes = mayGrow ? plan.growthGrantBytes : 0;
+        final boolean neverFits = neverFits(limits, now, potentialBytes, margin, plan);
+        final boolean isAwaited = !neverFits && !fitsGrant(now, plan) || now.entryBytes > plan.applyGrantBytes;
+        plan.isShortOfSpace = isAwaited || isAtCapacity || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
+        plan.isHeldByViews = plan.isShortOfSpace && now.heldBytes >= Math.max(margin / 8, now.deadBytes / 2);
+        plan.cleaningBytesMax = plan.isHeldByViews ? 0 : plan.cleaningBytesMax;
+        chooseAction(limits, now, tighterMargin, isAwaited, plan);
+
+        final boolean isReclaiming = isReclaiming(now, plan);
+        final boolean isLow = headroom < tighterMargin / 4;
+        plan.isFull = isAtCapacity || isLow && (now.isFull || !isReclaiming);
+        if (!isReclaiming && (isLow || isAwaited)) {
+            Grants.overdraw(now, margin, plan);
+        }
+        final boolean mustWait = now.commandBytes > 0 && (now.isLogFull || !fitsGrant(now, plan));
+        plan.refusesCommand = mustWait && (!isReclaiming || neverFits && isSettled);
+        plan.reservedBytes = Grants.logReserveBytes(now, takenBytes, margin, isReclaiming, plan);
+
         // With a mandatory fallback, a half-finished cleaning cycle has used space and freed none, so it must continue.
-        final boolean isCycleNeeded = Headroom.mustKeepFallback(limits) && headroom < 2 * now.liveStoredBytes + Headroom.lowWaterBytes(margin);
+        final boolean isCycleNeeded = Headroom.mustKeepFallback(limits) && headroom < 2 * now.liveStoredBytes + Headroom.lowWaterBytes(tighterMargin);
         plan.continuesCompaction = now.isIdle || plan.isShortOfSpace || isCycleNeeded;
-        plan.reservedBytes = Headroom.reservedBytes(limits, now, isReclaiming);
-        limitWriters(limits, now, margin, isReclaiming, plan);
+        limitReplay(limits, now, plan);
         plan.isUnthrottled = now.isClosing || plan.isShortOfSpace ||
             now.isWriting && (now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now));
     }
 
-    private static void chooseAction(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
-        final long lowWater = Headroom.lowWaterBytes(margin);
+    private static boolean fitsGrant(final Measurements now, final Plan plan) {
+        return now.commandBytes <= (now.isCommandGrowth ? plan.growthGrantBytes : plan.deleteGrantBytes);
+    }
+
+    /** Returns true if the waiting command would not fit even after everything is reclaimed. */
+    private static boolean neverFits(final PlanLimits limits, final Measurements now, final long potentialBytes, final long margin, final Plan plan) {
+        final boolean isPromised = !now.isCommandGrowth && now.commandBytes <= plan.deleteReserveBytes;
+        return !isPromised && Grants.commandBytes(limits, now, margin) > potentialBytes - Grants.cushionBytes(margin);
+    }
+
+    /** Returns true if work that frees space is running or about to start. Trailing log and spare segments go when a volume becomes short. */
+    private static boolean isReclaiming(final Measurements now, final Plan plan) {
+        final boolean isCleaning = now.writingBytes > 0 || now.isCompacting && plan.cleaningBytesMax > 0;
+        final boolean hasBecomeShort = plan.isShortOfSpace && !now.wasShortOfSpace;
+        return !now.isFailing && (now.isWriting || now.isFreeing || isCleaning || hasBecomeShort || plan.action != Plan.Action.NONE);
+    }
+
+    /** @param isAwaited true if a command or an entry waits for space. */
+    private static void chooseAction(final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
         plan.action = Plan.Action.NONE;
         plan.reason = Reason.NONE;
         if (now.isWriting) {
             return;
         }
-        if (limits.mayDropFallback() && !now.isFallbackDropped && !now.isFallbackNeeded && plan.headroomBytes < lowWater / 2) {
+        final boolean mayDropFallback = limits.mayDropFallback() && !now.isFallbackDropped && !now.isFallbackNeeded;
+        if (mayDropFallback && (isAwaited || plan.headroomBytes < Headroom.lowWaterBytes(margin) / 2)) {
             // Wait while files are still being deleted, because that may free enough space.
             plan.action = now.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
             plan.reason = Reason.SPACE;
             return;
         }
-        final Reason snapshot = snapshotReason(limits, now, margin, plan);
-        final Reason compaction = compactionReason(limits, now, margin, plan);
+        final Reason snapshot = snapshotReason(limits, now, margin, isAwaited, plan);
+        final Reason compaction = compactionReason(limits, now, margin, isAwaited, plan);
         // Start a compaction for space before any snapshot, because snapshots advance a compaction once it is running.
         if (compaction != Reason.NONE && (snapshot == Reason.NONE || compaction == Reason.SPACE && !now.isCompacting)) {
             plan.action = Plan.Action.COMPACT;
@@ -107,7 +149,8 @@ public final class Planner {
         }
     }
 
-    private static Reason snapshotReason(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
+    private static Reason snapshotReason(
+        final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
         if (now.entries <= 0) {
             return Reason.NONE;
         }
@@ -115,8 +158,8 @@ public final class Planner {
             return Reason.ON_DEMAND;
         }
         // Every snapshot has a fixed overhead. Without headroom, skip a tiny snapshot if more entries are about to be applied.
-        final long contentBytes = now.nextDirtyBytes + now.logBytes + now.shrunkBytes;
-        final boolean isTooSmall = plan.headroomBytes < 0 && now.unappliedBytes > 0 && contentBytes < margin / 8;
+        final long contentBytes = now.nextDirtyBytes + now.logBytes + (plan.isHeldByViews ? 0 : now.shrunkBytes);
+        final boolean isTooSmall = plan.headroomBytes < 0 && now.hasUnapplied && contentBytes < margin / 8;
         if (now.isBackingOff || isTooSmall && !now.isCacheDirty && !now.isFailing) {
             return Reason.NONE;
         }
@@ -131,7 +174,8 @@ public final class Planner {
         if (now.isCacheDirty) {
             return Reason.DIRTY;
         }
-        final long dueBytes = Math.max(margin / 8, now.isFull ? 0 : plan.headroomBytes / 2);
+        final boolean isUrgent = isAwaited || now.isFull && now.ageNs >= FULL_INTERVAL_NS;
+        final long dueBytes = Math.max(margin / 8, isUrgent ? 0 : (plan.headroomBytes + (now.isFull ? margin : 0)) / 2);
         if (plan.isShortOfSpace && contentBytes >= dueBytes) {
             return Reason.SPACE;
         }
@@ -143,6 +187,9 @@ public final class Planner {
         // A snapshot during startup replay would compete with the replay for the disk, and would be outdated when the replay ends.
         if (isWorthIt && !now.isStarting && limits.replayNs() > 0 && now.replayNs >= REPLAY_DUE * limits.replayNs()) {
             return Reason.REPLAY;
+        }
+        if (now.hasNearlyEmptySegment && !now.hasUnapplied) {
+            return Reason.TERMS;
         }
         // A member whose snapshots fail cannot be leader, so it retries even if no trigger fires.
         return now.isFailing ? Reason.RETRY : Reason.NONE;
@@ -161,18 +208,20 @@ public final class Planner {
         return limits.intervalNs() > 0 && now.ageNs >= limits.intervalNs() ? Reason.TIME : Reason.NONE;
     }
 
-    private static Reason compactionReason(final PlanLimits limits, final Measurements now, final long margin, final Plan plan) {
-        if (now.isClosing || now.isCompactionBarred || !Headroom.canCompact(limits, now)) {
+    private static Reason compactionReason(
+        final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
+        if (now.isClosing || now.isCompactionBarred || plan.isHeldByViews || !Headroom.canCompact(limits, now)) {
             return Reason.NONE;
         }
         if (plan.isShortOfSpace) {
             // The more headroom is left, the more a cleaning cycle must free to be worthwhile. An optional fallback is dropped first, because it
             // doubles the cycles needed.
-            final boolean isLastResort = now.isFull && now.isIdle || now.isLogFull || plan.headroomBytes < -margin / 3;
-            final long shareMin = isLastResort ? 0 : now.liveStoredBytes / COPIED_PER_FREED_MAX;
-            final long wanted = Math.max(margin / 8 + now.overheadBytes, Math.max(shareMin, Math.min(plan.headroomBytes, now.liveStoredBytes / 2)));
+            final boolean isLastResort = isAwaited || now.isFull && now.isIdle || plan.headroomBytes < margin / 4;
+            final long worthBytes = Math.max(now.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(plan.headroomBytes, now.liveStoredBytes / 2));
+            final long wanted = Math.max(margin / 8 + now.overheadBytes, isLastResort ? 0 : worthBytes);
             final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
-            if ((!hasFallback || !limits.mayDropFallback()) && (now.isCompacting || (hasFallback ? now.wasteBytes : now.deadBytes) >= wanted)) {
+            final long gainBytes = (hasFallback ? now.wasteBytes : now.deadBytes + Headroom.excessReserveBytes(limits, now)) - now.heldBytes;
+            if ((!hasFallback || !limits.mayDropFallback()) && (now.isCompacting || gainBytes >= wanted)) {
                 return Reason.SPACE;
             }
         }
@@ -181,52 +230,27 @@ public final class Planner {
         return now.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
     }
 
-    /**
-     * Sets the write throttle. The remaining replay time and headroom are converted into bytes of log, using the cost per byte observed since the
-     * newest snapshot.
-     */
-    private static void limitWriters(
-        final PlanLimits limits, final Measurements now, final long margin, final boolean isReclaiming, final Plan plan) {
-        plan.slowReason = Reason.NONE;
+    /** Sets the write throttle. The remaining replay time is converted into bytes of log, at the cost per byte since the newest snapshot. */
+    private static void limitReplay(final PlanLimits limits, final Measurements now, final Plan plan) {
         plan.slowAfterBytes = Long.MAX_VALUE / 4;
         plan.slowUntilBytes = Long.MAX_VALUE / 4;
         plan.slowRoomBytesMin = 1;
         final double leftNs = now.isWriting && now.progress > HEAD_START ? now.writingNs * (1 - now.progress) / now.progress : now.durationNs;
         plan.horizonNs = HORIZON_MIN_NS + (long)leftNs;
-        // Do not throttle during startup replay or shutdown. A follower's replay may be throttled, because no client waits for it.
-        if (now.isStarting && !now.isFollowing || now.isClosing) {
+        // Only a leader enforces the limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots fail, and
+        // during startup replay or shutdown.
+        final boolean boundsReplay = now.isLeading && !now.isFailing && !now.isStarting && !now.isClosing && limits.replayNs() > 0;
+        if (!boundsReplay || now.replayNs <= 0 || !isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
             return;
         }
-        // Only a leader enforces the replay limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots
-        // fail.
-        final boolean boundsReplay = now.isLeading && !now.isFailing;
-        if (boundsReplay && limits.replayNs() > 0 && now.replayNs > 0 && isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
-            final double bytesPerNs = (double)now.logBytes / now.replayNs;
-            final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
-            limit(now, plan, Reason.REPLAY, afterBytes, (REPLAY_STOP * limits.replayNs() - now.replayNs) * bytesPerNs);
-        }
-        final double sampleBytes = limits.unitBytes() / 16.0;
-        final double dirtyPerByte = now.isWriting && now.nextLogBytes > sampleBytes ? (double)now.nextDirtyBytes / now.nextLogBytes :
-            now.dirtyBytes / Math.max(now.logBytes, Math.max(1, sampleBytes));
-        final double costPerByte = Math.max(HEADROOM_PER_LOG_BYTE_MIN, 1 + 2 * dirtyPerByte);
-        // A full volume accepts only deletes, which may use most of the margin.
-        final long lowest = plan.isFull ? -margin / 4 * 3 : -margin / 4;
-        // If nothing is being reclaimed, stalling gains nothing: committed entries occupy the log until they are applied and included in a snapshot.
-        final boolean mayGoOn = !isReclaiming && !now.isFailing && now.freeBytes > Headroom.snapshotBytes(now) + margin / 4;
-        final long roomBytes = Math.max(plan.headroomBytes - lowest, mayGoOn ? margin / 8 : Long.MIN_VALUE);
-        limit(now, plan, Reason.SPACE, (roomBytes - 2 * margin) / costPerByte, roomBytes / costPerByte);
-    }
-
-    private static void limit(final Measurements now, final Plan plan, final Reason reason, final double afterBytes, final double untilBytes) {
-        if (afterBytes <= 0 && plan.slowAfterBytes == 0 ? untilBytes < plan.slowUntilBytes : afterBytes < plan.slowAfterBytes) {
-            plan.slowReason = reason;
-            plan.slowAfterBytes = (long)Math.max(0, afterBytes);
-            plan.slowUntilBytes = (long)Math.max(0, untilBytes);
-            final long floorNs = reason == Reason.SPACE ? SPACE_FLOOR_NS : REPLAY_FLOOR_NS;
-            // Assume that an overdue snapshot needs as much time again as it has already taken.
-            final long waitNs = Math.max(plan.horizonNs, now.isWriting ? now.writingNs : 0);
-            plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(floorNs, 16 * waitNs));
-        }
+        final double bytesPerNs = (double)now.logBytes / now.replayNs;
+        final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
+        final double untilBytes = (REPLAY_STOP * limits.replayNs() - now.replayNs) * bytesPerNs;
+        plan.slowAfterBytes = (long)Math.min(Long.MAX_VALUE / 4, Math.max(0, afterBytes));
+        plan.slowUntilBytes = (long)Math.min(Long.MAX_VALUE / 4, Math.max(0, untilBytes));
+        // Assume that an overdue snapshot needs as much time again as it has already taken.
+        final long waitNs = Math.max(plan.horizonNs, now.isWriting ? now.writingNs : 0);
+        plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(REPLAY_FLOOR_NS, 16 * waitNs));
     }
 
     /** Returns true if the log approaches the next snapshot's trigger faster than the current snapshot is being written. */

@@ -16,7 +16,8 @@ public enum Reason {
     REPLAY("the replay after a crash approaches snapshot.trigger.replay"),
     IDLE("the node is idle"),
     SPACE("the volume is short of space"),
-    RETRY("the last snapshot has failed");
+    RETRY("the last snapshot has failed"),
+    TERMS("many starts or elections have left a log segment nearly empty");
 
     private final String text;
 

@@ -44,6 +44,7 @@ final class PlannerTest {
         now.usedBytes = 600 * MIB;
         now.freeBytes = VOLUME - now.usedBytes;
         now.isLeading = true;
+        now.wasShortOfSpace = true;
     }
 
     private static PlanLimits limits(final boolean mayDropFallback, final boolean hasFallback) {
@@ -80,6 +81,7 @@ final class PlannerTest {
             row("replay of next to nothing", Reason.NONE, longReplay),
             row("replay during the start", Reason.NONE, someLog.andThen(longReplay).andThen(m -> m.isStarting = true)),
             row("half the replay bound", Reason.NONE, someLog.andThen(m -> m.replayNs = 2 * SECOND)),
+            row("nearly empty segment", Reason.TERMS, m -> m.hasNearlyEmptySegment = true),
             row("idle", Reason.IDLE, idle.andThen(someLog)),
             row("idle after a few entries", Reason.NONE, idle),
             row("idle after a range delete", Reason.IDLE, idle.andThen(m -> m.shrunkBytes = 150 * MIB)));
@@ -141,13 +143,16 @@ final class PlannerTest {
 
     @Test
     void shouldTakeTheStepsInOrderAsTheVolumeFills() {
-        assertEquals(List.of("snapshot", "drop the fallback", "clean", "slow", "refuse"), stepsOfAFillingVolume());
+        assertEquals(List.of("snapshot", "drop the fallback", "clean", "wait", "refuse"), stepsOfAFillingVolume());
     }
 
     @Test
     void shouldNeverGiveUpAnExplicitFallback() {
         limits = EXPLICIT_FALLBACK;
-        assertEquals(List.of("clean", "snapshot", "slow", "refuse"), stepsOfAFillingVolume());
+        assertEquals(List.of("clean", "snapshot", "wait"), stepsOfAFillingVolume());
+        now.isCompacting = false;
+        now.wasteBytes = 0;
+        assertTrue(plan().isFull);
     }
 
     @Test
@@ -192,7 +197,7 @@ final class PlannerTest {
                 planWithHeadroom(headroomBytes);
                 steps.add(plan.action == Action.SNAPSHOT ? "snapshot" : plan.action == Action.COMPACT ? "clean" : "");
                 steps.add(plan.action == Action.DROP_FALLBACK ? "drop the fallback" : "");
-                steps.add(plan.slowAfterBytes == 0 ? "slow" : "");
+                steps.add(plan.growthGrantBytes == 0 ? "wait" : "");
                 steps.add(plan.isFull ? "refuse" : "");
                 assertEquals(plan.action == Action.NONE ? Reason.NONE : Reason.SPACE, plan.reason);
                 assertTrue(plan.action == Action.NONE || plan.isShortOfSpace && plan.isUnthrottled);
@@ -223,35 +228,95 @@ final class PlannerTest {
     }
 
     @Test
-    void shouldRefuseGrowthOnlyOnceNothingIsReclaimedOrTheMarginIsUsed() {
+    void shouldRefuseGrowthOnlyOnceNothingIsReclaimed() {
         limits = NO_FALLBACK;
-        now.logUsedBytes = 200 * MIB;
-        assertFalse(planWithHeadroom(1).isFull);
-        assertTrue(planWithHeadroom(0).isFull);
+        assertFalse(planWithHeadroom(MARGIN / 4).isFull);
+        assertTrue(planWithHeadroom(MARGIN / 4 - 1).isFull);
         now.isWriting = true;
-        assertFalse(planWithHeadroom(-MARGIN).isFull);
-        assertTrue(planWithHeadroom(-MARGIN - 1).isFull);
+        assertFalse(planWithHeadroom(-2 * MARGIN).isFull);
         now.isFailing = true;
         assertTrue(planWithHeadroom(0).isFull, "a snapshot that keeps failing reclaims nothing");
     }
 
     @Test
     void shouldRefuseGrowthWhenTooLittleIsLeftToReclaimAndUntilHalfAMarginMoreIs() {
-        limits = NO_FALLBACK;
-        final long slackBytes = now.liveStoredBytes / 8;
-        assertFalse(planWithHeadroom(slackBytes).isFull);
-        now.isFull = planWithHeadroom(slackBytes - 1).isFull;
+        final long slackBytes = (VOLUME - now.cleaningRoomBytes - MARGIN) / 9;
+        assertFalse(planWithoutWaste(slackBytes + MIB).isFull);
+        now.isFull = planWithoutWaste(slackBytes - MIB).isFull;
         assertTrue(now.isFull);
         now.shrunkBytes = MARGIN / 2;
         assertTrue(plan().isFull);
-        now.shrunkBytes++;
+        now.shrunkBytes += 2 * MIB;
         assertFalse(plan().isFull);
+    }
+
+    @Test
+    void shouldKeepRoomForTheLargestBatchOfDeletes() {
+        now.largestDeleteBytes = 5 * MARGIN;
+        assertFalse(planWithoutWaste(9 * MARGIN / 2).isFull);
+        now.isFull = planWithoutWaste(9 * MARGIN / 2 - 1).isFull;
+        assertTrue(now.isFull);
+        now.commandBytes = now.largestDeleteBytes;
+        assertTrue(plan().deleteGrantBytes >= now.commandBytes && plan.deleteGrantBytes < now.freeBytes - now.cleaningRoomBytes);
+    }
+
+    @Test
+    void shouldNeverGiveOutMoreThanTheSpareSpace() {
+        limits = NO_FALLBACK;
+        now.isWriting = true;
+        for (long headroomBytes = 500 * MIB; headroomBytes > -MARGIN * 7 / 8; headroomBytes -= MIB) {
+            for (final long commandBytes : new long[] {0, MIB, MARGIN, 4 * MARGIN}) {
+                now.commandBytes = commandBytes;
+                planWithHeadroom(headroomBytes);
+                final long logBytes = now.freeBytes - plan.reservedBytes;
+                assertTrue(logBytes >= 0 && logBytes + plan.applyGrantBytes + plan.cleaningBytesMax <= now.freeBytes, "at " + headroomBytes);
+                assertTrue(plan.growthGrantBytes <= Math.max(0, headroomBytes) && plan.growthGrantBytes <= plan.deleteGrantBytes);
+            }
+        }
+    }
+
+    @Test
+    void shouldMakeRoomForAWaitingCommandAndRefuseItOnlyIfThatCannotHelp() {
+        now.isCommandGrowth = true;
+        now.commandBytes = 6 * MARGIN;
+        assertTrue(planWithHeadroom(6 * MARGIN).growthGrantBytes >= now.commandBytes);
+        assertEquals(Action.DROP_FALLBACK, planWithHeadroom(5 * MARGIN).action);
+        now.isFallbackDropped = true;
+        now.deadBytes = MARGIN / 4;
+        assertPlan(Action.COMPACT, Reason.SPACE);
+        assertFalse(plan.refusesCommand);
+        now.deadBytes = 0;
+        assertTrue(plan().refusesCommand);
+        now.deadBytes = MARGIN / 4;
+        now.commandBytes = VOLUME;
+        assertPlan(Action.NONE, Reason.NONE);
+        assertTrue(plan.refusesCommand, "it could never fit");
+    }
+
+    @Test
+    void shouldNotCleanWhatViewsHoldNorLetDeletesUseTheReserveMeanwhile() {
+        limits = NO_FALLBACK;
+        now.deadBytes = 200 * MIB;
+        now.heldBytes = 150 * MIB;
+        now.commandBytes = MARGIN;
+        assertEquals(Action.NONE, planWithHeadroom(-MARGIN / 2).action);
+        assertTrue(plan.cleaningBytesMax == 0 && plan.refusesCommand);
+        now.heldBytes = 0;
+        assertPlan(Action.COMPACT, Reason.SPACE);
+        assertFalse(plan.refusesCommand);
+    }
+
+    @Test
+    void shouldSplitAFileWhoseReserveTakesTheHeadroom() {
+        limits = NO_FALLBACK;
+        now.cleaningRoomBytes = now.liveStoredBytes;
+        assertEquals(Action.COMPACT, planWithHeadroom(0).action);
     }
 
     @Test
     void shouldCopyLessAtATimeAsTheHeadroomShrinks() {
         limits = NO_FALLBACK;
-        final long roomyBytes = planWithHeadroom(4 * MARGIN).cleaningBytesMax;
+        final long roomyBytes = planWithHeadroom(8 * MARGIN).cleaningBytesMax;
         assertTrue(planWithHeadroom(0).cleaningBytesMax < roomyBytes / 2);
         assertTrue(plan.cleaningBytesMax > 0 && plan.cleaningBytesMax <= plan.reservedBytes);
     }
@@ -259,7 +324,6 @@ final class PlannerTest {
     @Test
     void shouldStayFullUntilAQuarterOfTheMarginIsFree() {
         limits = NO_FALLBACK;
-        now.logUsedBytes = 200 * MIB;
         now.isFull = true;
         now.isWriting = true;
         assertTrue(planWithHeadroom(MARGIN / 4 - 1).isFull);
@@ -273,15 +337,13 @@ final class PlannerTest {
         limits = NO_FALLBACK;
         now.nextDirtyBytes = MIB;
         now.isFull = planWithHeadroom(-MIB).isFull;
-        assertTrue(now.isFull && plan().slowUntilBytes > MIB);
-        assertEquals(now.nextDirtyBytes + now.cleaningRoomBytes, plan.reservedBytes);
+        assertTrue(now.isFull && plan().deleteGrantBytes > MIB && plan.growthGrantBytes == 0);
+        assertTrue(plan.reservedBytes > now.nextDirtyBytes + now.cleaningRoomBytes + plan.deleteGrantBytes);
 
         now.shrunkBytes = 20 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
         now.entries = 0;
         now.deadBytes = 10 * MIB;
-        assertPlan(Action.NONE, Reason.NONE);
-        now.isIdle = true;
         assertPlan(Action.COMPACT, Reason.SPACE);
         assertTrue(plan.cleaningBytesMax > 0 && plan.reservedBytes >= now.cleaningRoomBytes);
     }
@@ -295,15 +357,15 @@ final class PlannerTest {
         now.isLogFull = true;
         now.isFailing = true;
         now.isBackingOff = true;
-        assertEquals(now.cleaningRoomBytes + 4 * MIB, plan().reservedBytes, "the next attempt needs its room");
+        assertTrue(plan().reservedBytes >= now.cleaningRoomBytes + 4 * MIB, "the next attempt needs its room");
         now.freeBytes--;
         assertEquals(0, plan().reservedBytes, "no snapshot fits");
 
         now.isFailing = false;
         now.entries = 0;
         assertEquals(3 * MIB, plan().reservedBytes, "nothing else lets a delete in");
-        now.unappliedBytes = 5 * MIB;
-        assertEquals(now.cleaningRoomBytes + 9 * MIB, plan().reservedBytes, "what is logged will change pages");
+        now.hasUnapplied = true;
+        assertTrue(plan().reservedBytes >= now.cleaningRoomBytes + 4 * MIB, "what is logged will change pages");
     }
 
     @Test
@@ -312,19 +374,26 @@ final class PlannerTest {
         planWithHeadroom(-MIB);
         now.isLogFull = true;
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
-        now.unappliedBytes = MARGIN;
+        now.hasUnapplied = true;
         assertPlan(Action.NONE, Reason.NONE);
         now.logBytes = MARGIN / 8;
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
     }
 
     @Test
-    void shouldLetTheApplierGoOnWhileNothingIsReclaimed() {
+    void shouldLetDeletesAndTheApplierUseTheReserveOnlyIfNothingIsReclaimed() {
         limits = NO_FALLBACK;
         now.isFull = true;
-        assertTrue(planWithHeadroom(-MARGIN).slowUntilBytes > MIB);
+        now.entryBytes = MARGIN;
+        now.commandBytes = MIB;
+        assertTrue(planWithHeadroom(-MARGIN).applyGrantBytes >= MARGIN && plan.deleteGrantBytes >= MIB);
         now.isFreeing = true;
-        assertEquals(0, plan().slowUntilBytes);
+        assertEquals(0, plan().applyGrantBytes + plan.deleteGrantBytes);
+        now.isFreeing = false;
+        now.isFailing = true;
+        now.isBackingOff = true;
+        now.isFollowing = true;
+        assertEquals(0, plan().applyGrantBytes, "a follower waits for an error to pass");
     }
 
     @Test
@@ -339,7 +408,6 @@ final class PlannerTest {
     @Test
     void shouldFollowTheShorterOfTwoVolumes() {
         final long headroomBytes = plan().headroomBytes;
-        assertEquals(now.cleaningRoomBytes, plan.reservedBytes);
         now.isLogApart = true;
         now.logFreeBytes = VOLUME;
         assertEquals(headroomBytes, plan().headroomBytes);
@@ -353,15 +421,16 @@ final class PlannerTest {
         now.isFallbackDropped = true;
         now.logBytes = 100 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
-        assertEquals(Reason.SPACE, plan.slowReason);
+        now.logFreeBytes = MARGIN;
+        now.logUsedBytes = VOLUME - now.logFreeBytes;
+        assertEquals(0, plan().growthGrantBytes);
     }
 
     @Test
     void shouldSlowWritersSoThatTheReplayBoundHolds() {
         now.logBytes = 20 * MIB;
         now.replayNs = 2 * SECOND;
-        assertEquals(Reason.REPLAY, plan().slowReason);
-        assertEquals(14 * MIB, plan.slowAfterBytes, 1);
+        assertEquals(14 * MIB, plan().slowAfterBytes, 1);
         assertEquals(18 * MIB, plan.slowUntilBytes, 1);
 
         now.logBytes = 50 * MIB;
@@ -380,17 +449,7 @@ final class PlannerTest {
         now.isFailing = condition.equals("failing");
         now.isStarting = condition.equals("starting");
         now.isClosing = condition.equals("closing");
-        assertTrue(plan().slowReason != Reason.REPLAY && plan.slowAfterBytes > 100 * MIB);
-    }
-
-    @Test
-    void shouldAllowLessLogWhenEachByteChangesMorePages() {
-        now.logBytes = MIB;
-        now.dirtyBytes = MIB;
-        final long allowedBytes = planWithHeadroom(MARGIN).slowUntilBytes;
-        assertTrue(plan.slowReason == Reason.SPACE && plan.slowAfterBytes == 0 && allowedBytes > 0 && allowedBytes < MARGIN / 2);
-        now.dirtyBytes = 10 * MIB;
-        assertTrue(plan().slowUntilBytes < allowedBytes / 5);
+        assertTrue(plan().slowAfterBytes > 100 * MIB);
     }
 
     @Test
@@ -441,6 +500,15 @@ final class PlannerTest {
     private Plan planWithHeadroom(final long headroomBytes) {
         now.freeBytes += headroomBytes - plan().headroomBytes;
         now.usedBytes = VOLUME - now.freeBytes;
+        return plan();
+    }
+
+    private Plan planWithoutWaste(final long headroomBytes) {
+        limits = NO_FALLBACK;
+        now.freeBytes = now.cleaningRoomBytes + MARGIN + headroomBytes;
+        now.usedBytes = VOLUME - now.freeBytes;
+        now.liveStoredBytes = now.usedBytes;
+        now.liveBytes = now.usedBytes;
         return plan();
     }
 

@@ -248,7 +248,8 @@ final class CallWindow implements ReplyHandler {
     }
 
     private void complete(final Call<?> call, final int status, final long index) {
-        if ((status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN) && client.channel().cause() != null) {
+        final boolean hasCause = (status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN) && client.channel().cause() != null;
+        if (hasCause || status == ReplyStatus.NO_SPACE) {
             call.fail(explained(status));
         } else {
             call.complete(status, index, replies);

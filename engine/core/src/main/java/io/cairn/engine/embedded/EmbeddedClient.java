@@ -468,6 +468,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public String explain(final int status) {
+        if (status == ReplyStatus.NO_SPACE) {
+            return channel.explainNoSpace();
+        }
         final String cause = status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN ? channel.cause() : null;
         if (cause == null) {
             return ReplyStatus.explain(status);

@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.pipeline.link.StoreWriter;
@@ -47,7 +48,7 @@ final class LocalCommands {
             final LocalWrite write = slot.write.prepare(slot.encoder.length());
             writer.write(write, slot.waiter, slot.useCount++);
             if (write.isDone()) {
-                call.complete(write.status(), write.index(), new KeyValueReplies().wrap(write.buffer(), 0, write.length()));
+                complete(call, write, new KeyValueReplies().wrap(write.buffer(), 0, write.length()));
             }
             return call.isDone;
         } catch (final KeyValueException tooLarge) {
@@ -88,9 +89,28 @@ final class LocalCommands {
         final int permits = permits(length);
         final byte[] command = Arrays.copyOf(encoder.buffer().byteArray(), Math.max(length, LocalWrite.REPLY_BYTES_MAX));
         return new LocalWrite(new UnsafeBuffer(command), readers, done -> {
-            call.complete(done.status(), done.index(), done.length() == 0 ? null : replies.wrap(done.buffer(), 0, done.length()));
+            complete(call, done, done.length() == 0 ? null : replies.wrap(done.buffer(), 0, done.length()));
             release(permits);
         }).prepare(length);
+    }
+
+    private void complete(final Call<?> call, final LocalWrite write, final KeyValueReplies reply) {
+        if (write.status() != ReplyStatus.NO_SPACE) {
+            call.complete(write.status(), write.index(), reply);
+            return;
+        }
+        try {
+            call.fail(failure(write));
+        } catch (final VirtualMachineError | LinkageError ex) {
+            // This may be the engine's thread, which must survive.
+            call.fail(ex);
+        }
+    }
+
+    /** Returns the exception for a write that was refused or has failed. */
+    KeyValueException failure(final LocalWrite write) {
+        final int status = write.status();
+        return status == ReplyStatus.NO_SPACE ? new KeyValueException(status, readers.explainNoSpace()) : new KeyValueException(status);
     }
 
     private void release(final int permits) {

@@ -93,12 +93,12 @@ final class StoreCalls {
         }
     }
 
-    private static long indexOf(final LocalWrite write) {
+    private long indexOf(final LocalWrite write) {
         if (!write.isDone()) {
             throw unknown();
         }
         if (write.status() < 0) {
-            throw new KeyValueException(write.status());
+            throw local.failure(write);
         }
         return write.index();
     }

@@ -258,7 +258,7 @@ public final class EngineMonitor implements AutoCloseable {
         sampleStateUsage();
         sampleCache(storage.cache());
         storageMetrics.sample(counters.counter(EngineCounter.STATE_LIVE).get(), System.nanoTime());
-        volumeWatch.tick(System.nanoTime());
+        volumeWatch.tick(System.nanoTime(), pipeline.positions().space);
         sampleFallbacks();
         if (failure.isFailed() && !failureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
@@ -515,8 +515,8 @@ public final class EngineMonitor implements AutoCloseable {
         }
 
         @Override
-        public void onVolume(final boolean isFull, final long freeBytes) {
-            volume.onVolume(isFull, freeBytes);
+        public void onVolume(final boolean isFull, final long freeBytes, final long reservedBytes) {
+            volume.onVolume(isFull, freeBytes, reservedBytes);
         }
 
         @Override

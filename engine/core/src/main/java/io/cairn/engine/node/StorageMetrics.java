@@ -16,6 +16,7 @@ final class StorageMetrics {
     private final DiskSampler disk;
     private final StallWatch stalls;
     private long stalledNs;
+    private long spaceWaitedNs;
     private Reason stallReason = Reason.NONE;
 
     StorageMetrics(
@@ -33,7 +34,7 @@ final class StorageMetrics {
         return switch (reason) {
             case NONE -> null;
             case ENTRIES -> EngineCounter.SNAPSHOTS_BY_ENTRIES;
-            case BYTES -> EngineCounter.SNAPSHOTS_BY_LOG_SIZE;
+            case BYTES, TERMS -> EngineCounter.SNAPSHOTS_BY_LOG_SIZE;
             case RATIO -> EngineCounter.SNAPSHOTS_BY_RATIO;
             case TIME -> EngineCounter.SNAPSHOTS_BY_INTERVAL;
             case LOG_FULL -> EngineCounter.SNAPSHOTS_BY_LOG_FULL;
@@ -86,8 +87,10 @@ final class StorageMetrics {
      * samples.
      */
     private void sampleStalls(final long nowNs) {
-        final long addedNs = positions.writeLimit.stalledNs - stalledNs;
-        final Reason latest = positions.writeLimit.stallReason;
+        final long waitedNs = positions.space.waitedNs;
+        final long addedNs = positions.writeLimit.stalledNs + waitedNs - stalledNs;
+        final Reason latest = waitedNs != spaceWaitedNs ? Reason.SPACE : addedNs > 0 ? positions.writeLimit.stallReason : Reason.NONE;
+        spaceWaitedNs = waitedNs;
         stalledNs += addedNs;
         stallReason = latest == Reason.NONE ? stallReason : latest;
         set(EngineCounter.WRITE_STALL, stalledNs);

@@ -18,13 +18,18 @@ public final class LogRetention {
     /**
      * Returns the index before which the log may be compacted, at most {@code coveredIndex}. It keeps {@code log.trailing.entries}, limited by
      * {@code log.trailing.bytes.max}. The byte limit counts back from the newest snapshot, because the log kept for the fallback snapshot serves
-     * followers too. This method parses both keys, so do not call it in every duty cycle.
+     * followers too. By default, a trailing log of mostly empty segments is not kept. This method parses the keys, so do not call it in every duty
+     * cycle.
      *
      * @param coveredIndex recovery needs no entry before this index.
      * @param newestIndex the index of the newest snapshot.
      */
     public static long releasableIndex(
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
+        final long nearlyEmptyBytes = log.nearlyEmptyBytesBefore(coveredIndex);
+        if (nearlyEmptyBytes > log.sizeBytesBefore(coveredIndex) / 2 && !isExplicit(configuration)) {
+            return coveredIndex;
+        }
         final long byEntries = Math.max(0, coveredIndex - configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));
         final long bytesMax = configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES_MAX);
         return bytesMax == 0 ? byEntries : Math.max(byEntries, Math.min(coveredIndex, log.firstIndexKeeping(newestIndex, bytesMax)));

@@ -215,7 +215,11 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("refuse-deletes-on-a-full-volume", PIPELINE + "sequencer/RequestAdmission.java",
                 "reservedPages > 0 && lacksRoomToGrow(type)", "lacksRoomToGrow(type)", 60, hasVolume).startingAt(10),
             new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/Planner.java",
-                "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume).startingAt(10))
+                "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume).startingAt(10),
+            new Defect("reserve-no-room-for-cleaning", SNAPSHOT + "plan/Headroom.java",
+                "Math.max(leastBytes, cleaningBytes(limits, now) - creditBytes)", "0", 60, hasVolume).startingAt(10),
+            new Defect("stay-full-until-data-is-deleted", SNAPSHOT + "plan/Planner.java", "isLow && (now.isFull || !isReclaiming)",
+                "isLow || now.isFull && now.shrunkBytes == 0", 60, hasVolume).startingAt(10))
             .map(Defect::withVariants).toList();
     }
 

@@ -3,25 +3,32 @@ package io.cairn.engine.sim;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+
+import static java.util.stream.Collectors.joining;
 
 /**
  * Checks that a cluster can recover from full volumes. After the faults are healed, the {@link VolumeFiller} must finish without a long stall: its
- * writes are accepted or rejected, its deletes succeed, and then writes succeed again. The faults may end before the volumes fill, so this class
- * injects a few more crashes, power losses and bit flips. Single-threaded.
+ * updates succeed without any delete, its growth is accepted or rejected, its deletes succeed, and then writes succeed again. The faults may end
+ * before the volumes fill, so this class injects a few more restarts, power losses and bit flips. Each member's {@link SpaceInvariant} must hold
+ * throughout. Single-threaded.
  */
 final class FullVolumeChecker {
     private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
     private static final long CRASH_MEAN_NS = 200 * Timeline.MS;
     private static final long OPERATOR_NS = 2_000 * Timeline.MS;
-    private static final int CRASHES_MAX = 3;
+    private static final int CRASHES_PER_PHASE_MAX = 2;
 
     private final SimulatedCluster cluster;
     private final List<SimulatedMember> members;
     private final Timeline timeline;
     private final SplittableRandom random;
     private final VolumeFiller filler;
+    private final Map<Integer, SpaceInvariant> invariants = new HashMap<>();
+    private VolumeFiller.Phase crashPhase;
     private int crashesLeft;
     private long crashAtNs;
     private long operatorAtNs;
@@ -34,7 +41,17 @@ final class FullVolumeChecker {
         members = shared.members();
         timeline = shared.timeline();
         filler = new VolumeFiller(shared, cluster, random.split());
-        crashesLeft = random.nextInt(CRASHES_MAX + 1);
+    }
+
+    /** Checks the invariant of the member's volume after one of its steps. */
+    void onWork(final SimulatedMember member) {
+        final SpaceInvariant invariant = invariants.computeIfAbsent(member.id(),
+            id -> new SpaceInvariant(id, SimulatedMember.SNAPSHOTS, DrawnSettings.of(cluster.mix).keepsFallback(false)));
+        if (member.isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
+            invariant.suspend();
+        } else {
+            invariant.check(member.engine(), member.disk());
+        }
     }
 
     /** Lets the filler send requests while faults are still being injected. */
@@ -59,6 +76,7 @@ final class FullVolumeChecker {
                 crashIfDue();
             }
         }
+        filler.closeView();
         members.forEach(SimulatedMember::healDisk);
         return isInTime;
     }
@@ -89,14 +107,18 @@ final class FullVolumeChecker {
     }
 
     private void crashIfDue() {
-        if (filler.phase() == VolumeFiller.Phase.FILLING || crashAtNs == 0) {
+        if (filler.phase() != crashPhase || crashAtNs == 0) {
+            crashesLeft = filler.phase() == crashPhase ? crashesLeft : random.nextInt(CRASHES_PER_PHASE_MAX + 1);
+            crashPhase = filler.phase();
             crashAtNs = timeline.nowNs() + 1 + random.nextLong(2 * CRASH_MEAN_NS);
         } else if (crashesLeft > 0 && timeline.nowNs() >= crashAtNs) {
             crashesLeft--;
             crashAtNs = 0;
             members.forEach(this::damageIfWeak);
             for (final SimulatedMember member : random.nextInt(3) == 0 ? members : List.of(members.get(cluster.leader()))) {
-                if (member.isUp()) {
+                if (member.isAwake() && random.nextInt(4) == 0) {
+                    cluster.restart(member);
+                } else if (member.isUp()) {
                     final StorageEngine engine = member.engine();
                     member.die(random.nextBoolean());
                     cluster.onGone(member.id(), engine, "dies on a full volume");
@@ -119,6 +141,8 @@ final class FullVolumeChecker {
 
     @Override
     public String toString() {
-        return "a full volume has no way out: the filler is " + filler;
+        final boolean isConstant = filler.phase() == VolumeFiller.Phase.UPDATING;
+        return (isConstant ? "data that does not grow is not writable" : "a full volume has no way out") + ": the filler is " + filler +
+            members.stream().filter(SimulatedMember::isUp).map(member -> "; " + EngineAccess.describeSpace(member.engine())).collect(joining());
     }
 }

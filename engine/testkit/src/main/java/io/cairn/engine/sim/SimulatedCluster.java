@@ -119,6 +119,9 @@ final class SimulatedCluster implements FaultInjector.Host {
                 onGone(id, engine, "stops: " + engine.failure().getMessage());
             } else {
                 onWork(id);
+                if (volume != null && work > 0) {
+                    volume.onWork(member);
+                }
                 if (member.isRead(timeline.stepCount())) {
                     follow(member);
                 }

@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  */
 final class SimulatedMember {
     private static final Path DATA = Path.of("/data");
-    private static final Path SNAPSHOTS = DATA.resolve("snapshots");
+    static final Path SNAPSHOTS = DATA.resolve("snapshots");
     private static final int MIDWAY_OPERATIONS_MAX = 40;
     private static final int QUICK_READER_MASK = 15;
     private static final int SLOW_READER_MASK = 4_095;
@@ -659,6 +659,10 @@ final class SimulatedMember {
             }
             coverage.add(Coverage.Event.FALLBACK_GIVEN_UP);
         }
+    }
+
+    SimulatedStorageIo disk() {
+        return disk;
     }
 
     /** Returns the number of files, mappings and locks that are still open on the member's disk. */

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -113,6 +114,37 @@ final class StoredSnapshots {
             position += length;
         }
         return pages;
+    }
+
+    /** Returns the free space that it takes to copy the live pages of a chain, oldest file first, if each file is deleted once it is copied. */
+    long cleaningBytes(final List<Element> chain) {
+        final BitSet unplaced = chain.isEmpty() ? null : bitmap(chain.get(0), 0);
+        long neededBytes = 0;
+        for (final Element element : chain) {
+            final BitSet stored = bitmap(element, element.isIncremental() ? 1 : 0);
+            long liveBytes = 0;
+            long deadBytes = 0;
+            int pageId = -1;
+            for (final StoredPage page : pages(element)) {
+                pageId = stored.nextSetBit(pageId + 1);
+                liveBytes += unplaced.get(pageId) ? page.length() : 0;
+                deadBytes += unplaced.get(pageId) ? 0 : page.length();
+            }
+            unplaced.andNot(stored);
+            neededBytes = Math.max(liveBytes, neededBytes - deadBytes);
+        }
+        return neededBytes;
+    }
+
+    /** Returns a snapshot's live pages (0), or the pages that an incremental one stores (1). */
+    private BitSet bitmap(final Element element, final int number) {
+        final ByteBuffer index = ByteBuffer.wrap(disk.bytesOf(element.dir().resolve(PageIndex.FILE_NAME))).order(ByteOrder.LITTLE_ENDIAN);
+        final long[] words = new long[(element.number("page-count") + Long.SIZE - 1) / Long.SIZE];
+        for (int i = 0; i < words.length; i++) {
+            final int at = PageHeader.LENGTH + (number * words.length + i) * Long.BYTES;
+            words[i] = Integer.toUnsignedLong(indexWord(index, at)) | (long)indexWord(index, at + Integer.BYTES) << Integer.SIZE;
+        }
+        return BitSet.valueOf(words);
     }
 
     /** Reads an int from the payload of a page index, skipping block trailers. Returns 0 past the end of the file. */

@@ -1,29 +1,40 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.ReadView;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.wal.io.SimulatedCrash;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
+import org.agrona.collections.IntArrayList;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 
 /**
- * A client that writes until the fixed-size volumes are full and its writes are rejected, then deletes most of its rows and writes again. It starts
- * during the faults, and {@link FullVolumeChecker} runs it to completion. Single-threaded.
+ * A client that loads a part of the fixed-size volumes and updates its rows for a while. It then writes until the volumes are full and its writes are
+ * rejected, deletes most of its rows, and writes again. It starts during the faults, and {@link FullVolumeChecker} runs it to completion.
+ * Single-threaded.
  */
 final class VolumeFiller implements ReplyHandler {
-    private static final int WINDOW = 4;
-    private static final int ROWS_PER_BATCH = 7;
+    /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. */
+    private static final double LOADED_SHARE = 0.35;
+    private static final double LOADED_SHARE_BESIDE_FALLBACK = 0.1;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long REFUSED_NS = 200 * Timeline.MS;
     private static final long FULL_MAX_NS = 800 * Timeline.MS;
@@ -37,6 +48,8 @@ final class VolumeFiller implements ReplyHandler {
 
     /** The filler's phases, in the order in which they occur. */
     enum Phase {
+        LOADING,
+        UPDATING,
         FILLING,
         FULL,
         DELETING,
@@ -44,8 +57,12 @@ final class VolumeFiller implements ReplyHandler {
         DONE
     }
 
-    /** A put of {@code count} consecutive rows with consecutive versions. If the version is {@link Payloads#ABSENT}, the rows are deleted instead. */
-    private record Request(int first, int count, int version) {
+    /** A put of rows with consecutive versions. If the version is {@link Payloads#ABSENT}, the rows are deleted instead. */
+    private record Request(int[] rows, int version, boolean isRange) {
+        int count() {
+            return rows.length;
+        }
+
         boolean isDelete() {
             return version == Payloads.ABSENT;
         }
@@ -56,15 +73,21 @@ final class VolumeFiller implements ReplyHandler {
     private final Timeline timeline;
     private final Coverage coverage;
     private final SplittableRandom random;
-    private final VolumeRows rows = new VolumeRows();
+    private final VolumeLoad load;
+    private final VolumeRows rows;
+    private final long loadedBytes;
     private final WriteBatch batch = new WriteBatch();
     private final Map<Long, Request> inFlight = new HashMap<>();
     private final Deque<Request> deletions = new ArrayDeque<>();
     private boolean isDeletingRanges;
-    private Phase phase = Phase.FILLING;
+    private Phase phase = Phase.LOADING;
     private SimulatedMember member;
     private StorageEngine engine;
     private EmbeddedClient link;
+
+    /** Stands for an open iterator on the connected member. */
+    private ReadView view;
+    private long viewChangeNs;
     private int rowCount;
     private int rowsToWrite;
     private long dueNs;
@@ -81,6 +104,10 @@ final class VolumeFiller implements ReplyHandler {
         timeline = shared.timeline();
         coverage = shared.coverage();
         isDeletingRanges = random.nextBoolean();
+        load = VolumeLoad.draw(random);
+        rows = new VolumeRows(load);
+        final boolean mustKeepFallback = DrawnSettings.of(cluster.mix).keepsFallback(false);
+        loadedBytes = (long)(cluster.mix.variant().volume() * (mustKeepFallback ? LOADED_SHARE_BESIDE_FALLBACK : LOADED_SHARE));
     }
 
     Phase phase() {
@@ -97,14 +124,38 @@ final class VolumeFiller implements ReplyHandler {
         if (phase == Phase.DONE || !connect()) {
             return;
         }
+        openOrCloseView();
         member.errors().productRuns(true);
-        for (int left = WINDOW - inFlight.size(); left > 0 && isRequestDue(); left--) {
+        for (int left = load.window() - inFlight.size(); left > 0 && isRequestDue(); left--) {
             send(phase == Phase.DELETING ? deletions.poll() : nextPut());
         }
-        link.poll(this, WINDOW);
+        link.poll(this, load.window());
         member.errors().productRuns(false);
         cluster.onWork(member.id());
         advancePhase();
+    }
+
+    private void openOrCloseView() {
+        if (load.viewMeanNs() == 0 || timeline.nowNs() < viewChangeNs) {
+            return;
+        }
+        viewChangeNs = timeline.nowNs() + random.nextLong(2 * load.viewMeanNs());
+        try {
+            if (view != null) {
+                closeView();
+            } else if (member.hasState()) {
+                view = EngineAccess.view(engine);
+            }
+        } catch (final DamagedPageException ex) {
+            member.expect(ex);
+        } catch (final SimulatedCrash powerLost) {
+            // The member crashes at its next step.
+        }
+    }
+
+    void closeView() {
+        CloseHelper.close(view);
+        view = null;
     }
 
     private boolean isRequestDue() {
@@ -139,6 +190,7 @@ final class VolumeFiller implements ReplyHandler {
     }
 
     private void disconnect() {
+        closeView();
         if (member.engine() == engine) {
             link.close();
         }
@@ -149,15 +201,24 @@ final class VolumeFiller implements ReplyHandler {
 
     /** Builds the next put. Some puts overwrite old rows, so that old snapshot files become partly obsolete. */
     private Request nextPut() {
-        final int count = random.nextInt(8) == 0 ? 1 : ROWS_PER_BATCH;
-        final boolean isOverwrite = phase != Phase.WRITING_AGAIN && rowCount > count && random.nextInt(5) == 0;
-        final int first = isOverwrite ? random.nextInt(rowCount - count) : rowCount;
-        rowCount = Math.max(rowCount, first + count);
-        final int version = rows.onSent(first);
-        for (int i = 1; i < count; i++) {
-            rows.onSent(first + i);
+        final int countMax = random.nextInt(8) == 0 ? 1 : load.rowsPerBatch();
+        final boolean isOverwrite = phase == Phase.UPDATING || phase == Phase.FILLING && random.nextInt(5) == 0;
+        final int smallOnly = random.nextInt(4) > 0 ? 1 : 0;
+        final IntArrayList chosen = new IntArrayList();
+        for (int bytes = 0; chosen.size() < countMax; ) {
+            final int row = isOverwrite ? random.nextInt(rowCount - 1) | smallOnly : rowCount;
+            bytes += load.valueBytes(row) + VolumeLoad.ROW_OVERHEAD_BYTES;
+            if (bytes > VolumeLoad.BATCH_BYTES_MAX) {
+                break;
+            }
+            chosen.addInt(row);
+            rowCount = Math.max(rowCount, row + 1);
         }
-        return new Request(first, count, version);
+        final int version = rows.onSent(chosen.getInt(0));
+        for (int i = 1; i < chosen.size(); i++) {
+            rows.onSent(chosen.getInt(i));
+        }
+        return new Request(chosen.toIntArray(), version, false);
     }
 
     private void send(final Request request) {
@@ -170,24 +231,25 @@ final class VolumeFiller implements ReplyHandler {
     }
 
     private long sendOne(final Request request) {
-        final UnsafeBuffer key = new UnsafeBuffer(VolumeRows.key(request.first()));
+        final UnsafeBuffer key = new UnsafeBuffer(VolumeRows.key(request.rows()[0]));
         if (request.isDelete()) {
             return link.delete(0, key, 0, key.capacity());
         }
-        return link.put(0, key, 0, key.capacity(), new UnsafeBuffer(VolumeRows.value(request.first(), request.version())), 0, VolumeRows.VALUE_BYTES);
+        final byte[] value = rows.value(request.rows()[0], request.version());
+        return link.put(0, key, 0, key.capacity(), new UnsafeBuffer(value), 0, value.length);
     }
 
     private long sendBatch(final Request request) {
         batch.clear();
-        if (request.isDelete() && isDeletingRanges) {
-            batch.deleteRange(VolumeRows.key(request.first()), VolumeRows.key(request.first() + request.count()));
+        if (request.isRange() && isDeletingRanges) {
+            batch.deleteRange(VolumeRows.key(request.rows()[0]), VolumeRows.key(request.rows()[0] + request.count()));
         } else {
             for (int i = 0; i < request.count(); i++) {
-                final int row = request.first() + i;
+                final int row = request.rows()[i];
                 if (request.isDelete()) {
                     batch.delete(VolumeRows.key(row));
                 } else {
-                    batch.put(VolumeRows.key(row), VolumeRows.value(row, request.version() + i));
+                    batch.put(VolumeRows.key(row), rows.value(row, request.version() + i));
                 }
             }
         }
@@ -208,12 +270,12 @@ final class VolumeFiller implements ReplyHandler {
         refusedSinceNs = Long.MAX_VALUE;
         for (int i = 0; i < request.count(); i++) {
             if (request.isDelete()) {
-                rows.onDeleted(request.first() + i);
+                rows.onDeleted(request.rows()[i]);
             } else {
                 rows.onAcknowledged(request.version() + i);
             }
         }
-        rowsToWrite -= phase == Phase.WRITING_AGAIN ? request.count() : 0;
+        rowsToWrite -= request.isDelete() ? 0 : request.count();
     }
 
     private void onFailed(final Request request, final int status) {
@@ -228,15 +290,20 @@ final class VolumeFiller implements ReplyHandler {
             for (int i = 0; i < request.count(); i++) {
                 rows.onRefused(request.version() + i);
             }
-            // Ignore rejections caused by an injected full-disk fault, because that space comes back later.
-            final boolean isFilledHere = status == ReplyStatus.NO_SPACE && members.stream().noneMatch(SimulatedMember::isFull);
-            refusedSinceNs = isFilledHere ? Math.min(refusedSinceNs, timeline.nowNs()) : Long.MAX_VALUE;
+            // Ignore rejections caused by an injected full-disk fault or by the view, because that space comes back later.
+            final boolean isFilledHere = status == ReplyStatus.NO_SPACE && view == null && members.stream().noneMatch(SimulatedMember::isFull);
+            refusedSinceNs = isFilledHere ? Math.min(refusedSinceNs, timeline.nowNs()) : view == null ? Long.MAX_VALUE : refusedSinceNs;
         }
     }
 
     private void advancePhase() {
         final long nowNs = timeline.nowNs();
-        if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= REFUSED_NS) {
+        if (phase == Phase.LOADING && rows.acknowledgedBytes() >= loadedBytes) {
+            rowsToWrite = (int)(load.updatesPerRow() * rowCount);
+            enter(Phase.UPDATING);
+        } else if (phase == Phase.UPDATING && rowsToWrite <= 0) {
+            enter(Phase.FILLING);
+        } else if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= REFUSED_NS) {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
             enter(Phase.FULL, Coverage.Event.VOLUME_FULL);
         } else if (phase == Phase.FILLING && rows.acknowledgedBytes() > cluster.mix.variant().volume()) {
@@ -254,28 +321,40 @@ final class VolumeFiller implements ReplyHandler {
     }
 
     private void enter(final Phase next, final Coverage.Event event) {
+        coverage.add(event);
+        enter(next);
+    }
+
+    private void enter(final Phase next) {
         phase = next;
         progressCount++;
-        coverage.add(event);
         members.forEach(one -> one.onVolumeFull(next == Phase.FULL || next == Phase.DELETING));
         timeline.event("the volume filler is " + this);
     }
 
-    /** Queues the deletion of nine tenths of the rows in runs of equal length, which leaves either scattered rows or a few blocks. */
+    /** Queues the deletion of nine tenths of the rows: in runs of equal length, which leaves scattered rows or a few blocks, or at random. */
     private void planDeletions() {
         final int[] lengths = {1, 4, 16, 16};
         final int length = lengths[random.nextInt(lengths.length)];
         final List<Integer> stored = new ArrayList<>(rows.written());
+        rowsToWrite = Math.max(1, stored.size() / REWRITTEN_ONE_OF);
+        if (random.nextInt(3) == 0) {
+            Collections.shuffle(stored, new Random(random.nextLong()));
+            for (int at = stored.size() / KEPT_ONE_OF; at < stored.size(); at += load.rowsPerBatch()) {
+                final List<Integer> batched = stored.subList(at, Math.min(at + load.rowsPerBatch(), stored.size()));
+                deletions.add(new Request(batched.stream().mapToInt(Integer::intValue).toArray(), Payloads.ABSENT, false));
+            }
+            return;
+        }
         for (int at = 0; at < stored.size(); at += length) {
             if (at / length % KEPT_ONE_OF != KEPT_ONE_OF - 1) {
                 final int first = stored.get(at);
                 final int last = stored.get(Math.min(at + length, stored.size()) - 1);
                 for (int from = first; from <= last; from += length) {
-                    deletions.add(new Request(from, Math.min(length, last + 1 - from), Payloads.ABSENT));
+                    deletions.add(new Request(IntStream.range(from, Math.min(from + length, last + 1)).toArray(), Payloads.ABSENT, true));
                 }
             }
         }
-        rowsToWrite = Math.max(1, stored.size() / REWRITTEN_ONE_OF);
     }
 
     void verify(final Rows state) {
@@ -284,7 +363,7 @@ final class VolumeFiller implements ReplyHandler {
 
     @Override
     public String toString() {
-        return phase + " with " + rows.written().size() + " rows, " + deletions.size() + " deletions and " + rowsToWrite + " rows to go, " +
-            inFlight.size() + " requests in flight, last failure " + ReplyStatus.name(lastStatus);
+        return phase + " " + load + " with " + rows.written().size() + " rows, " + deletions.size() + " deletions and " + rowsToWrite +
+            " rows to go, " + inFlight.size() + " requests in flight, last failure " + ReplyStatus.name(lastStatus);
     }
 }

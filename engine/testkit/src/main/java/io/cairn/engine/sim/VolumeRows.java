@@ -11,7 +11,6 @@ import java.util.TreeSet;
  * rejected one. Single-threaded.
  */
 final class VolumeRows {
-    static final int VALUE_BYTES = 440;
     private static final int FIRST_NUMBER = 100_000;
     /** One in this many rows has a compressible value. */
     private static final int COMPRESSIBLE_ONE_OF = 4;
@@ -19,14 +18,20 @@ final class VolumeRows {
     private final Map<Integer, Integer> acknowledged = new HashMap<>();
     /** Maps the version of each unanswered write to its row. Such a write may still take effect after later writes and deletes. */
     private final Map<Integer, Integer> unknown = new HashMap<>();
+    private final VolumeLoad load;
     private int lastVersion;
+    private long acknowledgedBytes;
+
+    VolumeRows(final VolumeLoad load) {
+        this.load = load;
+    }
 
     static byte[] key(final int row) {
         return Rows.bytes("v" + (FIRST_NUMBER + row));
     }
 
-    static byte[] value(final int row, final int version) {
-        return Payloads.value(row, version, VALUE_BYTES, row % COMPRESSIBLE_ONE_OF == 0);
+    byte[] value(final int row, final int version) {
+        return Payloads.value(row, version, load.valueBytes(row), row / 2 % COMPRESSIBLE_ONE_OF == 0);
     }
 
     /** Records a write that is about to be sent, and returns its version. */
@@ -36,7 +41,8 @@ final class VolumeRows {
     }
 
     void onAcknowledged(final int version) {
-        acknowledged.put(unknown.remove(version), version);
+        final int row = unknown.remove(version);
+        acknowledgedBytes += acknowledged.put(row, version) == null ? load.valueBytes(row) : 0;
     }
 
     void onRefused(final int version) {
@@ -44,11 +50,11 @@ final class VolumeRows {
     }
 
     void onDeleted(final int row) {
-        acknowledged.remove(row);
+        acknowledgedBytes -= acknowledged.remove(row) == null ? 0 : load.valueBytes(row);
     }
 
     long acknowledgedBytes() {
-        return (long)acknowledged.size() * VALUE_BYTES;
+        return acknowledgedBytes;
     }
 
     /** Returns the numbers of all rows that may exist in the store, in ascending order. */

@@ -1,11 +1,13 @@
 package io.cairn.engine.node.events;
 
+import io.cairn.engine.pipeline.link.SpaceLedger;
 import org.slf4j.event.Level;
 
 import java.util.concurrent.TimeUnit;
 
 /**
- * Logs when the volume becomes full and when it has space again. A volume that keeps crossing the limit is reported at most once in ten seconds.
+ * Logs when the volume becomes full, when it has space again, and when a command is refused although it is not full. Each kind is reported at most
+ * once in ten seconds.
  *
  * <p>The Snapshotter calls {@link #onVolume}, and the monitor thread calls {@link #tick}.
  */
@@ -16,31 +18,47 @@ public final class VolumeWatch {
     private volatile boolean isFull;
     private volatile long fullCount;
     private volatile long freeWhenFullBytes;
+    private volatile long reservedWhenFullBytes;
     private volatile long freeBytes;
     private long reportedCount;
     private boolean isReportedFull;
     private long reportedNs;
+    private long seenRefusalCount;
+    private long refusalReportedNs;
+    private boolean hasReportedRefusal;
 
     public VolumeWatch(final EventLog log) {
         this.log = log;
     }
 
     /** Records that the volume has become full, so that writes that add data are rejected, or that it has space again. */
-    public void onVolume(final boolean isFullNow, final long freeNowBytes) {
+    public void onVolume(final boolean isFullNow, final long freeNowBytes, final long reservedBytes) {
         freeBytes = freeNowBytes;
         isFull = isFullNow;
         if (isFullNow) {
             freeWhenFullBytes = freeNowBytes;
+            reservedWhenFullBytes = reservedBytes;
             fullCount++;
         }
     }
 
-    /** Logs any change that {@link #onVolume} has recorded. */
-    public void tick(final long nowNs) {
+    /** Logs any change that {@link #onVolume} has recorded, and the refusals that it does not explain. */
+    public void tick(final long nowNs, final SpaceLedger ledger) {
+        final long refusalCount = ledger.refusalCount;
+        final boolean isUnexplained = refusalCount != seenRefusalCount && !isFull && !isReportedFull && fullCount == reportedCount;
+        seenRefusalCount = refusalCount;
+        if (isUnexplained && (!hasReportedRefusal || nowNs - refusalReportedNs >= INTERVAL_NS)) {
+            log.tell(EventTopic.WARNING, Level.WARN, "a write was refused with NO_SPACE: " + ledger.explainRefusal());
+            hasReportedRefusal = true;
+            refusalReportedNs = nowNs;
+        }
+
         final long count = fullCount;
         if (!isReportedFull && count != reportedCount && (reportedCount == 0 || nowNs - reportedNs >= INTERVAL_NS)) {
-            log.tell(EventTopic.WARNING, Level.WARN, "the volume is full, and writes that add data are refused with NO_SPACE: the last " +
-                EventText.bytes(freeWhenFullBytes) + " are kept for snapshots and deletes; delete data or free space");
+            log.tell(EventTopic.WARNING, Level.WARN, "the volume is full, and writes that add data are refused with NO_SPACE: " +
+                EventText.bytes(freeWhenFullBytes) + " are free, " + EventText.bytes(reservedWhenFullBytes) + " are reserved for snapshots and " +
+                "deletes, and at least " + EventText.bytes(Math.max(1, reservedWhenFullBytes - freeWhenFullBytes)) +
+                " more are needed; delete data or free space");
             isReportedFull = true;
             reportedNs = nowNs;
         }

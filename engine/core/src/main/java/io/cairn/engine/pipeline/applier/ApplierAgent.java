@@ -74,6 +74,7 @@ public final class ApplierAgent implements Agent {
     private final InstallHandover installs;
     private final RebuildHandover rebuild;
     private final WriteThrottle throttle;
+    private final SpaceCheck space;
     private StateMachine machine;
     private SessionTable sessions;
     private Tables tables;
@@ -152,6 +153,7 @@ public final class ApplierAgent implements Agent {
         cursor = storage.applierCursor();
         lookAhead = new LookAhead(cursor);
         pending = path.pending();
+        space = new SpaceCheck(positions, pending, storage.cache(), state);
         localWrites = path.localWrites();
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
@@ -196,7 +198,7 @@ public final class ApplierAgent implements Agent {
     public int applyCommitted(final long ownIndex) {
         final long committed = positions.committed.get();
         final PageMemory used = memory;
-        if (applied >= committed || !mayApply() || !throttle.tryBeginBatch(appliedBytes)) {
+        if (applied >= committed || !mayApply() || !throttle.tryBeginBatch(appliedBytes, space.isPaused())) {
             return 0;
         }
         used.beginBatch();
@@ -269,7 +271,7 @@ public final class ApplierAgent implements Agent {
     }
 
     private int serve(final boolean isIdle) {
-        int work = 0;
+        int work = space.countIfWanted();
         if (isIdle && (!views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
             work += (int)Outlined.call(TIDY, this, 0);
@@ -303,6 +305,7 @@ public final class ApplierAgent implements Agent {
         final long startNs = clock.nanoTime();
         views.flush();
         timer.add(clock.nanoTime() - startNs);
+        space.publish();
         publishCounts(0);
         return 1;
     }
@@ -331,6 +334,8 @@ public final class ApplierAgent implements Agent {
         if (!handover.isRequested()) {
             return 0;
         }
+        flush();
+        space.onSnapshotCaptured();
         captureSnapshot(handover);
         return 1;
     }
@@ -342,6 +347,7 @@ public final class ApplierAgent implements Agent {
         memory = tables.arena().memory();
         // A state that is rebuilt from an empty one is not snapshotted, so throttling it until the next snapshot would be pointless.
         throttle.use(isRebuilding && state.manifest() == null ? null : storage.cache());
+        space.use(state);
         views = state.views();
         application.use(machine, sessions, tables.arena());
         divergence.use(state);
@@ -425,10 +431,11 @@ public final class ApplierAgent implements Agent {
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && limit != ownIndex;
                 lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
             }
-            if (!isReadable(ownIndex)) {
+            if (!isReadable(ownIndex) || cursor.index() != ownIndex && !hasSpace()) {
                 break;
             }
             applyEntry();
+            space.onApplied(cursor.payloadLength());
             if (throttle.isBatchFull(appliedBytes)) {
                 break;
             }
@@ -458,6 +465,20 @@ public final class ApplierAgent implements Agent {
         }
         cursor.suspect();
         syncerRequests.wakeup().signal();
+        return false;
+    }
+
+    /** Returns true if the disk has room for what the cursor's entry can cost. Otherwise moves the cursor back before that entry. */
+    private boolean hasSpace() {
+        final boolean isTimerDue = nextTimerMs <= cursor.timestampMs();
+        if (space.fitsEasily(cursor, isTimerDue) || !throttle.isSnapshotted()) {
+            return true;
+        }
+        flush();
+        if (space.fitsOrPause(cursor, isTimerDue)) {
+            return true;
+        }
+        isPositioned = false;
         return false;
     }
 
@@ -567,6 +588,7 @@ public final class ApplierAgent implements Agent {
     /** Publishes the timers and then the applied index, so that the Sequencer never sees its ticks applied together with a stale expiry backlog. */
     private void publishApplied() {
         publishTimers();
+        space.publish();
         positions.applied.set(answered);
         if (isRebuilding) {
             positions.rebuiltIndex.set(isCatchingUp() ? applied : -1);
@@ -581,7 +603,9 @@ public final class ApplierAgent implements Agent {
     /** Publishes when the next session or key expires. The Sequencer logs a tick at that time, unless it logs another entry. */
     private void publishTimers() {
         final boolean active = sessions.hasTimers() || machine.hasTimers();
-        admission.timerPages(machine.timerPagesBound());
+        final long timerPages = machine.timerPagesBound();
+        admission.timerPages(timerPages);
+        space.timerPages(timerPages);
         admission.ticksDue(machine.ticksDue(timestampMs, TICK_BURST_MAX));
         final long dueMs = active ?
             Math.min(PipelinePositions.NO_TIMER - 1, Math.min(sessions.nextDeadlineMs(), machine.nextTimerMs())) : PipelinePositions.NO_TIMER;

@@ -70,10 +70,11 @@ final class WriteThrottle {
      * Starts a batch, or returns false if the Applier must pause.
      *
      * @param logBytes the bytes of log applied so far.
+     * @param lacksSpace true if the next entry waits for disk space.
      */
-    boolean tryBeginBatch(final long logBytes) {
+    boolean tryBeginBatch(final long logBytes, final boolean lacksSpace) {
         final WriteLimit limit = positions.writeLimit;
-        final Reason reason = !isWithin(limit, logBytes) ? limit.reason : hasDirtyRoom() ? null : Reason.DIRTY;
+        final Reason reason = lacksSpace ? Reason.SPACE : !isWithin(limit, logBytes) ? Reason.REPLAY : hasDirtyRoom() ? null : Reason.DIRTY;
         if (reason != null || isStalled) {
             final long nowNs = clock.nanoTime();
             limit.stalledNs += isStalled ? nowNs - stalledAtNs : 0;
@@ -141,6 +142,11 @@ final class WriteThrottle {
     boolean hasMissedLately() {
         hasMissedLately = hasMissedLately && clock.nanoTime() - missedNs < READ_NS;
         return hasMissedLately;
+    }
+
+    /** Returns false while waiting for a snapshot would be pointless. */
+    boolean isSnapshotted() {
+        return cache != null;
     }
 
     boolean isPacing() {

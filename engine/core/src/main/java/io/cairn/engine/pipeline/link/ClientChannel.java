@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import org.agrona.BitUtil;
@@ -141,6 +142,11 @@ public final class ClientChannel {
     /** Returns the reason that a member gave for refusing this remote client, or null if there is none. */
     public String cause() {
         return cause;
+    }
+
+    /** Explains the last {@code NO_SPACE}. A client in the node's process learns the sizes. */
+    public String explainNoSpace() {
+        return registry == null || registry.space() == null ? ReplyStatus.explain(ReplyStatus.NO_SPACE) : registry.space().explainRefusal();
     }
 
     public void cause(final String value) {

@@ -25,6 +25,7 @@ public final class ClientRegistry {
     private final int replyRingBytes;
     private final boolean isOneWriter;
     private volatile ClientChannel[] listening = new ClientChannel[0];
+    private SpaceLedger space;
     private int generation;
     private long backPressuredBefore;
 
@@ -42,6 +43,15 @@ public final class ClientRegistry {
         this.channels = new AtomicReferenceArray<>(clientsMax);
         this.replyRingBytes = replyRingBytes;
         this.isOneWriter = isOneWriter;
+    }
+
+    /** Sets the ledger that explains {@code NO_SPACE} to the clients in this process. Called before any client registers. */
+    void space(final SpaceLedger ledger) {
+        space = ledger;
+    }
+
+    SpaceLedger space() {
+        return space;
     }
 
     /** Registers a client in this process. See {@link #register(int, int)}. */

@@ -23,6 +23,10 @@ public record CommandPath(
     StateAdmission admission,
     ClientRegistry clients,
     PipelinePositions positions) {
+    public CommandPath {
+        clients.space(positions.space);
+    }
+
     /** True if the Sequencer has processed the whole ingress ring, and the Applier has answered all queries and local writes. */
     public boolean isEveryRequestTaken() {
         return localWrites.unfinishedCount() == 0 && positions.taken.get() == ingress.producerPosition() && queries.size() == 0;

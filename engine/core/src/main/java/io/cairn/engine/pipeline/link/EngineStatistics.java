@@ -24,7 +24,7 @@ public interface EngineStatistics {
     }
 
     /** The Snapshotter has found the volume full, or no longer full. While it is full, commands that may grow the state are refused. */
-    default void onVolume(final boolean isFull, final long freeBytes) {
+    default void onVolume(final boolean isFull, final long freeBytes, final long reservedBytes) {
     }
 
     /**

@@ -47,8 +47,11 @@ public final class PipelinePositions {
     public final Position volumeFull = new Position(0);
     /** The bytes that can be written before the volume counts as full, after reserving space for the next snapshot. Writer: Snapshotter. */
     public final Position headroomBytes = new Position(0);
-    /** Throttles the Applier to bound the replay time or to keep the volume from filling. */
+    /** Throttles the Applier to bound the replay time. */
     public final WriteLimit writeLimit = new WriteLimit();
+
+    /** Reserves disk space for each entry. */
+    public final SpaceLedger space = new SpaceLedger();
     /** How long the last snapshot took. Writer: Snapshotter. */
     public final Position snapshotDurationNs = new Position(0);
     /** Hashes of a custom state machine's effects, which members compare to detect divergence. Writer: Applier. */

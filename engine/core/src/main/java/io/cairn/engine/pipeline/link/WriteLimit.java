@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.snapshot.plan.Reason;
 
 /**
- * The write throttle that the Snapshotter sets for the Applier, and the stall time that results. Positions count applied bytes of log. The fields are
+ * The throttle with which the Snapshotter bounds the replay time, and the Applier's stall time. Positions count applied bytes of log. The fields are
  * not read atomically; mixing old and new values only makes one pause too long or too short.
  */
 public final class WriteLimit {
@@ -15,12 +15,11 @@ public final class WriteLimit {
     /** The Applier may always apply at least this many bytes per {@link #horizonNs}. Writer: Snapshotter. */
     public volatile long roomBytesMin = 1;
     public volatile long horizonNs;
-    public volatile Reason reason = Reason.NONE;
 
     /** The total time for which throttling delayed committed entries, and the latest reason. Writer: Applier. */
     public volatile long stalledNs;
     public volatile Reason stallReason = Reason.NONE;
 
-    /** Disables the limit while the engine closes, because closing waits for every committed entry to be applied. */
+    /** Disables all limits of the Applier while the engine closes, because closing waits for every committed entry to be applied. */
     public volatile boolean isLifted;
 }

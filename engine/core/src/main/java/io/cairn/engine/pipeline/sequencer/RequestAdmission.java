@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.EntryCost;
 import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.PendingCommands;
@@ -19,6 +20,7 @@ import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.replication.SyncBarrier;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.pipeline.sequencer.SpaceAdmission.Verdict;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;
@@ -51,6 +53,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final RulesEntries rules;
     private final QueryForwarder queries;
     private final StateAdmission admission;
+    private final SpaceAdmission space;
+    private final EntryCost cost;
     private final PendingCommands pending;
     private final LocalWrites localWrites;
     private final ClientRegistry clients;
@@ -94,6 +98,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         isMember = settings.member();
         baseRecordBytesMax = RecordSizes.baseRecordBytesMax(settings.configuration());
         storage = member.storage;
+        space = new SpaceAdmission(positions, settings.nanoClock());
+        cost = new EntryCost(positions.space, storage.state());
         machine = storage.state().machine();
         appliedCache = positions.applied.get();
     }
@@ -298,16 +304,23 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (payloadLength > baseRecordBytesMax && positions.featureLevel.get() == FeatureLevel.BASE) {
             return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.TOO_LARGE);
         }
+        final boolean isCommand = type == RecordDescriptor.COMMAND;
+        final int skipped = isCommand && (flags & IngressDescriptor.FLAG_SESSION) != 0 ? EntryDescriptor.SESSION_HEADER_LENGTH : 0;
+        final long costBytes =
+            cost.of(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, ticks.isTimerDue(tail.timestampMs()));
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
-            // Publish first: this member may now transfer leadership, and its successor must receive every entry.
-            tail.publish();
-            return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
+            return refuseAsFull(clientId, correlationId, costBytes);
         }
-        if (reservedPages > 0 && type == RecordDescriptor.COMMAND && core.needsFullFollower()) {
+        if (reservedPages > 0 && isCommand && core.needsFullFollower()) {
+            space.refuse(0);
             return reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
         if (!hasPendingRoom()) {
             return false;
+        }
+        final Verdict verdict = isCommand ? space.admit(costBytes, cost.isLoose(), reservedPages > 0, payloadCrc, tail.lastIndex()) : Verdict.FITS;
+        if (verdict != Verdict.FITS) {
+            return verdict == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
         if (reservedPages != 0 && !admission.tryReserve(reservedPages, growth)) {
             return awaitRoomOrReject(clientId, correlationId, reservedPages, growth);
@@ -315,8 +328,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final long index = tail.append(type, flags, payloadCrc, buffer, payloadOffset, payloadLength);
         if (index < 0) {
             admission.cancel(reservedPages);
-            return onEntryRefused(index, clientId, correlationId);
+            return onEntryRefused(index, clientId, correlationId, costBytes, payloadCrc);
         }
+        space.onLogged(costBytes, isCommand, payloadCrc);
         pending.put(index, core.term(), clientId, correlationId, reservedPages);
         final ClientChannel channel = clients.find(clientId);
         if (channel != null) {
@@ -325,14 +339,21 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         return true;
     }
 
-    private boolean onEntryRefused(final long result, final int clientId, final long correlationId) {
+    private boolean refuseAsFull(final int clientId, final long correlationId, final long costBytes) {
+        space.refuse(positions.volumeFull.get() == 0 ? 0 : costBytes);
+        // Publish first: this member may now transfer leadership, and its successor must receive every entry.
+        tail.publish();
+        return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
+    }
+
+    private boolean onEntryRefused(final long result, final int clientId, final long correlationId, final long costBytes, final int payloadCrc) {
         if (tail.onRefused(result)) {
             return reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
         }
-        if (result == WriteAheadLog.NOT_READY) {
-            return false;
+        if (result == WriteAheadLog.NO_SPACE) {
+            return space.awaitRoom(costBytes, false, payloadCrc) == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
-        return reject(clientId, correlationId, result == WriteAheadLog.NO_SPACE ? ReplyStatus.NO_SPACE : ReplyStatus.TOO_LARGE);
+        return result != WriteAheadLog.NOT_READY && reject(clientId, correlationId, ReplyStatus.TOO_LARGE);
     }
 
     private boolean onQuery(

@@ -99,6 +99,11 @@ final class LocalSnapshots {
         return writer;
     }
 
+    /** Returns true if the Applier has captured the state for the snapshot in progress. */
+    boolean isCaptured() {
+        return handover.isCaptured();
+    }
+
     long begunNs() {
         return begunNs;
     }

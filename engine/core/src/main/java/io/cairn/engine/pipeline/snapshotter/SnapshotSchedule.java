@@ -23,6 +23,7 @@ import io.cairn.snapshot.plan.Planner;
 import io.cairn.snapshot.plan.SnapshotHistory;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Connects the {@link Planner} to the node: in every duty cycle it collects the measurements, computes the plan and applies the plan's limits.
@@ -48,6 +49,7 @@ final class SnapshotSchedule {
     private final NodeStorage storage;
     private final SnapshotStore store;
     private final VolumeUpkeep volume;
+    private final SpaceGrants grants;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final long idleLogBytesMax;
@@ -59,6 +61,7 @@ final class SnapshotSchedule {
     private long activeLogBytes;
     private long measuredBytes = -1;
     private long measuredIndex = -1;
+    private long measuredLogBytes = -1;
     /** The snapshot that will become the fallback: the newest one, or the one that was newest when the running compaction started. */
     private SnapshotManifest nextFallback;
     private boolean wasCompacting;
@@ -74,6 +77,7 @@ final class SnapshotSchedule {
         this.counts = counts;
         store = storage.snapshots();
         limits = limits(settings);
+        grants = new SpaceGrants(settings, storage, positions.space);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
         idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
         activeNs = settings.nanoClock().nanoTime();
@@ -110,9 +114,11 @@ final class SnapshotSchedule {
      * Updates the measurements and the plan.
      *
      * @param snapshotIndex the index that a snapshot would have if it started now.
-     * @param writer the writer of the snapshot in progress, or null.
+     * @param isCaptured tells whether the Applier has captured the state for the snapshot in progress.
+     * @param writer the writer of that snapshot, or null.
      */
-    void replan(final long nowNs, final long snapshotIndex, final SnapshotWriter writer) {
+    void replan(final long nowNs, final long snapshotIndex, final BooleanSupplier isCaptured, final SnapshotWriter writer) {
+        grants.measure(now);
         logBytes = positions.appliedBytes.get();
         measureState(nowNs);
         history.newest(store.newestIndex());
@@ -121,7 +127,7 @@ final class SnapshotSchedule {
         final boolean hasChosenPages = writer != null && writer.state() != SnapshotWriter.State.WALKING;
         now.nextLogBytes = writer == null ? 0 : replay.nextLogBytes();
         now.nextReplayNs = writer == null ? 0 : replay.nextReplayNs();
-        now.nextDirtyBytes = hasChosenPages ? replay.nextDirtyBytes() : now.dirtyBytes;
+        measureDirtyPages(isCaptured, hasChosenPages);
         final long writingBytes = hasChosenPages ? Math.max(1, writer.bytesExpected()) : writer == null ? store.upkeep().copyingBytes() : 0;
         if (writingBytes == 0 != (now.writingBytes == 0)) {
             volume.onChanged();
@@ -136,20 +142,34 @@ final class SnapshotSchedule {
     /**
      * Passes the plan's limits to the store, the Applier and the log's segment allocator.
      *
-     * @param isReleasing true while a requested compaction waits for log segments to be deleted.
+     * @param compaction the compaction that a user may have requested.
      */
-    void applyLimits(final boolean isReleasing) {
-        volume.apply(now, plan);
+    void applyLimits(final long nowNs, final Compaction compaction) {
+        volume.apply(nowNs, now, plan);
+        grants.publish(now, plan);
         store.upkeep().unthrottle(plan.isUnthrottled);
+        // A step without room would fail. That is the right answer only to a user, and only if no room is on its way.
+        store.upkeep().pauseCompaction(plan.cleaningBytesMax == 0 && (now.isFreeing || !compaction.isRunning()));
         store.warming(replay.isWorthWarming());
         final WriteLimit limit = positions.writeLimit;
-        limit.reason = plan.slowReason;
         limit.horizonNs = plan.horizonNs;
         limit.roomBytesMin = plan.slowRoomBytesMin;
         limit.untilBytes = logBytes + plan.slowUntilBytes;
         limit.fromBytes = logBytes + plan.slowAfterBytes;
-        storage.log().allocator().trim(now.isIdle || plan.isShortOfSpace || isReleasing);
+        storage.log().allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
         storage.log().allocator().spareMemory(store.exceedsMemory());
+    }
+
+    /** A page that changes after the capture is written twice: by the snapshot in progress, and by the next. */
+    private void measureDirtyPages(final BooleanSupplier isCaptured, final boolean hasChosenPages) {
+        now.nextDirtyBytes = now.dirtyBytes;
+        now.unchosenBytes = 0;
+        // The dirty bytes were read first, so they are complete if the state has still not been captured.
+        if (isCaptured.getAsBoolean()) {
+            final long changedBytes = storage.cache().changedBytes(storage.state().tables().arena()) - positions.space.capturedChangedBytes;
+            now.nextDirtyBytes = Math.max(0, Math.min(now.dirtyBytes, changedBytes));
+            now.unchosenBytes = hasChosenPages ? 0 : positions.space.capturedDirtyBytes;
+        }
     }
 
     private void measureState(final long nowNs) {
@@ -170,19 +190,26 @@ final class SnapshotSchedule {
         now.liveStoredBytes = store.liveStoredBytes();
         final long stateBytes = counts.livePages.get() * storage.state().tables().arena().pageSize();
         now.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, now.liveBytes - stateBytes);
+        now.grownBytes = Math.max(0, stateBytes - now.liveBytes);
+        if (storage.log().diskBytes() != measuredLogBytes || store.releasableIndex() + store.newestIndex() != measuredIndex) {
+            measuredLogBytes = storage.log().diskBytes();
+            now.hasNearlyEmptySegment = hasNearlyEmptySegment();
+            volume.onChanged();
+        }
         // These values require walking the chains, so they are recomputed only when the snapshots or the planner's mode have changed.
         if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex ||
             now.isCompacting != wasCompacting || now.isFallbackDropped != wasFallbackDropped || plan.isShortOfSpace != wasShortOfSpace) {
+            if (store.allBytes() != measuredBytes && measuredBytes >= 0) {
+                volume.onReleased(nowNs);
+            }
             wasShortOfSpace = plan.isShortOfSpace;
             wasCompacting = now.isCompacting;
             wasFallbackDropped = now.isFallbackDropped;
             measuredBytes = store.allBytes();
             measuredIndex = store.releasableIndex() + store.newestIndex();
             now.overheadBytes = store.upkeep().overheadBytes();
-            now.deadBytes = store.upkeep().deadBytes();
+            now.deadBytes = store.upkeep().cleanableBytes();
             now.wasteBytes = store.upkeep().wasteBytes();
-            final long chainBytes = store.newest().map(store::chainBytes).orElse(0L);
-            now.cleanedBytes = limits.hasFallback() && !now.isFallbackDropped ? 0 : store.allBytes() - chainBytes;
             now.machineBytes = store.newest().stream().flatMap(newest -> newest.files().stream())
                 .filter(file -> file.name().startsWith(MachineFiles.DIRECTORY + '/') && !file.linked()).mapToLong(SnapshotFile::lengthBytes).sum();
             now.cycleRoomBytes = limits.hasFallback() && !limits.mayDropFallback() ? cycleRoomBytes() : 0;
@@ -203,7 +230,11 @@ final class SnapshotSchedule {
 
     /** Returns true if enough has changed since the newest snapshot to justify another. Any thread may call this. */
     boolean isWorthASnapshot() {
-        return Planner.isWorthASnapshot(limits.unitBytes(), replay.logBytes(), replay.dirtyBytes());
+        return Planner.isWorthASnapshot(limits.unitBytes(), replay.logBytes(), replay.dirtyBytes()) || hasNearlyEmptySegment();
+    }
+
+    private boolean hasNearlyEmptySegment() {
+        return storage.log().nearlyEmptyBytesBefore(positions.appended.get()) > storage.log().nearlyEmptyBytesBefore(store.newestIndex());
     }
 
     /** Resets the triggers after the live state has been replaced by a restored or empty one. */

@@ -38,6 +38,7 @@ import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
@@ -80,6 +81,7 @@ public final class SnapshotterAgent implements Agent {
     private final LogRelease release;
     private final Compaction compaction;
     private final LocalSnapshots local;
+    private final BooleanSupplier isCaptured;
     private final StateRebuild rebuild;
     private final Pacer pause;
     private final ReaderPriority readers;
@@ -172,6 +174,10 @@ public final class SnapshotterAgent implements Agent {
             };
             store.installPace(bytes -> pacer.await(bytes, PARK_BUSY_NS, keepWaiting));
         }
+        isCaptured = local::isCaptured;
+        positions.space.connect(applier.wakeup(), wakeup, storage.state().tables().arena().livePages());
+        // The limits on disk space must hold from the first entry on.
+        replan(nanoClock.nanoTime());
     }
 
     /** Returns the mailbox through which the Sequencer reports which peers need a snapshot. */
@@ -299,8 +305,8 @@ public final class SnapshotterAgent implements Agent {
         now.writingNs = nowNs - local.begunNs();
         now.hasTooManyCopies = local.writer() != null && exceedsRateToSaveMemory && local.hasTooManyCopies();
         plannedCompaction.measure(nowNs, now, plan.continuesCompaction, compaction.isRunning());
-        schedule.replan(nowNs, rebuild.snapshotIndex(), local.writer());
-        schedule.applyLimits(compaction.isReleasing());
+        schedule.replan(nowNs, rebuild.snapshotIndex(), isCaptured, local.writer());
+        schedule.applyLimits(nowNs, compaction);
         if (transfers != null) {
             transfers.limitIncrements(plan.temporaryBytesMax);
         }
@@ -395,7 +401,8 @@ public final class SnapshotterAgent implements Agent {
 
     /** Runs compaction and retention continuously while they have work, and otherwise polls them every 100 ms and scrubs in between. */
     private int tidy(final long nowNs) {
-        if (nowNs - nextTidyNs < 0) {
+        final boolean isUrgent = plan.isShortOfSpace && !store.upkeep().isSettled();
+        if (nowNs - nextTidyNs < 0 && !isUrgent) {
             final int scrubbed = scrubber.doWork(nowNs);
             if (scrubber.takeDamaged()) {
                 history.demand();

@@ -5,10 +5,12 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotUpkeep;
+import io.cairn.snapshot.cache.HeldSpace;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.wal.WriteAheadLog;
@@ -43,6 +45,7 @@ final class VolumeUpkeep {
     private final Path logDirectory;
     private final Path snapshotDirectory;
     private final boolean isLogApart;
+    private final boolean isMember;
     private final LogRelease release;
     private final SyncerRequests syncer;
     private final LongSupplier logNeededFrom;
@@ -53,6 +56,7 @@ final class VolumeUpkeep {
     private long sampledNs;
     private long sampledIndex;
     private long releasedNs;
+    private long pinnedNs;
     private long verifyNs;
     /** The first log index that is retained for followers even though the volume is short of space. */
     private long keptIndex = Long.MAX_VALUE;
@@ -81,6 +85,8 @@ final class VolumeUpkeep {
         store.upkeep().logApart(isLogApart);
         verifyNs = settings.nanoClock().nanoTime();
         releasedNs = verifyNs - FREEING_MAX_NS;
+        pinnedNs = releasedNs;
+        isMember = settings.member();
     }
 
     private static boolean areApart(final Path one, final Path other) {
@@ -105,12 +111,16 @@ final class VolumeUpkeep {
         // A follower is probably as short of space as its leader and could not store a snapshot. So keep the log that it needs, and let writers wait.
         keptIndex = last.isShortOfSpace && !now.isLogFull ? syncer.closeFollowersNeedFrom() : Long.MAX_VALUE;
         release.keepFrom(keptIndex);
-        now.isFreeing = nowNs - releasedNs < (release.isDone() && !storage.snapshotRemoval().isFreeing() ? FREEING_NS : FREEING_MAX_NS) ||
-            isWaitingForFollowers();
+        now.wasShortOfSpace = last.isShortOfSpace;
+        now.logBytesMin = log.diskBytesMin();
+        now.hasUnapplied = positions.applied.get() < positions.appended.get();
+        final boolean isFreeingHeld = measureHeld(nowNs, now);
+        now.isFreeing = isFreeingHeld || isFreeing(nowNs, now) || isWaitingForFollowers();
         final long index = positions.appended.get();
         final boolean isActive = index != sampledIndex || now.isWriting || upkeep.isRewriting() || now.isFreeing || now.isLogFull;
         final long intervalNs = isTight && isActive ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS;
-        if (isSampleDue || (isActive || last.isShortOfSpace || isFallbackDropped) && nowNs - sampledNs >= intervalNs) {
+        final boolean isAwaited = now.commandBytes > 0 || now.entryBytes > 0;
+        if (isSampleDue || isAwaited || (isActive || last.isShortOfSpace || isFallbackDropped) && nowNs - sampledNs >= intervalNs) {
             isSampleDue = false;
             sampledNs = nowNs;
             sampledIndex = index;
@@ -118,6 +128,40 @@ final class VolumeUpkeep {
         }
         now.cleaningRoomBytes = isTight(now) ? upkeep.cleaningRoomBytes() : now.liveStoredBytes;
         now.cycleRoomBytesMin = isTight(now) ? upkeep.roomBesideFallbackBytes() : 2 * now.liveStoredBytes;
+    }
+
+    /** Measures what views hold, and returns true if some of it is being freed. */
+    private boolean measureHeld(final long nowNs, final Measurements now) {
+        now.heldBytes = 0;
+        if (!isTight(now)) {
+            return false;
+        }
+        final PageArena arena = storage.state().tables().arena();
+        final boolean hasViews = arena.pinsHeld() > (now.isWriting ? 1 : 0);
+        if (hasViews || now.isWriting) {
+            pinnedNs = nowNs;
+        }
+        final HeldSpace held = store.upkeep().heldSpace(arena, hasViews, nowNs);
+        now.heldBytes = held.heldBytes();
+        return held.isFreeing() && nowNs - Math.max(pinnedNs, releasedNs) < FREEING_MAX_NS;
+    }
+
+    /** Returns true if files were deleted or are about to be, and their space may not show as free yet. */
+    private boolean isFreeing(final long nowNs, final Measurements now) {
+        final SnapshotUpkeep upkeep = store.upkeep();
+        final boolean isRetentionDue = now.wasShortOfSpace && !upkeep.isSettled() && !upkeep.isRewriting() && !now.isWriting;
+        final boolean isPending = !release.isDone() || storage.snapshotRemoval().isFreeing() || isRetentionDue;
+        if (isOpening()) {
+            return isPending && nowNs - releasedNs < FREEING_MAX_NS;
+        }
+        final boolean isTrimDue = now.wasShortOfSpace && !log.allocator().isTrimmed();
+        return nowNs - releasedNs < (isPending || isTrimDue ? FREEING_MAX_NS : FREEING_NS);
+    }
+
+    /** Returns true while a single node replays its log. Its caller waits for that, so the replay does not wait for a slow file system. */
+    private boolean isOpening() {
+        final long servingIndex = positions.serving.get();
+        return !isMember && (servingIndex == 0 || positions.applied.get() < servingIndex);
     }
 
     private boolean isWaitingForFollowers() {
@@ -132,31 +176,32 @@ final class VolumeUpkeep {
     private void sample(final Measurements now) {
         try {
             now.freeBytes = Math.min(Long.MAX_VALUE / 16, storage.storageIo().usableSpaceBytes(snapshotDirectory));
-            now.logFreeBytes = isLogApart ? storage.storageIo().usableSpaceBytes(logDirectory) : 0;
+            now.logFreeBytes = Math.min(Long.MAX_VALUE / 16, storage.storageIo().usableSpaceBytes(logDirectory));
         } catch (final StorageException unknown) {
             // Keep the previous values. If the volume is really broken, the next write fails and reports it.
             return;
         }
         now.unwrittenBytes = store.upkeep().unwrittenBytes();
         now.logUsedBytes = log.diskBytes();
-        // This counts whole segments only. A follower appends whatever it receives, however far its Applier lags.
-        now.unappliedBytes = Math.max(0, log.sizeBytesBefore(log.lastIndex()) - log.sizeBytesBefore(positions.applied.get() + 1));
-        if (now.isFollowing && positions.applied.get() < positions.committed.get()) {
-            // Report at least one byte. Otherwise a throttled follower would take a snapshot after each entry of its last segment and fill its disk.
-            now.unappliedBytes = Math.max(1, now.unappliedBytes);
-        }
-        now.usedBytes = store.allBytes() + now.writingBytes + (isLogApart ? 0 : now.logUsedBytes);
+        now.usedBytes = store.allBytes() + store.upkeep().unpublishedBytes() + (isLogApart ? 0 : now.logUsedBytes);
     }
 
     /** Passes the plan's disk space limits to the store, the log and the other agents. */
-    void apply(final Measurements now, final Plan plan) {
+    void apply(final long nowNs, final Measurements now, final Plan plan) {
+        if (plan.isShortOfSpace && !now.wasShortOfSpace) {
+            // The trailing log, spare segments and older snapshots are deleted now.
+            onReleased(nowNs);
+        }
         store.upkeep().limitCleaning(plan.cleaningBytesMax);
+        store.upkeep().limitScratch(plan.scratchBytesMax);
         store.upkeep().shortOfSpace(plan.isShortOfSpace);
-        log.allocator().leaveFree(plan.reservedBytes);
+        // The log may be under a quota, or on a smaller volume that was not recognized as another one. It still gets its share of the spare space.
+        log.allocator().leaveFree(plan.reservedBytes - Math.max(0, now.freeBytes - now.logFreeBytes));
         positions.headroomBytes.set(plan.headroomBytes);
         if (plan.isFull != now.isFull) {
             positions.volumeFull.set(plan.isFull ? 1 : 0);
-            statistics.onVolume(plan.isFull, isLogApart ? Math.min(now.freeBytes, now.logFreeBytes) : now.freeBytes);
+            final long freeBytes = isLogApart ? Math.min(now.freeBytes, now.logFreeBytes) : now.freeBytes;
+            statistics.onVolume(plan.isFull, freeBytes, freeBytes - plan.growthRoomBytes);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.node.events;
 
+import io.cairn.engine.pipeline.link.SpaceLedger;
 import io.cairn.snapshot.plan.Reason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,18 +48,19 @@ final class StorageEventsTest {
     void shouldReportEvenABrieflyFullVolumeButNotEveryTime() {
         try (EventLog log = EventLog.open(EventLog.NO_MEMBER)) {
             final VolumeWatch watch = new VolumeWatch(log);
+            final SpaceLedger ledger = new SpaceLedger();
             for (int tick = 0; tick < 50; tick++) {
-                watch.onVolume(true, 20 << 20);
-                watch.onVolume(false, 30 << 20);
-                watch.tick(tick * TICK_NS);
+                watch.onVolume(true, 20 << 20, 22 << 20);
+                watch.onVolume(false, 30 << 20, 22 << 20);
+                watch.tick(tick * TICK_NS, ledger);
             }
-            watch.onVolume(true, 20 << 20);
+            watch.onVolume(true, 20 << 20, 22 << 20);
             for (int tick = 50; tick < 500; tick++) {
-                watch.tick(tick * TICK_NS);
+                watch.tick(tick * TICK_NS, ledger);
             }
         }
-        final String full = "WARN warning the volume is full, and writes that add data are refused with NO_SPACE: the last 20 MiB are kept for " +
-            "snapshots and deletes; delete data or free space";
+        final String full = "WARN warning the volume is full, and writes that add data are refused with NO_SPACE: 20 MiB are free, 22 MiB " +
+            "are reserved for snapshots and deletes, and at least 2048 KiB more are needed; delete data or free space";
         assertEquals(List.of(full, "INFO warning the volume has room again (30 MiB free): writes are accepted", full),
             CollectedEvents.lines("the volume"));
     }

@@ -1,0 +1,154 @@
+package io.cairn.engine.pipeline.applier;
+
+import io.cairn.engine.pipeline.link.EntryCost;
+import io.cairn.engine.pipeline.link.PendingCommands;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.pipeline.link.WriteLimit;
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.page.TreeCensus;
+import io.cairn.snapshot.PageCache;
+import io.cairn.wal.LogCursor;
+import io.cairn.wal.layout.RecordDescriptor;
+
+/**
+ * The Applier's side of the {@link SpaceLedger}. A committed entry cannot be refused, so the Applier checks before each one that its cost fits, and
+ * otherwise pauses until the Snapshotter has made room. Afterwards it charges what the entry really cost. Owner: the Applier.
+ */
+final class SpaceCheck {
+    /** Covers the puts in the write buffer, which are applied but have not dirtied their pages yet. */
+    private static final int BUFFERED_PAGES_MAX = 512;
+
+    private final SpaceLedger ledger;
+    private final WriteLimit writeLimit;
+    private final PendingCommands pending;
+    private final PageCache cache;
+    private final EntryCost cost;
+
+    private Tables tables;
+    private PageArena arena;
+    private long chargedBytes;
+
+    /** The arena's changed bytes that {@link #chargedBytes} includes. */
+    private long changedBytes;
+
+    /** The cost of the entry before which the Applier has paused, or 0. */
+    private long awaitedBytes;
+
+    SpaceCheck(final PipelinePositions positions, final PendingCommands pending, final PageCache cache, final NodeState state) {
+        this.pending = pending;
+        this.cache = cache;
+        ledger = positions.space;
+        writeLimit = positions.writeLimit;
+        cost = new EntryCost(ledger, state);
+    }
+
+    void use(final NodeState state) {
+        tables = state.tables();
+        arena = tables.arena();
+        changedBytes = cache.changedBytes(arena);
+        ledger.livePages = arena.livePages();
+        ledger.isCensusCurrent = false;
+        endPause();
+    }
+
+    /** Returns true if the cursor's entry fits with room to spare. Otherwise flush the write buffer and ask {@link #fitsOrPause}. */
+    boolean fitsEasily(final LogCursor entry, final boolean isTimerDue) {
+        final boolean changesPages = isTimerDue || entry.type() == RecordDescriptor.COMMAND || entry.type() == RecordDescriptor.SESSION;
+        return !changesPages || fits(costOf(entry, isTimerDue) + (long)BUFFERED_PAGES_MAX * arena.pageSize());
+    }
+
+    /** Returns true if the cursor's entry fits. If not, {@link #isPaused} holds until it does. */
+    boolean fitsOrPause(final LogCursor entry, final boolean isTimerDue) {
+        publish();
+        if (!fits(costOf(entry, isTimerDue))) {
+            count();
+            final long costBytes = costOf(entry, isTimerDue);
+            if (!fits(costBytes)) {
+                awaitedBytes = costBytes;
+                ledger.entry.post(costBytes, false);
+                return false;
+            }
+        }
+        return true;
+    }
+
+    boolean isPaused() {
+        return awaitedBytes != 0 && !fits(awaitedBytes);
+    }
+
+    private boolean fits(final long costBytes) {
+        chargePages();
+        return chargedBytes + costBytes <= ledger.applyLimit || writeLimit.isLifted;
+    }
+
+    private long costOf(final LogCursor entry, final boolean isTimerDue) {
+        final boolean hasSession = entry.type() == RecordDescriptor.COMMAND && (entry.flags() & IngressDescriptor.FLAG_SESSION) != 0;
+        final int skipped = hasSession ? Math.min(EntryDescriptor.SESSION_HEADER_LENGTH, entry.payloadLength()) : 0;
+        final int length = entry.payloadLength() - skipped;
+        final int reservedPages = pending.reservedPages(entry.index(), entry.term());
+        final int pagesBound = reservedPages == 0 ? EntryCost.defaultPagesBound(length) : reservedPages;
+        return cost.of(entry.type(), entry.buffer(), entry.payloadOffset() + skipped, length, pagesBound, isTimerDue);
+    }
+
+    void onApplied(final int payloadLength) {
+        chargedBytes += EntryCost.ofRecord(payloadLength);
+        endPause();
+    }
+
+    private void endPause() {
+        if (awaitedBytes != 0) {
+            awaitedBytes = 0;
+            ledger.entry.withdraw();
+        }
+    }
+
+    private void chargePages() {
+        final long changedNow = cache.changedBytes(arena);
+        chargedBytes += changedNow - changedBytes;
+        changedBytes = changedNow;
+    }
+
+    /** Publishes the charges. Call it before publishing the applied index. */
+    void publish() {
+        chargePages();
+        if (ledger.livePages != arena.livePages()) {
+            ledger.livePages = arena.livePages();
+        }
+        ledger.chargedBytes.set(chargedBytes);
+    }
+
+    void timerPages(final long pages) {
+        if (ledger.timerPages != pages) {
+            ledger.timerPages = pages;
+        }
+    }
+
+    /** Pages that were added since the census are dirty already, so it holds until the next snapshot makes them clean. */
+    void onSnapshotCaptured() {
+        ledger.capturedDirtyBytes = cache.dirtyBytes(arena);
+        ledger.capturedChangedBytes = cache.changedBytes(arena);
+        ledger.isCensusCurrent = false;
+    }
+
+    /** Returns the amount of work done. */
+    int countIfWanted() {
+        if (!ledger.isCensusWanted) {
+            return 0;
+        }
+        ledger.isCensusWanted = false;
+        count();
+        return 1;
+    }
+
+    private void count() {
+        if (!ledger.isCensusCurrent) {
+            ledger.census = TreeCensus.of(tables);
+            ledger.isCensusCurrent = true;
+        }
+    }
+}

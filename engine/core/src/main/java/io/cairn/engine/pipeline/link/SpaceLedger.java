@@ -1,0 +1,132 @@
+package io.cairn.engine.pipeline.link;
+
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.fsm.page.TreeCensus;
+
+/**
+ * The account of disk space that the Snapshotter, the Sequencer and the Applier share. It upholds one invariant: the free space covers the next
+ * snapshot and one step of cleaning.
+ *
+ * <p>The Applier adds what each entry really cost to {@link #chargedBytes}. The Snapshotter reads that total, <i>then</i> measures the volume, and
+ * publishes limits: the total plus a part of the spare space. An entry is logged, and applied, only if the total plus its {@link EntryCost} stays
+ * within a limit. A stale limit is therefore safe, however late the Snapshotter runs. Nothing here is stored: each start measures the volume before
+ * any agent runs.
+ */
+public final class SpaceLedger {
+    /** The cost of all entries applied since the start. Writer: Applier, before it publishes the applied index. */
+    public final Position chargedBytes = new Position(0);
+
+    /** The wait of a command that is not logged yet. Posted by the Sequencer. */
+    public final Request command = new Request();
+
+    /** The wait of a committed entry. Posted by the Applier. */
+    public final Request entry = new Request();
+
+    /** The limits for logging a command that may add data, for logging any other, and for applying an entry. Writer: Snapshotter. */
+    public volatile long growthLimit;
+    public volatile long deleteLimit;
+    public volatile long applyLimit;
+
+    /** A delete of up to this cost is accepted on a full volume. Writer: Snapshotter. */
+    public volatile long deleteReserveBytes;
+
+    /** For messages: the free space, the part of it that growth must leave, and whether views hold dead pages on disk. Writer: Snapshotter. */
+    public volatile long freeBytes;
+    public volatile long reservedBytes;
+    public volatile boolean isHeldByViews;
+
+    /** The cost of the command that was refused last, or 0 if this volume was not the cause, and how often it was. Writer: Sequencer. */
+    public volatile long refusedBytes;
+    public volatile long refusalCount;
+
+    /** The total time for which commands have waited. Writer: Sequencer. */
+    public volatile long waitedNs;
+
+    /** The last count of the state's pages, or null, and whether it was made since the last snapshot began. Writer: Applier. */
+    public volatile TreeCensus census;
+    public volatile boolean isCensusCurrent;
+
+    /** Set by an agent that needs a current census, and cleared by the Applier. */
+    public volatile boolean isCensusWanted;
+
+    /** The pages of the state, and its {@code timerPagesBound}. Writer: Applier. */
+    public volatile long livePages;
+    public volatile long timerPages;
+
+    /** The dirty bytes and the page cache's changed bytes when the last snapshot was captured. Writer: Applier, before it hands over the state. */
+    public volatile long capturedDirtyBytes;
+    public volatile long capturedChangedBytes;
+
+    private Wakeup applierWakeup;
+    private Wakeup snapshotterWakeup;
+
+    /** Called once, before any agent runs. */
+    public void connect(final Wakeup applier, final Wakeup snapshotter, final long restoredPages) {
+        livePages = restoredPages;
+        applierWakeup = applier;
+        snapshotterWakeup = snapshotter;
+    }
+
+    /** Asks the Applier for a current {@link #census}. Any agent may call this. */
+    public void requestCensus() {
+        isCensusWanted = true;
+        applierWakeup.signal();
+    }
+
+    /** Explains the last {@code NO_SPACE}, with its remedy. Any thread may call this. */
+    public String explainRefusal() {
+        final long neededBytes = refusedBytes;
+        if (neededBytes == 0) {
+            return ReplyStatus.explain(ReplyStatus.NO_SPACE);
+        }
+        final String remedy = isHeldByViews ? "close the iterators and views that hold deleted data" :
+            freeBytes > reservedBytes ? "send smaller batches" : "reads continue";
+        return "the disk is full; delete data or free space; " + remedy + " (" + freeBytes + " bytes free, " + reservedBytes +
+            " reserved for snapshots and deletes, " + neededBytes + " needed)";
+    }
+
+    /**
+     * A wait for space. The poster writes the number last and the Snapshotter reads it first, so a refusal never names a request that is newer than
+     * the fields on which it was decided.
+     */
+    public final class Request {
+        private volatile long bytes;
+        private volatile boolean isGrowth;
+        private volatile long number;
+        private volatile long refusedNumber = -1;
+
+        public void post(final long costBytes, final boolean mayAddData) {
+            bytes = costBytes;
+            isGrowth = mayAddData;
+            number++;
+            snapshotterWakeup.signal();
+        }
+
+        public void withdraw() {
+            bytes = 0;
+            number++;
+        }
+
+        public long number() {
+            return number;
+        }
+
+        /** Returns the cost that is waited for, or 0 if nobody waits. */
+        public long bytes() {
+            return isRefused() ? 0 : bytes;
+        }
+
+        public boolean isGrowth() {
+            return isGrowth;
+        }
+
+        /** Answers that the request does not fit, and that nothing is left to reclaim. Called by the Snapshotter. */
+        public void refuse(final long requestNumber) {
+            refusedNumber = requestNumber;
+        }
+
+        public boolean isRefused() {
+            return refusedNumber == number;
+        }
+    }
+}

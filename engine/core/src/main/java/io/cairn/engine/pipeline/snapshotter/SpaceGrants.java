@@ -1,0 +1,51 @@
+package io.cairn.engine.pipeline.snapshotter;
+
+import io.cairn.engine.pipeline.link.EntryCost;
+import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.Limits;
+import io.cairn.snapshot.plan.Measurements;
+import io.cairn.snapshot.plan.Plan;
+
+/** The Snapshotter's side of the {@link SpaceLedger}: passes its requests to the planner, and publishes the planner's grants as limits. */
+final class SpaceGrants {
+    private final SpaceLedger ledger;
+    private final EntryCost cost;
+    private final long deletesMax;
+    private long chargedBytes;
+    private long commandNumber;
+
+    SpaceGrants(final NodeSettings settings, final NodeStorage storage, final SpaceLedger ledger) {
+        this.ledger = ledger;
+        cost = new EntryCost(ledger, storage.state());
+        deletesMax = settings.hooks().scaled(Limits.BATCH_OPERATIONS_MAX);
+    }
+
+    /** Must precede the other measurements. What is applied meanwhile then counts twice, and never not at all. */
+    void measure(final Measurements now) {
+        chargedBytes = ledger.chargedBytes.get();
+        commandNumber = ledger.command.number();
+        now.commandBytes = ledger.command.bytes();
+        now.isCommandGrowth = ledger.command.isGrowth();
+        now.entryBytes = ledger.entry.bytes();
+        now.isLargestDeleteGuessed = ledger.census == null;
+        now.largestDeleteBytes = cost.ofDeletes(deletesMax);
+    }
+
+    void publish(final Measurements now, final Plan plan) {
+        ledger.freeBytes = now.isLogApart ? Math.min(now.freeBytes, now.logFreeBytes) : now.freeBytes;
+        ledger.reservedBytes = ledger.freeBytes - plan.growthRoomBytes;
+        ledger.isHeldByViews = plan.isHeldByViews;
+        ledger.deleteReserveBytes = plan.deleteReserveBytes;
+        ledger.applyLimit = chargedBytes + plan.applyGrantBytes;
+        ledger.deleteLimit = chargedBytes + plan.deleteGrantBytes;
+        ledger.growthLimit = chargedBytes + plan.growthGrantBytes;
+        if (plan.refusesCommand) {
+            ledger.command.refuse(commandNumber);
+        }
+        if (plan.isShortOfSpace && now.isLargestDeleteGuessed) {
+            ledger.requestCensus();
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.cairn.fsm;
+
+import io.cairn.fsm.codec.BatchDecoder;
+import io.cairn.fsm.codec.DeleteDecoder;
+import io.cairn.fsm.codec.DeleteRangeDecoder;
+import io.cairn.fsm.codec.DropTableDecoder;
+import io.cairn.fsm.codec.MessageHeaderDecoder;
+import io.cairn.fsm.page.PageDescriptor;
+import io.cairn.fsm.page.TreeCensus;
+import org.agrona.DirectBuffer;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
+/**
+ * Bounds the pages that a log entry of the {@link KeyValueStateMachine} adds to the next snapshot: the existing pages that it changes, and the new
+ * ones. Unlike {@link StateMachine#pagesBound}, it ignores pages that the entry frees again, and it uses the shape of the state. Not thread-safe.
+ *
+ * <p>A delete changes one leaf: if that leaf merges or becomes empty, a neighbour changes in its place. A put changes at most two, by a shift or a
+ * split. Either may repack one shared overflow page, remove one row of the expiry index, and change two paths of branches.
+ *
+ * @hidden
+ */
+public final class DirtyPageBound {
+    /** The session table's rows that a command changes: its session, its reply, its deadline and the acknowledged replies. */
+    private static final int SESSION_KEYS = 4;
+    /** A range delete changes the leaves at its two ends, and their neighbours. */
+    private static final int KEYS_PER_RANGE = 4;
+    private static final int EXPIRY_ROWS_PER_RANGE = 128;
+    private static final int NEW_PAGES_MIN = 2;
+
+    private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
+    private final int pageSize;
+    private final int inlineLengthMax;
+    private TreeCensus census = TreeCensus.UNKNOWN;
+    private long livePages;
+    private long expiringKeys;
+
+    public DirtyPageBound(final int pageSize) {
+        this.pageSize = pageSize;
+        inlineLengthMax = PageDescriptor.inlineLengthMax(pageSize) - StoredValue.EXPIRING_HEADER;
+    }
+
+    /** Describes the state to which the following bounds apply. {@code timerPages} is its {@link StateMachine#timerPagesBound}. */
+    public DirtyPageBound of(final TreeCensus shape, final long live, final long timerPages) {
+        if (census != shape) {
+            census = shape;
+        }
+        livePages = live;
+        expiringKeys = timerPages >= live ? timerPages : timerPages / 2;
+        return this;
+    }
+
+    /** Returns the bound for a command, without the keys that expire before it. An invalid command counts as a put. */
+    public long command(final DirectBuffer command, final int offset, final int length) {
+        final int templateId = length < MessageHeaderDecoder.ENCODED_LENGTH ? 0 :
+            command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
+        if (templateId == DeleteDecoder.TEMPLATE_ID) {
+            return deletes(1);
+        }
+        if (templateId == DeleteRangeDecoder.TEMPLATE_ID || templateId == DropTableDecoder.TEMPLATE_ID) {
+            return changed(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
+        }
+        if (templateId == BatchDecoder.TEMPLATE_ID && reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) >= 0) {
+            return batch(reader.batch());
+        }
+        // The second put is the row of the expiry index.
+        return changed(0, 2, 1) + newPages(length, length > inlineLengthMax ? 1 : 0);
+    }
+
+    /** Returns the bound for a batch that deletes this many keys. */
+    public long deletes(final long keys) {
+        return changed(keys, 0, keys);
+    }
+
+    /** Returns the bound for an entry that changes only the session table. */
+    public long session() {
+        return changed(0, 0, 0);
+    }
+
+    /** Returns the bound for the keys and sessions that any one entry may expire. */
+    public long expiry() {
+        final long keys = Math.min(Limits.EXPIRIES_PER_ENTRY_MAX, expiringKeys);
+        return changed(keys + Limits.SESSION_EXPIRIES_PER_ENTRY_MAX, 0, keys);
+    }
+
+    private long batch(final BatchReader batch) {
+        long deletes = 0;
+        long puts = 0;
+        long expiryRows = 0;
+        long bytes = 0;
+        long largeRows = 0;
+        batch.firstOperation();
+        for (int i = 0; i < batch.operations(); i++) {
+            batch.nextOperation();
+            final boolean isRange = batch.kind() == BatchReader.DELETE_RANGE;
+            expiryRows += isRange ? EXPIRY_ROWS_PER_RANGE : 1;
+            if (isRange || batch.kind() == BatchReader.DELETE) {
+                deletes += isRange ? KEYS_PER_RANGE : 1;
+            } else {
+                final int rows = batch.kind() == BatchReader.PUT && batch.number() > 0 ? 2 : 1;
+                final int rowBytes = batch.key().length() + batch.value().length();
+                puts += rows;
+                bytes += rowBytes + (rows - 1) * batch.key().length();
+                largeRows += rowBytes > inlineLengthMax ? rows : 0;
+            }
+        }
+        return changed(deletes, puts, expiryRows) + (puts == 0 ? 0 : newPages(bytes, largeRows));
+    }
+
+    /** Returns the existing pages that the operations can change, and the pages that splitting those can add. */
+    private long changed(final long deletes, final long puts, final long removedExpiryRows) {
+        final long removals = deletes + Math.min(removedExpiryRows, expiringKeys);
+        final long allPuts = puts + SESSION_KEYS;
+        final long leaves = Math.min(removals + 2 * allPuts, census.leafPages() + Math.min(allPuts, census.leafPages()));
+        final long branches = Math.min(2 * (removals + allPuts) * census.height(), census.branchPages()) + census.height();
+        final long sharedPages = Math.min(deletes + puts, census.overflowPages());
+        return Math.min(leaves + branches + sharedPages, livePages + Math.min(allPuts, livePages)) + NEW_PAGES_MIN;
+    }
+
+    /** New pages are at least half full, except for the last overflow page of a large row. */
+    private long newPages(final long bytes, final long largeRows) {
+        return 2 * bytes / pageSize + largeRows;
+    }
+}

@@ -1,0 +1,100 @@
+package io.cairn.fsm;
+
+import io.cairn.fsm.page.FrozenRoot;
+import io.cairn.fsm.page.TreeCensus;
+import org.agrona.DirectBuffer;
+import org.agrona.collections.MutableLong;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.ByteBuffer;
+import java.util.Random;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Each command is applied to a state in which every page is clean, and the pages that it leaves dirty are counted. */
+final class DirtyPageBoundTest {
+    private static final int PAGE_BYTES = 4_096;
+
+    private final Reply reply = new Reply().wrap(MachineFixture.buffer(1 << 16), 0, 1 << 16);
+    private final KeyValueBatch batch = new KeyValueBatch();
+    private final UnsafeBuffer batchBytes = MachineFixture.buffer(1 << 20);
+
+    @ParameterizedTest
+    @CsvSource({"512, 40, 30", "512, 300, 1500", "1024, 16, 600", "4096, 1500, 9000"})
+    void shouldBoundRandomCommandsAndWhatExpiresBeforeThem(final int pageSize, final int keyBytesMax, final int valueBytesMax) {
+        final Random random = new Random(pageSize + keyBytesMax);
+        final CommandGenerator generator = new CommandGenerator(random, 1_500, keyBytesMax, valueBytesMax, 2);
+        try (MachineFixture fixture = new MachineFixture(pageSize, 1 << 15)) {
+            for (int i = 0; i < 4_000; i++) {
+                fixture.advance(random.nextInt(100) == 0 ? random.nextInt(200) : 0);
+                generator.timeMs(fixture.timestampMs());
+                applyWithinBound(fixture, generator.buffer(), generator.nextCommand());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"8, 8, 0", "8, 200, 0", "940, 940, 0", "1900, 1900, 0", "1500, 8, 0", "100, 100, 1000000"})
+    void shouldBoundScatteredBatches(final int loadedBytes, final int putBytes, final long ttlMs) {
+        final Random random = new Random(loadedBytes);
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            load(fixture, 20_000, loadedBytes, ttlMs);
+            for (int round = 0; round < 24; round++) {
+                batch.begin(batchBytes, 0);
+                for (int i = 1 << random.nextInt(9); i > 0; i--) {
+                    if (round % 2 == 0) {
+                        batch.put(0, key(random.nextInt(40_000)), 0, Long.BYTES, new UnsafeBuffer(new byte[putBytes]), 0, putBytes, ttlMs);
+                    } else {
+                        batch.delete(0, key(2 * random.nextInt(20_000)), 0, Long.BYTES);
+                    }
+                }
+                applyWithinBound(fixture, batchBytes, batch.length());
+                assertEquals(ApplyStatus.OK, reply.status());
+            }
+        }
+    }
+
+    @Test
+    void shouldReserveLittleMoreThanALeafForEachDelete() {
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            load(fixture, 40_000, 940, 0);
+            final TreeCensus census = TreeCensus.of(fixture.tables());
+            assertEquals(fixture.arena().livePages(), census.branchPages() + census.leafPages());
+            final long pages = new DirtyPageBound(PAGE_BYTES).of(census, fixture.arena().livePages(), 0).deletes(4_000);
+            assertTrue(pages > 4_000 && pages < 4_200, pages + " pages");
+        }
+    }
+
+    private void load(final MachineFixture fixture, final int rows, final int valueBytes, final long ttlMs) {
+        final UnsafeBuffer command = MachineFixture.buffer(2 * valueBytes + 1_024);
+        final KeyValueCommands commands = new KeyValueCommands();
+        final UnsafeBuffer value = new UnsafeBuffer(new byte[valueBytes]);
+        for (int row = 0; row < rows; row++) {
+            fixture.apply(command, 0, commands.encodePut(command, 0, 0, key(2 * row), 0, Long.BYTES, value, 0, valueBytes, ttlMs), reply);
+        }
+    }
+
+    private void applyWithinBound(final MachineFixture fixture, final DirectBuffer command, final int length) {
+        final long baseEpoch = fixture.tables().freeze().epoch();
+        final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize());
+        final boolean isTimerDue = fixture.machine().nextTimerMs() <= fixture.timestampMs();
+        long pagesMax = Long.MAX_VALUE;
+        for (final TreeCensus census : new TreeCensus[] {TreeCensus.UNKNOWN, TreeCensus.of(fixture.tables())}) {
+            bound.of(census, fixture.arena().livePages(), fixture.machine().timerPagesBound());
+            pagesMax = Math.min(pagesMax, bound.command(command, 0, length) + (isTimerDue ? bound.expiry() : 0));
+        }
+        fixture.apply(command, 0, length, reply);
+        final FrozenRoot root = fixture.tables().freeze();
+        final MutableLong dirtyPages = new MutableLong();
+        fixture.tables().forEachPage(root, baseEpoch, (pageId, address, epoch, type) -> dirtyPages.increment());
+        assertTrue(dirtyPages.get() <= pagesMax, "entry " + fixture.index() + " dirtied " + dirtyPages + " pages of " + pagesMax);
+    }
+
+    private static UnsafeBuffer key(final int number) {
+        return new UnsafeBuffer(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
+    }
+}

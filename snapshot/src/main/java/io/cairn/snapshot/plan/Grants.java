@@ -1,0 +1,77 @@
+package io.cairn.snapshot.plan;
+
+/**
+ * Pure functions that divide the <i>spare</i> space: the free space beyond what the next snapshot and its cleaning need. A command or entry that
+ * waits gets its cost first. Of the rest, writers get half, cleaning may use a quarter of the headroom, and the log gets what remains. The three run
+ * on different threads and see a plan late, so their shares must not overlap.
+ */
+final class Grants {
+    /** This fraction of the margin is given to nobody. It covers the file system's own blocks, and the overhead of small snapshots. */
+    private static final int MARGINS_PER_CUSHION = 8;
+
+    private Grants() {
+    }
+
+    static long cushionBytes(final long marginBytes) {
+        return marginBytes / MARGINS_PER_CUSHION;
+    }
+
+    /** With a mandatory fallback, every byte that is written must be copied once more before anything is freed. */
+    static int weight(final PlanLimits limits) {
+        return Headroom.mustKeepFallback(limits) ? 2 : 1;
+    }
+
+    /** Returns the spare space that the waiting command requires, or 0. Growth must leave the margin. */
+    static long commandBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
+        final long keptBytes = now.isCommandGrowth ? marginBytes - cushionBytes(marginBytes) : 0;
+        return now.commandBytes == 0 ? 0 : weight(limits) * now.commandBytes + keptBytes;
+    }
+
+    /** Sets the grants to writers and the limit of cleaning, and returns the bytes that they may take together. */
+    static long divide(final PlanLimits limits, final Measurements now, final long spareBytes, final long marginBytes, final Plan plan) {
+        final int weight = weight(limits);
+        final long headroomBytes = spareBytes + cushionBytes(marginBytes) - marginBytes;
+        final long commandBytes = commandBytes(limits, now, marginBytes) <= spareBytes ? weight * now.commandBytes : 0;
+        final long awaitedBytes = Math.max(commandBytes, weight * now.entryBytes <= spareBytes ? weight * now.entryBytes : 0);
+        final long grantBytes = Math.max(0, (spareBytes + awaitedBytes + 1) / 2);
+        final long extraCleaningBytes = Math.max(0, headroomBytes - awaitedBytes) / 4;
+        plan.applyGrantBytes = grantBytes / weight;
+        plan.deleteGrantBytes = plan.applyGrantBytes;
+        plan.growthGrantBytes = Math.max(0, (headroomBytes + (now.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight;
+        plan.cleaningBytesMax = Headroom.cleaningBytesMax(limits, now, extraCleaningBytes);
+        return grantBytes + extraCleaningBytes;
+    }
+
+    /**
+     * Lets deletes and committed entries use the reserves, when nothing is left to reclaim. That happens only if the space was taken from outside, or
+     * a leader with a larger volume has logged too much; and deletes are then the only way out. Waiting is better if an open view or a passing error
+     * is in the way, but only a follower can wait that long.
+     */
+    static void overdraw(final Measurements now, final long marginBytes, final Plan plan) {
+        final boolean mayPass = plan.isHeldByViews || now.isFailing && now.freeBytes >= Headroom.snapshotBytes(now);
+        if (!mayPass) {
+            final long commandBytes = now.isCommandGrowth || now.commandBytes > plan.deleteReserveBytes ? 0 : now.commandBytes;
+            plan.deleteGrantBytes = Math.max(plan.deleteGrantBytes, Math.max(commandBytes, cushionBytes(marginBytes)));
+        }
+        if (!mayPass || !now.isFollowing) {
+            plan.applyGrantBytes = Math.max(plan.deleteGrantBytes, Math.max(now.entryBytes, cushionBytes(marginBytes)));
+        }
+    }
+
+    /**
+     * Returns the space that the log must leave free, given what is needed and granted. Space taken by the log cannot be recovered without a
+     * snapshot, so the reserve also applies while a failed snapshot backs off. The log may use the cleaning reserve only if it is full and nothing is
+     * being reclaimed. It may use the rest only if no snapshot fits, so that deletes can shrink the state. A follower cannot reject writes: it keeps
+     * the margin for the entries that it has yet to apply, and falls behind.
+     */
+    static long logReserveBytes(final Measurements now, final long takenBytes, final long marginBytes, final boolean isReclaiming, final Plan plan) {
+        if (now.isLogApart || !now.isFollowing && now.isFailing && now.freeBytes < Headroom.snapshotBytes(now)) {
+            return 0;
+        }
+        if (now.isFollowing) {
+            return now.hasUnapplied && now.logUsedBytes >= now.logBytesMin ? takenBytes + marginBytes / 2 : takenBytes;
+        }
+        final boolean isStuck = now.isLogFull && !isReclaiming && !now.isFailing && !now.hasUnapplied && !plan.isHeldByViews;
+        return isStuck ? Headroom.snapshotBytes(now) : takenBytes;
+    }
+}
