@@ -4,7 +4,7 @@ import io.cairn.snapshot.pace.Pacer;
 
 /**
  * Limits a byte rate, using times supplied by the caller: after n bytes, nothing is allowed for n / rate seconds. A caller that wakes late
- * makes up for at most 16 ms, which bounds a burst. Not thread-safe.
+ * makes up for at most 0.1 s, which bounds a burst. Not thread-safe.
  *
  * @hidden
  */

@@ -36,6 +36,7 @@ public final class SnapshotInstaller implements AutoCloseable {
     private final ReadPace pace;
     private final boolean isPart;
     private final Map<String, Part> parts = new LinkedHashMap<>();
+    private long syncBytes;
     private boolean ended;
 
     /** @param isPart true if the snapshot is needed only as the base of a newer one, and its own chain is incomplete on this node. */
@@ -47,6 +48,7 @@ public final class SnapshotInstaller implements AutoCloseable {
         this.manifest = manifest;
         this.listener = listener;
         io = context.storageIo();
+        syncBytes = context.forceBytes();
         publication = new Publication(io, context.dir(), manifest.name());
     }
 
@@ -66,6 +68,11 @@ public final class SnapshotInstaller implements AutoCloseable {
             cancel();
             throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
         }
+    }
+
+    /** Sets how many bytes are written between two fsyncs. The default is {@link SnapshotContext#forceBytes()}. */
+    public void syncEvery(final long bytes) {
+        syncBytes = bytes;
     }
 
     /** Returns the sender's manifest of the snapshot being received. */
@@ -115,7 +122,7 @@ public final class SnapshotInstaller implements AutoCloseable {
                 part.unforced += length - known;
                 part.received = position + length;
             }
-            if (part.unforced >= context.forceBytes()) {
+            if (part.unforced >= syncBytes) {
                 part.out.force();
                 part.unforced = 0;
             }

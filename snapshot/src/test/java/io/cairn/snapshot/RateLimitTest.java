@@ -14,8 +14,8 @@ final class RateLimitTest {
         rate.spent(500, 0);
         assertFalse(rate.allows(499_999_999));
         assertTrue(rate.allows(500_000_000));
-        rate.spent(17, 10_000_000_000L);
-        assertAllowsFrom(10_001_000_000L, rate, "only 16 ms of idle time are saved up");
+        rate.spent(101, 10_000_000_000L);
+        assertAllowsFrom(10_001_000_000L, rate, "only 100 ms of idle time are saved up");
     }
 
     @Test

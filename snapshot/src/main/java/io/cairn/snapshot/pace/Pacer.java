@@ -13,8 +13,8 @@ import java.util.function.LongPredicate;
  */
 public final class Pacer {
     private static final long LATE_MAX_NS = 2_000_000L;
-    /** A few of the scheduler's time slices. */
-    private static final long CREDIT_MAX_NS = 16_000_000L;
+    /** Covers several of the scheduler's time slices, or a slow fsync. */
+    private static final long CREDIT_MAX_NS = 100_000_000L;
 
     private final long bytesPerSecond;
     private final IoBudget budget;
@@ -58,7 +58,7 @@ public final class Pacer {
     }
 
     /**
-     * Like {@link #spent}, but a late caller may make up for up to 16 ms. On a busy host every wake-up is late, and without that credit the caller
+     * Like {@link #spent}, but a late caller may make up for up to 0.1 s. On a busy host every wake-up is late, and without that credit the caller
      * would get one slice per wake-up, whatever the rate.
      */
     public void spentSteadily(final long bytes, final long nowNs) {

@@ -8,6 +8,9 @@ import org.agrona.DirectBuffer;
 
 /** Splits a received byte stream into the files of a snapshot, in manifest order. Owned by the Snapshotter's thread. */
 final class SnapshotTransferSink implements TransferSink {
+    /** The receiver reads nothing while it fsyncs. Frequent fsyncs would protect its log's latency, but no commit waits for that log yet. */
+    private static final long SYNC_BYTES = 8 << 20;
+
     private final SnapshotManifest manifest;
     private final SnapshotInstaller installer;
     private int file;
@@ -16,6 +19,7 @@ final class SnapshotTransferSink implements TransferSink {
     SnapshotTransferSink(final SnapshotManifest manifest, final SnapshotInstaller installer) {
         this.manifest = manifest;
         this.installer = installer;
+        installer.syncEvery(SYNC_BYTES);
     }
 
     SnapshotManifest manifest() {
