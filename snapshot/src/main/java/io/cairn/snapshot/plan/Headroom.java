@@ -61,7 +61,12 @@ final class Headroom {
 
     /** Returns by how much a compaction would lower the cleaning reserve, because it replaces a large file with smaller ones. */
     static long excessReserveBytes(final PlanLimits limits, final Measurements now) {
-        return mustKeepFallback(limits) ? 0 : Math.max(0, now.cleaningRoomBytes - 2 * stepBytesMin(limits, now));
+        return mustKeepFallback(limits) ? 0 : Math.max(0, now.cleaningRoomBytes - fileBytesMax(limits, now));
+    }
+
+    /** Returns the size up to which a file is not worth dividing. */
+    private static long fileBytesMax(final PlanLimits limits, final Measurements now) {
+        return Math.min(now.liveStoredBytes, 2 * stepBytesMin(limits, now));
     }
 
     /** Returns the minimum size of a cleaning step. Smaller files would make the chain too long. */
@@ -70,7 +75,10 @@ final class Headroom {
         return Math.min(now.liveStoredBytes, Math.max(marginBytes, now.liveStoredBytes / Planner.FILES_PER_CHAIN));
     }
 
-    /** Returns the free space beyond what is needed, if all dead bytes and the log were reclaimed. */
+    /**
+     * Returns the free space beyond what is needed, if all dead bytes and the log were reclaimed. Unless the fallback is mandatory, it depends on the
+     * volume and the live data alone. So neither a restart nor the progress of cleaning changes whether the data fits.
+     */
     static long potentialBytes(final PlanLimits limits, final Measurements now) {
         final long shrunkBytes = (long)((double)now.liveStoredBytes * Math.min(now.shrunkBytes, now.liveBytes) / Math.max(1, now.liveBytes));
         final long logBytes = now.isLogApart ? 0 : now.logUsedBytes;
@@ -78,7 +86,7 @@ final class Headroom {
         if (mustKeepFallback(limits)) {
             return now.freeBytes + now.wasteBytes + logBytes + shrunkBytes - now.liveStoredBytes - keptBytes;
         }
-        final long reserveBytes = Math.max(now.cleaningRoomBytes - excessReserveBytes(limits, now), stepBytesMin(limits, now));
+        final long reserveBytes = fileBytesMax(limits, now);
         return now.freeBytes + now.usedBytes + shrunkBytes - now.liveStoredBytes - now.machineBytes - reserveBytes - keptBytes;
     }
 

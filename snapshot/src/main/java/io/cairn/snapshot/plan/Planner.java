@@ -64,7 +64,7 @@ public final class Planner {
         final long potentialBytes = Headroom.potentialBytes(limits, now);
         final long capacityLeft = potentialBytes - Headroom.unusableBytes(now, margin);
         final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !now.isFreeing && !now.isLargestDeleteGuessed;
-        final boolean isAtCapacity = now.isFull ? capacityLeft < margin / 2 : isSettled && capacityLeft < 0;
+        final boolean isAtCapacity = capacityLeft < 0 && (now.isFull || isSettled);
 
         long headroom = now.freeBytes - neededBytes - margin;
         long tighterMargin = margin;
@@ -81,7 +81,7 @@ public final class Planner {
         plan.growthGrantBytes = mayGrow ? plan.growthGrantBytes : 0;
         final boolean neverFits = neverFits(limits, now, potentialBytes, margin, plan);
         final boolean isAwaited = !neverFits && !fitsGrant(now, plan) || now.entryBytes > plan.applyGrantBytes;
-        plan.isShortOfSpace = isAwaited || isAtCapacity || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
+        plan.isShortOfSpace = isAwaited || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
         plan.isHeldByViews = plan.isShortOfSpace && now.heldBytes >= Math.max(margin / 8, now.deadBytes / 2);
         plan.cleaningBytesMax = plan.isHeldByViews ? 0 : plan.cleaningBytesMax;
         chooseAction(limits, now, tighterMargin, isAwaited, plan);

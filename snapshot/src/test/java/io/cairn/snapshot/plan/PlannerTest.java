@@ -239,14 +239,14 @@ final class PlannerTest {
     }
 
     @Test
-    void shouldRefuseGrowthWhenTooLittleIsLeftToReclaimAndUntilHalfAMarginMoreIs() {
-        final long slackBytes = (VOLUME - now.cleaningRoomBytes - MARGIN) / 9;
+    void shouldRefuseGrowthForAsLongAsTooLittleIsLeftToReclaim() {
+        final long slackBytes = (VOLUME - 3 * MARGIN) / 9;
         assertFalse(planWithoutWaste(slackBytes + MIB).isFull);
         now.isFull = planWithoutWaste(slackBytes - MIB).isFull;
         assertTrue(now.isFull);
-        now.shrunkBytes = MARGIN / 2;
-        assertTrue(plan().isFull);
-        now.shrunkBytes += 2 * MIB;
+        now.cleaningRoomBytes = 0;
+        assertTrue(plan().isFull, "the order of the files does not matter");
+        now.shrunkBytes = 2 * MIB;
         assertFalse(plan().isFull);
     }
 
@@ -505,6 +505,7 @@ final class PlannerTest {
 
     private Plan planWithoutWaste(final long headroomBytes) {
         limits = NO_FALLBACK;
+        now.cleaningRoomBytes = 2 * MARGIN;
         now.freeBytes = now.cleaningRoomBytes + MARGIN + headroomBytes;
         now.usedBytes = VOLUME - now.freeBytes;
         now.liveStoredBytes = now.usedBytes;

@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
  */
 final class VolumeFiller implements ReplyHandler {
     /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. */
-    private static final double LOADED_SHARE = 0.35;
+    private static final double LOADED_SHARE = 0.25;
     private static final double LOADED_SHARE_BESIDE_FALLBACK = 0.1;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long REFUSED_NS = 200 * Timeline.MS;
@@ -76,6 +76,7 @@ final class VolumeFiller implements ReplyHandler {
     private final VolumeLoad load;
     private final VolumeRows rows;
     private final long loadedBytes;
+    private final IntArrayList loadedRows = new IntArrayList();
     private final WriteBatch batch = new WriteBatch();
     private final Map<Long, Request> inFlight = new HashMap<>();
     private final Deque<Request> deletions = new ArrayDeque<>();
@@ -203,10 +204,10 @@ final class VolumeFiller implements ReplyHandler {
     private Request nextPut() {
         final int countMax = random.nextInt(8) == 0 ? 1 : load.rowsPerBatch();
         final boolean isOverwrite = phase == Phase.UPDATING || phase == Phase.FILLING && random.nextInt(5) == 0;
-        final int smallOnly = random.nextInt(4) > 0 ? 1 : 0;
+        final boolean isSmallOnly = random.nextInt(4) > 0;
         final IntArrayList chosen = new IntArrayList();
         for (int bytes = 0; chosen.size() < countMax; ) {
-            final int row = isOverwrite ? random.nextInt(rowCount - 1) | smallOnly : rowCount;
+            final int row = isOverwrite ? loadedRow(isSmallOnly) : rowCount;
             bytes += load.valueBytes(row) + VolumeLoad.ROW_OVERHEAD_BYTES;
             if (bytes > VolumeLoad.BATCH_BYTES_MAX) {
                 break;
@@ -219,6 +220,12 @@ final class VolumeFiller implements ReplyHandler {
             rows.onSent(chosen.getInt(i));
         }
         return new Request(chosen.toIntArray(), version, false);
+    }
+
+    /** Returns a row that is known to exist, so that overwriting it adds no data. */
+    private int loadedRow(final boolean isSmallOnly) {
+        final int at = random.nextInt(loadedRows.size() - 1);
+        return loadedRows.getInt(isSmallOnly && loadedRows.getInt(at) % 2 == 0 ? at + 1 : at);
     }
 
     private void send(final Request request) {
@@ -273,6 +280,9 @@ final class VolumeFiller implements ReplyHandler {
                 rows.onDeleted(request.rows()[i]);
             } else {
                 rows.onAcknowledged(request.version() + i);
+                if (phase == Phase.LOADING || phase == Phase.FILLING) {
+                    loadedRows.addInt(request.rows()[i]);
+                }
             }
         }
         rowsToWrite -= request.isDelete() ? 0 : request.count();
@@ -299,7 +309,7 @@ final class VolumeFiller implements ReplyHandler {
     private void advancePhase() {
         final long nowNs = timeline.nowNs();
         if (phase == Phase.LOADING && rows.acknowledgedBytes() >= loadedBytes) {
-            rowsToWrite = (int)(load.updatesPerRow() * rowCount);
+            rowsToWrite = load.updateBatches() * load.rowsPerBatch();
             enter(Phase.UPDATING);
         } else if (phase == Phase.UPDATING && rowsToWrite <= 0) {
             enter(Phase.FILLING);

@@ -10,9 +10,9 @@ import java.util.SplittableRandom;
  * @param rowsPerBatch the most rows in one command.
  * @param window the most commands in flight.
  * @param viewMeanNs the mean time for which a view is held open on the leader; 0 for none.
- * @param updatesPerRow how many updates are made for each loaded row, while the data does not grow.
+ * @param updateBatches how many full batches of updates are made while the data does not grow.
  */
-record VolumeLoad(int largeBytes, int smallBytes, int rowsPerBatch, int window, long viewMeanNs, double updatesPerRow) {
+record VolumeLoad(int largeBytes, int smallBytes, int rowsPerBatch, int window, long viewMeanNs, int updateBatches) {
     /** The values of a batch stay below this, so that it fits in a record. */
     static final int BATCH_BYTES_MAX = 3_800;
 
@@ -29,7 +29,7 @@ record VolumeLoad(int largeBytes, int smallBytes, int rowsPerBatch, int window, 
             any(random, 4, 7, 16, 48),
             any(random, 4, 4, 16, 16),
             any(random, 0, 0, 30, 150) * Timeline.MS,
-            0.25 + random.nextDouble());
+            20 + random.nextInt(100));
     }
 
     private static int any(final SplittableRandom random, final int... choices) {
