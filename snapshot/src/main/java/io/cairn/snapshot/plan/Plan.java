@@ -35,6 +35,9 @@ public final class Plan {
 
     /** True if the trailing log and spare segments should be deleted to free space. */
     public boolean isShortOfSpace;
+    /** True if damaged snapshots, and the log that is kept for a member that receives a snapshot, should be deleted too. */
+    public boolean isExhausted;
+
     /** True if commands that could grow the state must be rejected. */
     public boolean isFull;
     /** The cost that may be added from now on: by commands that may add data, by other commands, and by applying committed entries. */

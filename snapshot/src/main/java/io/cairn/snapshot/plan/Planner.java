@@ -89,7 +89,8 @@ public final class Planner {
         final boolean isReclaiming = isReclaiming(now, plan);
         final boolean isLow = headroom < tighterMargin / 4;
         plan.isFull = isAtCapacity || isLow && (now.isFull || !isReclaiming);
-        if (!isReclaiming && (isLow || isAwaited)) {
+        plan.isExhausted = isLow || now.isLogFull || isAwaited && !isReclaiming;
+        if (plan.isExhausted && !isReclaiming) {
             Grants.overdraw(now, margin, plan);
         }
         final boolean mustWait = now.commandBytes > 0 && (now.isLogFull || !fitsGrant(now, plan));

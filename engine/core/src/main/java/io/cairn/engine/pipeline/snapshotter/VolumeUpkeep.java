@@ -61,6 +61,7 @@ final class VolumeUpkeep {
     /** The first log index that is retained for followers even though the volume is short of space. */
     private long keptIndex = Long.MAX_VALUE;
     private boolean isFallbackDropped;
+    private boolean isExhausted;
 
     /** @param logNeededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
     VolumeUpkeep(
@@ -197,6 +198,7 @@ final class VolumeUpkeep {
         store.upkeep().shortOfSpace(plan.isShortOfSpace);
         // The log may be under a quota, or on a smaller volume that was not recognized as another one. It still gets its share of the spare space.
         log.allocator().leaveFree(plan.reservedBytes - Math.max(0, now.freeBytes - now.logFreeBytes));
+        isExhausted = plan.isExhausted;
         positions.headroomBytes.set(plan.headroomBytes);
         if (plan.isFull != now.isFull) {
             positions.volumeFull.set(plan.isFull ? 1 : 0);
@@ -209,7 +211,6 @@ final class VolumeUpkeep {
     void releaseTrailingLog(final long nowNs) {
         // With no headroom left, also delete log that a catching-up peer needs. That peer can get another snapshot, but the volume has no other
         // remedy.
-        final boolean isExhausted = positions.headroomBytes.get() <= 0;
         final long index = Math.min(Math.min(store.releasableIndex(), keptIndex), isExhausted ? Long.MAX_VALUE : logNeededFrom.getAsLong());
         if (index > syncer.releaseBelow()) {
             syncer.requestRelease(index);
@@ -227,7 +228,7 @@ final class VolumeUpkeep {
      */
     int removeDamaged(final long nowNs) {
         final boolean isRestorable = log.firstIndex() <= store.newestIndex() + 1;
-        if (positions.headroomBytes.get() > 0 || !isRestorable || !store.upkeep().removeDamaged()) {
+        if (!isExhausted || !isRestorable || !store.upkeep().removeDamaged()) {
             return 0;
         }
         onReleased(nowNs);
