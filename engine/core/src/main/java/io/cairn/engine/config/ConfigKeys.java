@@ -185,8 +185,8 @@ public final class ConfigKeys {
 
     /** Number of threads that read a snapshot when a node opens. */
     public static final ConfigKey SNAPSHOT_READ_THREADS = register(ConfigKey.integer("snapshot.read.threads", "2").between("1", "16")
-        .auto().doc("Threads that read the newest snapshot's pages while the node opens; each reads one part of the file from front to back. auto "
-            + "is 2, or less under a lower CPU limit.")
+        .auto().doc("Threads that read the newest snapshot's pages while the node opens, and ahead of a replay. auto is 2 to open and one per core, "
+            + "up to 8, for a replay; less under a lower CPU limit.")
         .cost("One is enough for a device slower than about 1 GB/s; more threads than cores gain nothing. Use 1 on a spinning disk."));
 
     /** Whether a restore checks the structure of the trees in addition to the page checksums. */

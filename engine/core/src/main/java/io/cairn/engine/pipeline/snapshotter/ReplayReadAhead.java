@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
@@ -37,6 +38,7 @@ final class ReplayReadAhead implements AutoCloseable {
     private static final int ENTRIES_MIN = 4096;
     /** A reader takes entries until it has this many keys, whose disk reads then overlap. */
     private static final int GROUP_KEYS_MAX = 128;
+    private static final int AUTO_THREADS_MAX = 8;
     private static final int CACHE_SHARE = 32;
     private static final int KEYS_AHEAD_MAX = 64 << 10;
     /** A full cache keeps a new page only briefly unless it is used, whatever its size. */
@@ -81,7 +83,13 @@ final class ReplayReadAhead implements AutoCloseable {
         keysAheadMax = (int)Math.max(2, Math.min(KEYS_AHEAD_MAX, cachePages / CACHE_SHARE));
         groupKeys = Math.min(GROUP_KEYS_MAX, keysAheadMax / 2);
         groupEnds = new long[keysAheadMax / groupKeys];
-        threads = new Thread[(int)settings.configuration().integer(ConfigKeys.SNAPSHOT_READ_THREADS)];
+        threads = new Thread[threadCount(settings.configuration())];
+    }
+
+    private static int threadCount(final EffectiveConfiguration configuration) {
+        final boolean isAuto = configuration.setting(ConfigKeys.SNAPSHOT_READ_THREADS).layer() == EffectiveConfiguration.Layer.DEFAULT;
+        return isAuto ? Math.min(AUTO_THREADS_MAX, Runtime.getRuntime().availableProcessors()) :
+            (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS);
     }
 
     /** Starts the readers if they are needed. Runs on the Snapshotter. */
