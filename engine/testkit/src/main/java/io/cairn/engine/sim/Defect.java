@@ -216,10 +216,10 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "reservedPages > 0 && lacksRoomToGrow(type)", "lacksRoomToGrow(type)", 60, hasVolume).startingAt(10),
             new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/Planner.java",
                 "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume).startingAt(10),
-            new Defect("reserve-no-room-for-cleaning", SNAPSHOT + "plan/Headroom.java",
-                "Math.max(leastBytes, cleaningBytes(limits, now) - creditBytes)", "0", 60, hasVolume).startingAt(10),
-            new Defect("stay-full-until-data-is-deleted", SNAPSHOT + "plan/Planner.java", "isLow && (now.isFull || !isReclaiming)",
-                "isLow || now.isFull && now.shrunkBytes == 0", 60, hasVolume).startingAt(10))
+            new Defect("let-commands-pass-without-a-reservation", PIPELINE + "snapshotter/SpaceGrants.java",
+                "chargedBytes = ledger.chargedBytes.get();", "chargedBytes = Long.MAX_VALUE / 2;", 60, hasVolume).startingAt(10),
+            new Defect("count-dead-pages-against-the-capacity", SNAPSHOT + "plan/Headroom.java", "now.freeBytes + now.usedBytes + shrunkBytes",
+                "now.freeBytes + now.liveStoredBytes + shrunkBytes", 60, hasVolume).startingAt(395))
             .map(Defect::withVariants).toList();
     }
 
