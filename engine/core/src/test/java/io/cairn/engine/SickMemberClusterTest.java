@@ -7,6 +7,7 @@ import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
@@ -123,6 +124,24 @@ final class SickMemberClusterTest {
             cluster.put(1);
             assertEquals("voters=[0, 1, 2]", cluster.status(1).configuration().membership().toString());
             assertEquals(MemberCondition.READY, condition(cluster, 0));
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldCloseALeaderWhoseChangeIsBlocked() {
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 1, 2)) {
+            cluster.launch(0);
+            cluster.launch(1);
+            cluster.put(1);
+            cluster.propose(MemberChange.ADD, 1);
+            while (!cluster.status(0).configuration().membership().isJoint()) {
+                cluster.cycle();
+            }
+            cluster.stop(0);
+
+            cluster.launch(0);
+            cluster.put(1);
         }
     }
 

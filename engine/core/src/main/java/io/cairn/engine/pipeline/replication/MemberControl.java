@@ -168,6 +168,11 @@ public final class MemberControl {
         return health == null ? MemberCondition.READY : health.condition();
     }
 
+    /** Returns true if this member leads only so that a blocked membership change can be abandoned. May be called from any thread. */
+    public boolean isChangeBlocked() {
+        return health != null && health.isChangeBlocked();
+    }
+
     /** Returns a one-line message for operators about the damaged entry at {@code index}, which no member can supply. */
     public static String unrepairableText(final LogRepair repairs, final long index) {
         final FaultyRange range = repairs.from(index);

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  * Derives the {@link MemberCondition} from the progress of the other agents, and reports it to the Raft core. An agent that hangs in a system call
  * cannot report that itself, so the Sequencer watches for pending work that makes no progress.
  *
- * <p>Owned by the Sequencer's thread, except for {@link #condition}.
+ * <p>Owned by the Sequencer's thread, except for {@link #condition} and {@link #isChangeBlocked}.
  */
 public final class MemberHealth {
     private static final int STALL_TIMEOUTS = 4;
@@ -57,6 +57,7 @@ public final class MemberHealth {
     private long slowedUntilNs;
     private long refusedAppends;
     private long refusedAtPosition = -1;
+    private volatile boolean isChangeBlocked;
     private volatile MemberCondition condition = MemberCondition.NO_LEADER;
 
     public MemberHealth(
@@ -99,7 +100,7 @@ public final class MemberHealth {
         final long leaderCommit = core.leaderCommitIndex();
         final boolean isBehind = leaderCommit == RaftCore.NONE ? following.reset(nowNs) : following.update(leaderCommit, applied, nowNs);
 
-        final boolean isChangeBlocked = change.update(core.mayWithdraw(), core.configurationIndex(), nowNs);
+        isChangeBlocked = change.update(core.mayWithdraw(), core.configurationIndex(), nowNs);
         final MemberCondition now;
         if (log.allocator().isOutOfSpace()) {
             now = MemberCondition.LOG_FULL;
@@ -190,6 +191,11 @@ public final class MemberHealth {
      */
     public MemberCondition condition() {
         return clock.nanoTime() - updatedNs.get() > stallNs ? MemberCondition.UNRESPONSIVE : condition;
+    }
+
+    /** Returns true if this member leads, but a membership change has kept it from committing for the stall limit. */
+    boolean isChangeBlocked() {
+        return isChangeBlocked;
     }
 
     /** Returns the condition computed by the last {@link #onTime} call, without checking whether the Sequencer is responsive. */
