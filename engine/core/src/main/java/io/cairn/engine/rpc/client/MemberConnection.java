@@ -84,6 +84,7 @@ final class MemberConnection {
     private final PartAssembler parts = new PartAssembler();
     private final long startNs;
     private State state = State.FINDING;
+    private boolean isAttemptBegun;
     private boolean isTlsBegun;
     private long clusterId;
     private Map<Integer, String> members;
@@ -139,11 +140,13 @@ final class MemberConnection {
 
     /** Requests the Aeron streams, unless the member's name is still being resolved or the TLS ClientHello is not ready. */
     private void requestStreams() {
-        final String refusal = refusals.explanation(target, nowNs);
+        final RefusedTargets.Refusal refusal = isAttemptBegun ? null : refusals.beginAttempt(refusalKey(), nowNs);
         if (refusal != null) {
-            refuse(refusal);
+            closeReason = refusal.reason();
+            fail(refusal.explanation());
             return;
         }
+        isAttemptBegun = true;
         if (!settings.isSharedMemory() && Endpoints.port(target) < 1) {
             fail("'" + target + "' is not a valid member: write HOST:PORT" + Endpoints.hint(target));
             return;
@@ -382,7 +385,7 @@ final class MemberConnection {
             refuse("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
             return;
         }
-        refusals.onAdmitted(target);
+        refusals.onNotRefused(refusalKey());
         frameBytesMax = writer.frameBytesMax(streams.publication());
         memberId = in.memberId;
         leaderId = in.leaderId;
@@ -441,14 +444,23 @@ final class MemberConnection {
         return false;
     }
 
+    private RefusedTargets.Target refusalKey() {
+        return new RefusedTargets.Target(target, (flags & ClientMessage.FLAG_ANY_MEMBER) != 0);
+    }
+
     private void refuse(final String why) {
         closeReason = CloseReason.NOT_AUTHENTICATED;
         fail(why);
     }
 
     private void fail(final String why) {
-        if (closeReason == CloseReason.NOT_AUTHENTICATED && streams.isRequested()) {
-            refusals.onRefused(target, why, nowNs);
+        final boolean isFullAfterHandshake = closeReason == CloseReason.FULL && isTlsBegun && state == State.GREETED;
+        if (isAttemptBegun && (closeReason == CloseReason.NOT_AUTHENTICATED || isFullAfterHandshake)) {
+            refusals.onRefused(refusalKey(), new RefusedTargets.Refusal(closeReason, why), nowNs);
+        } else if (isAttemptBegun && (closeReason == CloseReason.NOT_LEADER)) {
+            refusals.onNotRefused(refusalKey());
+        } else if (isAttemptBegun && state != State.OPEN) {
+            refusals.onFailed(refusalKey(), new RefusedTargets.Refusal(closeReason, why));
         }
         explanation = why;
         enter(State.CLOSED);
