@@ -267,9 +267,13 @@ final class TlsClusterTest {
     }
 
     private static void assertNoRoom(final Supplier<CairnClientContext> context, final String key) {
-        // A short timeout may end an attempt before the member has answered.
-        Members.await(() -> assertThrows(EngineException.class, () -> CairnClient.connect(context.get().timeout(Duration.ofSeconds(1))))
-            .getMessage().contains("raise " + key));
+        // A short timeout may end an attempt before the member has answered, so each attempt gets twice as long as the last.
+        final int[] seconds = {1};
+        Members.await(() -> {
+            seconds[0] *= 2;
+            final CairnClientContext attempt = context.get().timeout(Duration.ofSeconds(seconds[0]));
+            return assertThrows(EngineException.class, () -> CairnClient.connect(attempt)).getMessage().contains("raise " + key);
+        });
     }
 
     @Test
