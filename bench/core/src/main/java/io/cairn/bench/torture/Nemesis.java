@@ -69,6 +69,10 @@ final class Nemesis {
             members.forEach(TortureCluster::requireAlive);
             progress.require("after a fault (" + kind.spelling() + ")");
         }
+        if (kinds.contains(FaultKind.CERTIFICATES) && operatorFaults.hasOriginalAuthority()) {
+            operatorFaults.changeCertificates();
+            progress.require("after the CA was rotated");
+        }
         if (kinds.contains(FaultKind.MEMBERSHIP)) {
             operatorFaults.replaceOriginals();
             progress.require("after the last original member had gone");

@@ -103,6 +103,11 @@ final class OperatorFaults {
         });
     }
 
+    /** Returns true until the first change of certificates, which rotates the CA. */
+    boolean hasOriginalAuthority() {
+        return certificatesTurn == 0;
+    }
+
     void changeCertificates() {
         final int turn = certificatesTurn++ % CERTIFICATES.size();
         final CertificateFiles files = cluster.certificates();

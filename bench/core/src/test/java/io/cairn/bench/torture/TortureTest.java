@@ -1,6 +1,8 @@
 package io.cairn.bench.torture;
 
 import io.cairn.engine.history.Operation;
+import io.cairn.engine.net.tls.TestCa;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -8,6 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.lang.invoke.MethodHandles;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
@@ -26,6 +29,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class TortureTest {
     @TempDir
     Path directory;
+
+    /** Other tests in this JVM need the key limit that {@link TestCa} sets, and the JDK reads it only when TLS is first used. */
+    @BeforeAll
+    static void setKeyLimit() throws IllegalAccessException {
+        MethodHandles.lookup().ensureInitialized(TestCa.class);
+    }
 
     private Torture.Report torture(final int members, final int clients, final long seconds, final long seed, final Set<FaultKind> faults) {
         final boolean usesTls = faults.contains(FaultKind.CERTIFICATES);
