@@ -290,12 +290,17 @@ public final class SnapshotUpkeep {
         return writer != null ? writer.bytesWritten() : rewrite != null ? rewrite.bytesWritten() : 0;
     }
 
-    /** Measures the disk space that the arena's views keep in use. The result is valid until the next call. */
-    public HeldSpace heldSpace(final PageArena arena, final boolean hasViews, final long nowNs) {
+    /** Measures the disk space that the arena's views keep in use, and returns the stored size of their dead pages. */
+    public long measureHeldBytes(final PageArena arena, final boolean hasViews, final long nowNs) {
         if (arena.memory() instanceof CachedPages pages) {
             heldSpace.measure(pages, hasViews, shelf.newest() == null ? 0 : shelf.newest().liveStoredBytes(), nowNs);
         }
-        return heldSpace;
+        return heldSpace.heldBytes();
+    }
+
+    /** Returns true if the last {@link #measureHeldBytes} found space that is about to be freed. */
+    public boolean isFreeingHeldBytes() {
+        return heldSpace.isFreeing();
     }
 
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */

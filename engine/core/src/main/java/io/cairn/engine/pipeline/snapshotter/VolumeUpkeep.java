@@ -10,7 +10,6 @@ import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotUpkeep;
-import io.cairn.snapshot.cache.HeldSpace;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.wal.WriteAheadLog;
@@ -142,9 +141,8 @@ final class VolumeUpkeep {
         if (hasViews || now.isWriting) {
             pinnedNs = nowNs;
         }
-        final HeldSpace held = store.upkeep().heldSpace(arena, hasViews, nowNs);
-        now.heldBytes = held.heldBytes();
-        return held.isFreeing() && nowNs - Math.max(pinnedNs, releasedNs) < FREEING_MAX_NS;
+        now.heldBytes = store.upkeep().measureHeldBytes(arena, hasViews, nowNs);
+        return store.upkeep().isFreeingHeldBytes() && nowNs - Math.max(pinnedNs, releasedNs) < FREEING_MAX_NS;
     }
 
     /** Returns true if files were deleted or are about to be, and their space may not show as free yet. */
