@@ -468,8 +468,14 @@ public final class SnapshotUpkeep {
     /**
      * Frees space for an incoming snapshot that builds on {@code base}, by deleting received snapshots that were never restored. Retention alone
      * would keep one of their chains as the fallback. The newest chain stays, because this node's own snapshots may have expired in its favour.
+     * Quarantined snapshots up to {@code topIndex} are deleted too, because the peer's snapshot replaces them.
      */
-    void removeUnrestored(final SnapshotManifest base) {
+    void makeRoomForIncoming(final SnapshotManifest base, final long topIndex) {
+        for (final String name : List.copyOf(shelf.damaged)) {
+            if (indexOfDamaged(name) <= topIndex && !givenUp.contains(name)) {
+                remove(name);
+            }
+        }
         final List<String> held = Stream.concat(shelf.leased.stream(), shelf.catalog.namesDownFrom(base).stream()).toList();
         for (final SnapshotManifest expendable : shelf.catalog.expendable(1, false, held)) {
             if (shelf.received.contains(expendable.name()) && !givenUp.contains(expendable.name())) {
@@ -515,9 +521,13 @@ public final class SnapshotUpkeep {
         return false;
     }
 
+    private static long indexOfDamaged(final String name) {
+        return SnapshotNames.index(name.substring(0, name.length() - SnapshotNames.DAMAGED.length()));
+    }
+
     /** Returns true if a quarantined snapshot may be deleted, because at least the retained number of newer snapshots exist. */
     private boolean isOutlived(final String name) {
-        final long index = SnapshotNames.index(name.substring(0, name.length() - SnapshotNames.DAMAGED.length()));
+        final long index = indexOfDamaged(name);
         int newer = 0;
         for (final SnapshotManifest manifest : shelf.catalog.withParts()) {
             newer += manifest.index() > index ? 1 : 0;

@@ -49,7 +49,7 @@ final class StoreInstalls {
         } catch (final SnapshotException e) {
             if (e.getCause() instanceof StorageException cause && cause.kind() == StorageException.Kind.NO_SPACE) {
                 // Files are freed in the background, so only the sender's next attempt can use the space.
-                upkeep.removeUnrestored(base);
+                upkeep.makeRoomForIncoming(base, topIndex);
             }
             throw e;
         }

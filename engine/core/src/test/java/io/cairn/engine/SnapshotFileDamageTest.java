@@ -121,11 +121,16 @@ final class SnapshotFileDamageTest {
         final CompletableFuture<?> compacted = cluster.member(VICTIM).compact();
         cluster.driveUntil("the snapshots are compacted", compacted::isDone);
         compacted.join();
-        cluster.put(1);
-        cluster.awaitEqualStates();
-        assertTrue(cluster.takeSnapshot(VICTIM).isIncremental());
+        // If the put fills a log segment, a full snapshot is cheaper than keeping that segment for the fallback. That cannot happen twice in a row.
+        assertTrue(putAndTakeSnapshot().isIncremental() || putAndTakeSnapshot().isIncremental());
         final List<String> names = names(VICTIM);
         assertTrue(names.size() > 2 && !manifest(names.get(names.size() - 2)).isIncremental(), names::toString);
+    }
+
+    private SnapshotManifest putAndTakeSnapshot() {
+        cluster.put(1);
+        cluster.awaitEqualStates();
+        return cluster.takeSnapshot(VICTIM);
     }
 
     private static void flip(final Path path, final long at) throws IOException {

@@ -281,11 +281,12 @@ final class SimulatedMember {
     }
 
     /**
-     * May flip a bit in the newest snapshot, at most once per run. A fallback snapshot must exist, because a single node cannot survive this damage
-     * without one.
+     * May flip a bit in the newest snapshot, at most once per run. A fallback snapshot must exist and be kept, because a single node cannot survive
+     * this damage without one.
      */
     private void damageNewestSnapshot() {
-        if (!isDamaged && random.nextInt(3) == 0 && snapshots.hasFallback(disk, StoredLog.firstIndex(processView(), DATA.resolve("wal"))) &&
+        if (!isDamaged && random.nextInt(3) == 0 && settings.keepsFallback(true) &&
+            snapshots.hasFallback(disk, StoredLog.firstIndex(processView(), DATA.resolve("wal"))) &&
             new PageDamage(disk, SNAPSHOTS, random, coverage).flipOneOfTheNewestChain()) {
             onDamaged();
             coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);

@@ -118,7 +118,7 @@ final class SimulationTest {
     @ParameterizedTest
     @ValueSource(longs = {
         99, 911, 7000122, 7000165, 7100820, 7100853, 247, 101535, 101768, 101808, 102291, 102300, 102584, 201775, 202620, 202682, 104254,
-        104660, 107132, 7231, 753030018263L, 3752934763029L})
+        104660, 107132, 7231, 630035, 631090, 637731, 638716, 638894, 652132, 653297, 653755, 753030018263L, 3752934763029L})
     void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne(final long seed) {
         new Simulation(seed).run();
     }

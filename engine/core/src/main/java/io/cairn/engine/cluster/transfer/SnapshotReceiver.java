@@ -366,7 +366,7 @@ public final class SnapshotReceiver implements AutoCloseable {
 
     private int tell(final long nowNs) {
         if (doneDue) {
-            return done();
+            return done(nowNs);
         }
         out.blank();
         address(offer, TransferMessage.ACK);
@@ -383,8 +383,9 @@ public final class SnapshotReceiver implements AutoCloseable {
         return 1;
     }
 
-    private int done() {
-        if (!answer(offer, TransferMessage.DONE)) {
+    /** Ends the transfer even if the sender stays unreachable, because it may be gone for good. If it is not, it repeats its offer and is answered. */
+    private int done(final long nowNs) {
+        if (!answer(offer, TransferMessage.DONE) && nowNs - heardNs <= settings.silenceNs()) {
             return 0;
         }
         doneFrom = offer.from;

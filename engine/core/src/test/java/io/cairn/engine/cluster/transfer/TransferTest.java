@@ -269,6 +269,28 @@ final class TransferTest {
     }
 
     @Test
+    void shouldAcceptAnotherTransferWhenTheSenderCannotBeToldOfTheInstallation() {
+        node.publishes = false;
+        offer();
+        for (int i = 0; i < 1_000; i++) {
+            step();
+        }
+        node.publishes = true;
+        capacity = 0;
+        runUntilOver();
+        step();
+        assertEquals(10, node.index);
+        assertFalse(receiver.isActive());
+
+        capacity = Integer.MAX_VALUE;
+        sender.close();
+        take(20);
+        offer();
+        runUntilOver();
+        assertInstalled();
+    }
+
+    @Test
     void shouldSendAChainInOrderAndSkipWhatIsThere() {
         offer();
         runUntilOver();
