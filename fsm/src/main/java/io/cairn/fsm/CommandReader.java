@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CompareAndSetDecoder;
 import io.cairn.fsm.codec.CountDecoder;
@@ -99,6 +100,26 @@ public final class CommandReader {
     /** Returns the expected value of a compare-and-set, or the upper bound of a range delete. */
     public Bytes second() {
         return second;
+    }
+
+    /** Counts the operations of the batch that was just read. A row of more than {@code inlineLengthMax} bytes is large. */
+    public void countBatch(final int inlineLengthMax, final BatchCensus census) {
+        census.reset(batch.operations());
+        batch.firstOperation();
+        for (int i = 0; i < batch.operations(); i++) {
+            batch.nextOperation();
+            if (batch.kind() == BatchReader.DELETE_RANGE) {
+                census.rangeDeletes++;
+            } else if (batch.kind() == BatchReader.DELETE) {
+                census.deletes++;
+            } else {
+                final int rows = batch.kind() == BatchReader.PUT && batch.number() > 0 ? 2 : 1;
+                final int rowBytes = batch.key().length() + batch.value().length();
+                census.rows += rows;
+                census.rowBytes += rowBytes + (rows - 1) * batch.key().length();
+                census.largeRows += rowBytes > inlineLengthMax ? rows : 0;
+            }
+        }
     }
 
     BatchReader batch() {

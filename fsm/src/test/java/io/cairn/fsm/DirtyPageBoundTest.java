@@ -1,7 +1,8 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.page.FrozenRoot;
-import io.cairn.fsm.page.TreeCensus;
+import io.cairn.fsm.space.DirtyPageBound;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableLong;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -62,7 +63,7 @@ final class DirtyPageBoundTest {
     void shouldReserveLittleMoreThanALeafForEachDelete() {
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
             load(fixture, 40_000, 940, 0);
-            final TreeCensus census = TreeCensus.of(fixture.tables());
+            final TreeCensus census = fixture.tables().census();
             assertEquals(fixture.arena().livePages(), census.branchPages() + census.leafPages());
             final long pages = new DirtyPageBound(PAGE_BYTES).of(census, fixture.arena().livePages(), 0).deletes(4_000);
             assertTrue(pages > 4_000 && pages < 4_200, pages + " pages");
@@ -83,7 +84,7 @@ final class DirtyPageBoundTest {
         final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize());
         final boolean isTimerDue = fixture.machine().nextTimerMs() <= fixture.timestampMs();
         long pagesMax = Long.MAX_VALUE;
-        for (final TreeCensus census : new TreeCensus[] {TreeCensus.UNKNOWN, TreeCensus.of(fixture.tables())}) {
+        for (final TreeCensus census : new TreeCensus[] {TreeCensus.UNKNOWN, fixture.tables().census()}) {
             bound.of(census, fixture.arena().livePages(), fixture.machine().timerPagesBound());
             pagesMax = Math.min(pagesMax, bound.command(command, 0, length) + (isTimerDue ? bound.expiry() : 0));
         }

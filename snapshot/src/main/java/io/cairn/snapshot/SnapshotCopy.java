@@ -134,6 +134,21 @@ public final class SnapshotCopy {
     }
 
     /**
+     * Copies the named snapshot into an empty directory for a node to start from. A file that the target's volume could hardly clean is divided.
+     * After a crash, the caller must start over.
+     *
+     * @hidden
+     */
+    public void restore(final String name) {
+        final SnapshotSplit split = new SnapshotSplit(sourceIo, source, name, io, target);
+        if (split.isNeeded()) {
+            split.run(throttle, progress);
+        } else {
+            run(name);
+        }
+    }
+
+    /**
      * Returns the snapshot that {@link #run} would copy now, without changing anything. A null name selects the newest.
      *
      * @throws SnapshotException if there is no such snapshot.

@@ -17,10 +17,8 @@ import java.util.List;
  *
  * <p>The result is what a compaction of the source would leave. Only its last element is restorable, so the caller must start over after a crash.
  * Not thread-safe.
- *
- * @hidden
  */
-public final class SnapshotSplit {
+final class SnapshotSplit {
     private static final int PARTS = 32;
 
     /** A file is too large if it exceeds the space that a plain copy would leave free, divided by this. */
@@ -32,7 +30,7 @@ public final class SnapshotSplit {
     private final SnapshotManifest top;
 
     /** @param name a restorable snapshot in {@code sourceDir}. */
-    public SnapshotSplit(final StorageIo sourceIo, final Path sourceDir, final String name, final StorageIo io, final Path targetDir) {
+    SnapshotSplit(final StorageIo sourceIo, final Path sourceDir, final String name, final StorageIo io, final Path targetDir) {
         source = new SnapshotContext().dir(sourceDir).storageIo(sourceIo);
         target = new SnapshotContext().dir(targetDir).storageIo(io).spaceReserveBytes(0);
         final SnapshotCatalog catalog = new SnapshotCatalog();
@@ -42,7 +40,7 @@ public final class SnapshotSplit {
     }
 
     /** Returns true if the chain can be split, and has a file that the target's volume could hardly clean. The target directory must exist. */
-    public boolean isNeeded() {
+    boolean isNeeded() {
         if (chain == null || !top.layout().header().hasRecords() || !MachineFiles.of(top.layout()).isEmpty()) {
             return false;
         }
@@ -60,7 +58,7 @@ public final class SnapshotSplit {
      *
      * @throws SnapshotException if the source is damaged.
      */
-    public void run(final ReadPace pace, final SnapshotCopy.Progress progress) {
+    void run(final ReadPace pace, final SnapshotCopy.Progress progress) {
         final ChainUsage usage = new ChainUsage(source.storageIo(), source.dir());
         final PageBitmap copied = new PageBitmap();
         copied.reset(top.pages().pageCount());

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.trace.WriteListener;
 
 /**
@@ -65,6 +66,16 @@ public final class Tables {
     /** Returns the arena that holds these tables' pages. */
     public PageArena arena() {
         return arena;
+    }
+
+    /**
+     * Counts the pages of all trees. Call it on the writer's thread, between changes.
+     *
+     * @throws DamagedPageException if a root or a branch cannot be read.
+     * @hidden
+     */
+    public TreeCensus census() {
+        return TreeCounter.count(this);
     }
 
     int catalogRootPageId() {

@@ -13,7 +13,7 @@ final class StorageSummary {
      * The names of snapshot reasons, indexed by the value of {@link EngineCounter#SNAPSHOT_REASON}. They match the labels of the per-reason counters.
      */
     private static final List<String> REASON_NAMES =
-        List.of("none", "entries", "log-size", "ratio", "interval", "log-full", "request", "cache", "replay", "idle", "space", "retry");
+        List.of("none", "entries", "log-size", "ratio", "interval", "log-full", "request", "cache", "replay", "idle", "space", "retry", "terms");
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
 
     private final List<CounterSample> samples;

@@ -34,7 +34,7 @@ final class StorageMetrics {
         return switch (reason) {
             case NONE -> null;
             case ENTRIES -> EngineCounter.SNAPSHOTS_BY_ENTRIES;
-            case BYTES, TERMS -> EngineCounter.SNAPSHOTS_BY_LOG_SIZE;
+            case BYTES -> EngineCounter.SNAPSHOTS_BY_LOG_SIZE;
             case RATIO -> EngineCounter.SNAPSHOTS_BY_RATIO;
             case TIME -> EngineCounter.SNAPSHOTS_BY_INTERVAL;
             case LOG_FULL -> EngineCounter.SNAPSHOTS_BY_LOG_FULL;
@@ -44,6 +44,7 @@ final class StorageMetrics {
             case IDLE -> EngineCounter.SNAPSHOTS_BY_IDLE;
             case SPACE -> EngineCounter.SNAPSHOTS_BY_SPACE;
             case RETRY -> EngineCounter.SNAPSHOTS_BY_RETRY;
+            case TERMS -> EngineCounter.SNAPSHOTS_BY_TERMS;
         };
     }
 

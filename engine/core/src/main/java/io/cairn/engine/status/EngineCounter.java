@@ -215,7 +215,7 @@ public enum EngineCounter {
     /** Why the newest snapshot was taken; 0 if none was taken since the start. */
     SNAPSHOT_REASON(1170, Kind.GAUGE, Unit.NONE,
         "Reason of the last snapshot: 0 none, 1 entries, 2 log size, 3 ratio, 4 interval, 5 log full, 6 request, 7 cache, 8 replay, 9 idle, "
-            + "10 space, 11 retry."),
+            + "10 space, 11 retry, 12 terms."),
     /** The subset of {@link #SNAPSHOTS} triggered by {@code snapshot.trigger.entries}. */
     SNAPSHOTS_BY_ENTRIES(1171, Kind.COUNTER, Unit.NONE, "Snapshots taken because snapshot.trigger.entries was reached."),
     /** The subset of {@link #SNAPSHOTS} triggered by {@code snapshot.trigger.bytes}. */
@@ -270,7 +270,9 @@ public enum EngineCounter {
     WRITE_STALL_BY_SPACE(1214, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because the volume was short of space."),
 
     /** 1 while the certificate files need repair. The event log has the reason. */
-    TLS_CERTIFICATE_PROBLEM(1141, Kind.GAUGE, Unit.NONE, "1 while the certificate files are unusable, or peers will refuse the certificate.");
+    TLS_CERTIFICATE_PROBLEM(1141, Kind.GAUGE, Unit.NONE, "1 while the certificate files are unusable, or peers will refuse the certificate."),
+    /** The subset of {@link #SNAPSHOTS} taken to delete log segments that many starts or elections have left nearly empty. */
+    SNAPSHOTS_BY_TERMS(1182, Kind.COUNTER, Unit.NONE, "Snapshots taken because many starts or elections had left a log segment nearly empty.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

@@ -41,7 +41,7 @@ final class SpaceInvariant {
     }
 
     void check(final StorageEngine engine, final SimulatedStorageIo disk) {
-        if ( EngineAccess.isReceivingSnapshot(engine)) {
+        if (EngineAccess.isReceivingSnapshot(engine)) {
             // The leader's snapshot takes its room beside the member's own.
             suspend();
             return;
@@ -57,7 +57,8 @@ final class SpaceInvariant {
             throw new AssertionError("member " + id + " has used its reserve: " + freeBytes + " bytes are free and " + expendableBytes(disk) +
                 " expendable, the next snapshot needs " + snapshotBytes + " and cleaning " + stepBytes);
         }
-        wasUpheld = isUpheld;
+        // Entries that are not applied yet may have been logged while the invariant was false.
+        wasUpheld = isUpheld && (wasUpheld || engine.appliedIndex() == engine.appendedIndex());
     }
 
     private void measureChain(final SnapshotStore store, final SimulatedStorageIo disk) {

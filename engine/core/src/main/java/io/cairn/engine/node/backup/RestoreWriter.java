@@ -8,7 +8,6 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotSplit;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.DirectoryLock;
@@ -83,12 +82,7 @@ public final class RestoreWriter {
 
     private void writeSnapshot(final String name) {
         io.createDirectories(snapshots);
-        final SnapshotSplit split = new SnapshotSplit(options.io(), options.directory(), name, io, snapshots);
-        if (split.isNeeded()) {
-            split.run(options.throttle(), options.progress());
-        } else {
-            new SnapshotCopy(options.io(), options.directory(), io, snapshots).throttle(options.throttle()).progress(options.progress()).run(name);
-        }
+        new SnapshotCopy(options.io(), options.directory(), io, snapshots).throttle(options.throttle()).progress(options.progress()).restore(name);
     }
 
     private boolean isDefaultPlace(final Path place) {

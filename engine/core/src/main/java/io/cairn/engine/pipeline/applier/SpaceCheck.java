@@ -10,7 +10,6 @@ import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
-import io.cairn.fsm.page.TreeCensus;
 import io.cairn.snapshot.PageCache;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -147,7 +146,7 @@ final class SpaceCheck {
 
     private void count() {
         if (!ledger.isCensusCurrent) {
-            ledger.census = TreeCensus.of(tables);
+            ledger.census = tables.census();
             ledger.isCensusCurrent = true;
         }
     }

@@ -1,9 +1,9 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.storage.NodeState;
-import io.cairn.fsm.DirtyPageBound;
 import io.cairn.fsm.KeyValueStateMachine;
-import io.cairn.fsm.page.TreeCensus;
+import io.cairn.fsm.census.TreeCensus;
+import io.cairn.fsm.space.DirtyPageBound;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;

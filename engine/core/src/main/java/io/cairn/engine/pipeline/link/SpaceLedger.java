@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.fsm.page.TreeCensus;
+import io.cairn.fsm.census.TreeCensus;
 
 /**
  * The account of disk space that the Snapshotter, the Sequencer and the Applier share. It upholds one invariant: the free space covers the next

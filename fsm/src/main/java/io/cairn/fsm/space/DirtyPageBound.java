@@ -1,12 +1,18 @@
-package io.cairn.fsm;
+package io.cairn.fsm.space;
 
+import io.cairn.fsm.CommandReader;
+import io.cairn.fsm.KeyValueStateMachine;
+import io.cairn.fsm.Limits;
+import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.StoredValue;
+import io.cairn.fsm.census.BatchCensus;
+import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
 import io.cairn.fsm.page.PageDescriptor;
-import io.cairn.fsm.page.TreeCensus;
 import org.agrona.DirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
@@ -17,8 +23,6 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>A delete changes one leaf: if that leaf merges or becomes empty, a neighbour changes in its place. A put changes at most two, by a shift or a
  * split. Either may repack one shared overflow page, remove one row of the expiry index, and change two paths of branches.
- *
- * @hidden
  */
 public final class DirtyPageBound {
     /** The session table's rows that a command changes: its session, its reply, its deadline and the acknowledged replies. */
@@ -29,6 +33,7 @@ public final class DirtyPageBound {
     private static final int NEW_PAGES_MIN = 2;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
+    private final BatchCensus batch = new BatchCensus();
     private final int pageSize;
     private final int inlineLengthMax;
     private TreeCensus census = TreeCensus.UNKNOWN;
@@ -61,7 +66,8 @@ public final class DirtyPageBound {
             return changed(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
         }
         if (templateId == BatchDecoder.TEMPLATE_ID && reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) >= 0) {
-            return batch(reader.batch());
+            reader.countBatch(inlineLengthMax, batch);
+            return batch();
         }
         // The second put is the row of the expiry index.
         return changed(0, 2, 1) + newPages(length, length > inlineLengthMax ? 1 : 0);
@@ -83,28 +89,10 @@ public final class DirtyPageBound {
         return changed(keys + Limits.SESSION_EXPIRIES_PER_ENTRY_MAX, 0, keys);
     }
 
-    private long batch(final BatchReader batch) {
-        long deletes = 0;
-        long puts = 0;
-        long expiryRows = 0;
-        long bytes = 0;
-        long largeRows = 0;
-        batch.firstOperation();
-        for (int i = 0; i < batch.operations(); i++) {
-            batch.nextOperation();
-            final boolean isRange = batch.kind() == BatchReader.DELETE_RANGE;
-            expiryRows += isRange ? EXPIRY_ROWS_PER_RANGE : 1;
-            if (isRange || batch.kind() == BatchReader.DELETE) {
-                deletes += isRange ? KEYS_PER_RANGE : 1;
-            } else {
-                final int rows = batch.kind() == BatchReader.PUT && batch.number() > 0 ? 2 : 1;
-                final int rowBytes = batch.key().length() + batch.value().length();
-                puts += rows;
-                bytes += rowBytes + (rows - 1) * batch.key().length();
-                largeRows += rowBytes > inlineLengthMax ? rows : 0;
-            }
-        }
-        return changed(deletes, puts, expiryRows) + (puts == 0 ? 0 : newPages(bytes, largeRows));
+    private long batch() {
+        final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes;
+        final long expiryRows = batch.operations - batch.rangeDeletes + EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes;
+        return changed(deletes, batch.rows, expiryRows) + (batch.rows == 0 ? 0 : newPages(batch.rowBytes, batch.largeRows));
     }
 
     /** Returns the existing pages that the operations can change, and the pages that splitting those can add. */
