@@ -383,7 +383,7 @@ public final class SnapshotReceiver implements AutoCloseable {
         return 1;
     }
 
-    /** Ends the transfer even if the sender stays unreachable, because it may be gone for good. If it is not, it repeats its offer and is answered. */
+    /** Ends the transfer even if the sender stays unreachable, because it may be gone for good. Otherwise it repeats its offer and is answered. */
     private int done(final long nowNs) {
         if (!answer(offer, TransferMessage.DONE) && nowNs - heardNs <= settings.silenceNs()) {
             return 0;
