@@ -303,6 +303,11 @@ public final class SnapshotUpkeep {
         return heldSpace.isFreeing();
     }
 
+    /** Returns true if a lease keeps a snapshot that the newest one does not need. */
+    public boolean hasOutdatedLease() {
+        return !shelf.leased.isEmpty() && !shelf.catalog.namesDownFrom(shelf.catalog.newest()).containsAll(shelf.leased);
+    }
+
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
     boolean isRemoved(final String name) {
         return shelf.catalog.get(name) == null && !isWriting(name) && !shelf.isKnownDamaged(name);

@@ -110,6 +110,8 @@ public final class Measurements {
     public boolean lacksFallback;
     /** True if recently deleted files may still be occupying disk space. */
     public boolean isFreeing;
+    /** True while a view or a transfer keeps files on disk that cleaning has emptied, so that further cleaning would only take space. */
+    public boolean hasUnfreedFiles;
     /** True if the fallback must not be dropped right now, for example because the newest snapshot cannot be verified. */
     public boolean isFallbackNeeded;
     /** The outcome of earlier plans: whether the fallback is currently dropped, and whether the volume counts as short of space, or as full. */

@@ -83,11 +83,11 @@ public final class Planner {
         final boolean isAwaited = !neverFits && !fitsGrant(now, plan) || now.entryBytes > plan.applyGrantBytes;
         plan.isShortOfSpace = isAwaited || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
         plan.isHeldByViews = plan.isShortOfSpace && now.heldBytes >= Math.max(margin / 8, now.deadBytes / 2);
-        plan.cleaningBytesMax = plan.isHeldByViews ? 0 : plan.cleaningBytesMax;
+        final boolean isLow = headroom < tighterMargin / 4;
+        plan.cleaningBytesMax = plan.isHeldByViews || isLow && now.hasUnfreedFiles ? 0 : plan.cleaningBytesMax;
         chooseAction(limits, now, tighterMargin, isAwaited, plan);
 
         final boolean isReclaiming = isReclaiming(now, plan);
-        final boolean isLow = headroom < tighterMargin / 4;
         plan.isFull = isAtCapacity || isLow && (now.isFull || !isReclaiming);
         plan.isExhausted = isLow || now.isLogFull || isAwaited && !isReclaiming;
         if (plan.isExhausted && !isReclaiming) {

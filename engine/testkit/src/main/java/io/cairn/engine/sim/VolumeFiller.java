@@ -6,6 +6,7 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
@@ -311,7 +312,7 @@ final class VolumeFiller implements ReplyHandler {
         if (phase == Phase.LOADING && rows.acknowledgedBytes() >= loadedBytes) {
             rowsToWrite = load.updateBatches() * load.rowsPerBatch();
             enter(Phase.UPDATING);
-        } else if (phase == Phase.UPDATING && rowsToWrite <= 0) {
+        } else if (phase == Phase.UPDATING && rowsToWrite <= 0 || isFullInOldFormat()) {
             enter(Phase.FILLING);
         } else if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= REFUSED_NS) {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
@@ -328,6 +329,12 @@ final class VolumeFiller implements ReplyHandler {
             disconnect();
             enter(Phase.DONE, Coverage.Event.WRITABLE_AFTER_DELETES);
         }
+    }
+
+    /** A cluster that lost a member before it could raise its feature level neither compresses nor cleans, so the loaded share may not fit. */
+    private boolean isFullInOldFormat() {
+        return phase == Phase.LOADING && answeredNs - refusedSinceNs >= REFUSED_NS &&
+            EngineAccess.control(engine).status().configuration().featureLevel() < FeatureLevel.COMPRESSED_SNAPSHOTS;
     }
 
     private void enter(final Phase next, final Coverage.Event event) {

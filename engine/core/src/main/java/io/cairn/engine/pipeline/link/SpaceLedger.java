@@ -27,6 +27,8 @@ public final class SpaceLedger {
     public volatile long deleteLimit;
     public volatile long applyLimit;
 
+    /** Counts the plans that were made while a command waited, which shows that the Snapshotter does not hang. Writer: Snapshotter. */
+    public volatile long answerCount;
     /** A delete of up to this cost is accepted on a full volume. Writer: Snapshotter. */
     public volatile long deleteReserveBytes;
 

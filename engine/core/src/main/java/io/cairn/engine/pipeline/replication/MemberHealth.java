@@ -29,6 +29,8 @@ public final class MemberHealth {
     private static final int STALL_TIMEOUTS = 4;
     private static final long STALL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long STALL_MAX_NS = TimeUnit.SECONDS.toNanos(3);
+    /** One step of the Snapshotter can verify a whole snapshot, so it may take this many times the stall limit. */
+    private static final int STALLS_PER_SNAPSHOTTER_STEP = 5;
     /** How long the Applier counts as throttled after its last pause for lack of disk space. */
     private static final long SLOWED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -47,6 +49,7 @@ public final class MemberHealth {
     private final Stall requests;
     private final Stall segments;
     private final Stall reads;
+    private final Stall grants;
     private final Stall change;
     private final Lag applying;
     private final Lag following;
@@ -84,6 +87,7 @@ public final class MemberHealth {
         requests = new Stall(stallNs);
         segments = new Stall(stallNs);
         reads = new Stall(stallNs);
+        grants = new Stall(STALLS_PER_SNAPSHOTTER_STEP * stallNs);
         change = new Stall(stallNs);
         readWaitedNs = member.startNs - stallNs;
         slowedUntilNs = member.startNs;
@@ -158,7 +162,8 @@ public final class MemberHealth {
         final boolean areSyncsStalled = syncs.update(isSyncDue, durable, nowNs);
         final boolean areRequestsStalled = requests.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
         final boolean areReadsStalled = reads.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
-        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled;
+        final boolean areGrantsStalled = grants.update(positions.space.command.bytes() > 0, positions.space.answerCount, nowNs);
+        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled || areGrantsStalled;
     }
 
     /**

@@ -309,6 +309,9 @@ public final class SnapshotterAgent implements Agent {
         schedule.applyLimits(nowNs, compaction);
         if (transfers != null) {
             transfers.limitIncrements(plan.temporaryBytesMax);
+            if (plan.isExhausted && now.hasUnfreedFiles && store.upkeep().hasOutdatedLease()) {
+                transfers.abortSnapshots("this member needs the disk space of the snapshot, and will send a newer one");
+            }
         }
         if (plan.isUnthrottled) {
             pause.reset();

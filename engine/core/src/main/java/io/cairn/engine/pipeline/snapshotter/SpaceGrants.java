@@ -41,6 +41,9 @@ final class SpaceGrants {
         ledger.applyLimit = chargedBytes + plan.applyGrantBytes;
         ledger.deleteLimit = chargedBytes + plan.deleteGrantBytes;
         ledger.growthLimit = chargedBytes + plan.growthGrantBytes;
+        if (now.commandBytes > 0) {
+            ledger.answerCount++;
+        }
         if (plan.refusesCommand) {
             ledger.command.refuse(commandNumber);
         }

@@ -161,8 +161,14 @@ final class Transfers implements TransferOutlet {
         final int work = increments.doWork(nowNs);
         final int peer = increments.peer();
         final TransferSource source = increments.takeReady();
-        if (source != null) {
+        if (source == null) {
+            return work;
+        }
+        if (sending < SENDERS_MAX && senders[peer] == null) {
             begin(peer, source, false);
+        } else {
+            // Other transfers have begun meanwhile. If the peer still needs a snapshot after them, another is prepared.
+            source.close();
         }
         return work;
     }
@@ -341,6 +347,15 @@ final class Transfers implements TransferOutlet {
             if (nowNs - usedNs[peer] > CONNECTION_KEPT_NS) {
                 channel.release(peer);
                 used &= ~(1L << peer);
+            }
+        }
+    }
+
+    /** Aborts the transfers that read stored snapshots, which releases their leases. */
+    void abortSnapshots(final String reason) {
+        for (final SnapshotSender sender : senders) {
+            if (sender != null && !sender.isIncrement()) {
+                sender.abort(reason);
             }
         }
     }

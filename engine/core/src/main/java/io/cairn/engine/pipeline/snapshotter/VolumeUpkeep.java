@@ -115,7 +115,10 @@ final class VolumeUpkeep {
         now.logBytesMin = log.diskBytesMin();
         now.hasUnapplied = positions.applied.get() < positions.appended.get();
         final boolean isFreeingHeld = measureHeld(nowNs, now);
-        now.isFreeing = isFreeingHeld || isFreeing(nowNs, now) || isWaitingForFollowers();
+        final boolean isLeased = last.isShortOfSpace && upkeep.hasOutdatedLease();
+        now.hasUnfreedFiles = isFreeingHeld || isLeased;
+        // An exhausted volume aborts the transfers that hold such a lease.
+        now.isFreeing = isFreeingHeld || isLeased && isExhausted || isFreeing(nowNs, now) || isWaitingForFollowers();
         final long index = positions.appended.get();
         final boolean isActive = index != sampledIndex || now.isWriting || upkeep.isRewriting() || now.isFreeing || now.isLogFull;
         final long intervalNs = isTight && isActive ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS;
