@@ -305,7 +305,10 @@ public final class SnapshotUpkeep {
 
     /** Returns true if a lease keeps a snapshot that the newest one does not need. */
     public boolean hasOutdatedLease() {
-        return !shelf.leased.isEmpty() && !shelf.catalog.namesDownFrom(shelf.catalog.newest()).containsAll(shelf.leased);
+        if (shelf.leased.isEmpty() || shelf.catalog.newest() == null) {
+            return false;
+        }
+        return !shelf.catalog.chain(shelf.catalog.newest()).stream().map(SnapshotManifest::name).toList().containsAll(shelf.leased);
     }
 
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
