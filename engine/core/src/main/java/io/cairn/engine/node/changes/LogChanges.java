@@ -81,6 +81,10 @@ public final class LogChanges implements Changes {
                 return count == 0 && cursor.isCompacted() ? COMPACTED : count;
             }
             final boolean isCommand = cursor.type() == RecordDescriptor.COMMAND;
+            if (!isCommand) {
+                // Damage to its type would otherwise make a command vanish from the stream.
+                verify();
+            }
             if (isForEffects && (isCommand || taker.wantsDetails())) {
                 if (!outcomes.moveTo(nextIndex)) {
                     return count == 0 ? COMPACTED : count;
@@ -135,11 +139,15 @@ public final class LogChanges implements Changes {
         taker.take(cursor.index(), cursor.term(), cursor.timestampMs(), command.buffer(), command.offset(), command.length());
     }
 
-    private void readCommand() {
+    private void verify() {
         if (!cursor.verifyRecord()) {
             throw new EngineException(
                 cursor.location() + ": the payload of entry " + cursor.index() + " does not match its checksum; run 'cairn wal verify'");
         }
+    }
+
+    private void readCommand() {
+        verify();
         final int header = EntryDescriptor.commandOffset(cursor.flags());
         sessionId = header == 0 ? 0 : EntryDescriptor.sessionId(cursor.buffer(), cursor.payloadOffset());
         serial = header == 0 ? 0 : EntryDescriptor.serial(cursor.buffer(), cursor.payloadOffset());
