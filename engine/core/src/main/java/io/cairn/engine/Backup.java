@@ -215,7 +215,8 @@ public final class Backup {
         final long offsetMs = BackupSource.offsetMs(logTimeMs.orElse(ClockFile.UNKNOWN), askedMs, nowMs());
         member.take(pause);
         final LogSource log = logTimeMs.isPresent() ? member::readLog : LogSource.NONE;
-        return write(new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, isStaleAllowed ? 0 : startMs, offsetMs));
+        return write(new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, isStaleAllowed ? 0 : startMs, offsetMs), null,
+            this::nowMs);
     }
 
     /**
@@ -261,7 +262,7 @@ public final class Backup {
         }
         try (SegmentLogSource log = node.openLog()) {
             taken.join();
-            return write(new BackupSource(settings.storageIo(), snapshots, log, null, index, currentAtMs, offsetMs), budget);
+            return write(new BackupSource(settings.storageIo(), snapshots, log, null, index, currentAtMs, offsetMs), budget, wallClock);
         } catch (final CompletionException ex) {
             throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
         }
@@ -274,11 +275,11 @@ public final class Backup {
     }
 
     private SnapshotCopy.Result write(final BackupSource source) {
-        return write(source, null);
+        return write(source, null, null);
     }
 
-    private SnapshotCopy.Result write(final BackupSource source, final IoBudget budget) {
-        final BackupWriter.Outcome outcome = new BackupWriter(options(budget), source).run();
+    private SnapshotCopy.Result write(final BackupSource source, final IoBudget budget, final EpochClock wallClock) {
+        final BackupWriter.Outcome outcome = new BackupWriter(options(budget), source).wallClock(wallClock).run();
         final List<Gap> gaps = outcome.gaps().stream().map(gap -> new Gap(gap.firstIndex(), gap.lastIndex())).toList();
         report = new Report(outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.isCurrent(), gaps, outcome.warnings());
         return outcome.copy();

@@ -29,6 +29,11 @@ public record BackupSource(
         return logTimeMs == ClockFile.UNKNOWN ? logTimeMs : logTimeMs - Math.max(askedMs, Math.min(logTimeMs, answeredMs));
     }
 
+    /** Returns {@code leastMs} if it exceeds the offset by more than the measurement error, and otherwise the offset. */
+    static long raised(final long offsetMs, final long leastMs) {
+        return leastMs >= offsetMs + OFFSET_MIN_MS ? leastMs : offsetMs;
+    }
+
     /** Returns the clock offset to record in the backup, or {@code previousMs} if the source's offset is unknown. */
     long clockOffsetMsOr(final long previousMs) {
         return clockOffsetMs == ClockFile.UNKNOWN ? previousMs : Math.abs(clockOffsetMs) < OFFSET_MIN_MS ? 0 : clockOffsetMs;

@@ -12,6 +12,7 @@ import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -48,6 +49,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private BackupInfo previous;
     private boolean isTailSkipped;
     private boolean wasDamaged;
+    private EpochClock wallClock;
 
     /** Prepares a backup. No file is touched until {@link #run}. */
     public BackupWriter(final BackupOptions options, final BackupSource source) {
@@ -55,6 +57,12 @@ public final class BackupWriter implements SnapshotCopy.Target {
         this.source = source;
         io = options.io();
         dir = options.directory();
+    }
+
+    /** Sets the wall clock against which the last copied entry bounds the clock offset, if the source does not know it. */
+    public BackupWriter wallClock(final EpochClock value) {
+        wallClock = value;
+        return this;
     }
 
     /** Runs the backup, and returns once all copied files are durable. */
@@ -249,7 +257,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
         final BackupCatalog after = options.catalog();
         final LogPoint end = after.end();
         final long currentAtMs = isTailSkipped ? 0 : source.currentAtMs();
-        final long offsetMs = source.clockOffsetMsOr(previous.clockOffsetMs());
+        // Log time has reached the last entry, so an older offset that puts it further back is outdated.
+        final long leastMs = wallClock == null ? Long.MIN_VALUE : end.timestampMs() - wallClock.time();
+        final long offsetMs = source.clockOffsetMsOr(BackupSource.raised(previous.clockOffsetMs(), leastMs));
         new BackupInfo(previous.historyId(), previous.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs).write(io, dir);
         if (options.retain() > 0) {
             deleteUnneededLog(after);
