@@ -34,6 +34,8 @@ final class LogTimeJudge {
     /** The term of each member's last log entry. */
     private final long[] seenTerm;
     private long seenLocalWrites;
+    /** Entries up to this index may be local writes that were published in a later step than they were appended. */
+    private long localIndexMax;
     private long term;
     private double ownOffsetMs;
     private double ownStartMs;
@@ -77,7 +79,11 @@ final class LogTimeJudge {
         final long localWrites = EngineAccess.localWriteCount(engine);
         if (localWrites != seenLocalWrites) {
             // A store's caller appends between the member's steps, so the newest entry may be older than this step.
+            localIndexMax = Math.max(localIndexMax, WriteAheadLog.index(heard)) + localWrites - seenLocalWrites;
             seenLocalWrites = localWrites;
+            return;
+        }
+        if (log.lastIndex() <= localIndexMax) {
             return;
         }
         final MemberStatus status = EngineAccess.control(engine).status();
@@ -100,6 +106,7 @@ final class LogTimeJudge {
     /** Skips the entries that a single node logged during startup, because the times at which they were appended are unknown. */
     void onStartedAlone(final SimulatedMember member) {
         seenLocalWrites = 0;
+        localIndexMax = 0;
         seen[member.id()] = EngineAccess.log(member.engine()).appendedPosition();
     }
 
