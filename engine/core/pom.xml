@@ -74,6 +74,31 @@
   <build>
     <plugins>
       <plugin>
+        <!-- Records the commit for Build. Without git or a repository it stays empty. git-commit-id-maven-plugin is wrong in a linked work tree. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>record-build</id>
+            <phase>generate-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <exec executable="git" dir="${project.basedir}/../.." failifexecutionfails="false" outputproperty="commit"
+                      errorproperty="ignored.error" resultproperty="ignored.result">
+                  <arg line="--git-dir=.git describe --always --abbrev=8 --exclude=* --dirty=-modified"/>
+                </exec>
+                <property name="commit" value=""/>
+                <echo file="${project.build.outputDirectory}/io/cairn/engine/build/build.properties"
+                      message="version=${project.version}&#10;commit=${commit}&#10;"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

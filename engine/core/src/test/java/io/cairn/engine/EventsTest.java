@@ -36,6 +36,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Timeout(240)
 final class EventsTest {
     private static final long PATIENCE_S = 60;
+    private static final String STARTING = "INFO node starting Cairn \\S+ \\(commit \\S+, feature level \\d+\\)";
     private static final String AMOUNT = "\\d+ (bytes|KiB|MiB) in \\d+[.\\d]* m?s";
     private static final String REQUESTED = " \\(0 bytes copied from older files, compression \\d+\\.\\d\\), because it was requested";
 
@@ -78,6 +79,7 @@ final class EventsTest {
             bringBack(snapshots);
         }
         assertLines(CollectedEvents.lines(""),
+            STARTING,
             "INFO recovery created a new data directory: " + data,
             "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT + REQUESTED,
             "WARN snapshot .*snapshots.*; the log is kept, and the snapshot is tried again",
@@ -86,6 +88,7 @@ final class EventsTest {
         CollectedEvents.clear();
         StorageEngine.launch(context()).close();
         assertLines(CollectedEvents.lines(""),
+            STARTING,
             "INFO recovery restored " + data + " in [^:]*: a snapshot up to entry \\d+, entries 1 to \\d+ in the log",
             "INFO recovery applied entries \\d+ to \\d+ of the log in .*",
             "INFO node shut down cleanly; the log ends with entry \\d+");
@@ -113,6 +116,7 @@ final class EventsTest {
         }
         engine.close();
         assertLines(CollectedEvents.lines(""),
+            STARTING,
             "INFO recovery created a new data directory: .*",
             "ERROR node stopped on a fatal error; fix the cause and restart: .*poison.*");
     }
@@ -140,7 +144,7 @@ final class EventsTest {
         assertEquals(List.of(), CollectedEvents.lines(""));
         mayGoOn.countDown();
         await(() -> CollectedEvents.lines("shut down cleanly").size() == 1);
-        assertEquals(3, CollectedEvents.lines("").size());
+        assertEquals(4, CollectedEvents.lines("").size());
     }
 
     @Test
@@ -152,6 +156,7 @@ final class EventsTest {
             await(() -> engine.doWork() >= 0 && taken.isDone());
         }
         assertLines(CollectedEvents.lines(""),
+            STARTING,
             "INFO recovery created a new data directory: .*",
             "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT + REQUESTED,
             "INFO node shut down cleanly; the log ends with entry \\d+");
@@ -215,7 +220,7 @@ final class EventsTest {
         assertEquals(CollectedEvents.lines("member "), CollectedEvents.lines(""), "each names its member");
         for (int id = 0; id < 4; id++) {
             final List<String> lines = CollectedEvents.lines("member " + id + ": ");
-            assertTrue(lines.get(0).startsWith("INFO recovery member " + id + ": created a new data directory"), lines::toString);
+            assertTrue(lines.get(1).startsWith("INFO recovery member " + id + ": created a new data directory"), lines::toString);
             assertTrue(lines.get(lines.size() - 1).startsWith("INFO node member " + id + ": shut down cleanly"), lines::toString);
         }
     }

@@ -1,5 +1,6 @@
 package io.cairn.bench.cli;
 
+import io.cairn.engine.build.Build;
 import io.cairn.engine.config.Profile;
 import io.cairn.engine.sim.SimulateCommand;
 import picocli.CommandLine;
@@ -82,12 +83,10 @@ public final class CommandLines {
     static final class MissingRun extends MissingPeers {
     }
 
-    /** Reads the version from the jar's manifest. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {
-            final String version = CommandLines.class.getPackage().getImplementationVersion();
-            return new String[] {"cairn-bench " + (version == null ? "(development build)" : version)};
+            return new String[] {"cairn-bench " + Build.CURRENT};
         }
     }
 

@@ -1,14 +1,14 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.build.Build;
 import picocli.CommandLine.IVersionProvider;
 
-/** Provides the output of {@code --version}, reading Cairn's version from the jar's manifest. */
+/** Provides the output of {@code --version}. */
 final class CairnVersion implements IVersionProvider {
     @Override
     public String[] getVersion() {
-        final String version = CairnVersion.class.getPackage().getImplementationVersion();
         return new String[] {
-            "cairn " + (version == null ? "(not packaged)" : version),
+            "cairn " + Build.CURRENT,
             "Java " + Runtime.version()
         };
     }

@@ -39,7 +39,8 @@ final class ClusterReport {
                 put(json, member.status(), digests.get(member.id()));
             }
             json.put("machine", member.properties().get(AdminReply.MACHINE)).put("machineVersion", number(member, AdminReply.MACHINE_VERSION))
-                .put("machineVersionSupported", number(member, AdminReply.MACHINE_VERSION_SUPPORTED)).endObject();
+                .put("machineVersionSupported", number(member, AdminReply.MACHINE_VERSION_SUPPORTED))
+                .put("build", member.properties().get(AdminReply.BUILD)).endObject();
         }
         json.endArray().object("differingSettings");
         differingSettings(view).forEach((name, values) -> {
@@ -174,13 +175,29 @@ final class ClusterReport {
             Membership.text(membership.outgoing()) + " have stored it\n" : "";
     }
 
+    /** Formats the feature level in effect, and one line for each program that members run. */
+    private static String builds(final ClusterConsole.View view) {
+        final Map<String, List<Integer>> members = new LinkedHashMap<>();
+        for (final ClusterConsole.Found member : view.members()) {
+            if (member.status() != null) {
+                final String build = member.properties().getOrDefault(AdminReply.BUILD, "of an older release");
+                members.computeIfAbsent(build, any -> new ArrayList<>()).add(member.id());
+            }
+        }
+        final StringJoiner lines = new StringJoiner("\n", "", "\n");
+        lines.add("feature level in effect: " + view.configuration().featureLevel());
+        members.forEach((build, ids) -> lines.add("Cairn " + build + " runs on " + ids));
+        return lines.toString();
+    }
+
     private static String remarks(final ClusterConsole.View view) {
         final StringBuilder text = new StringBuilder();
         final ClusterConfiguration configuration = view.configuration();
         if (configuration != null) {
             final Membership membership = configuration.membership();
             text.append("cluster ").append(configuration.clusterId() == 0 ? "not founded" : Long.toHexString(configuration.clusterId()))
-                .append(": ").append(membership).append('\n').append(pendingChange(membership));
+                .append(": ").append(membership).append('\n').append(pendingChange(membership))
+                .append(builds(view));
         }
         differingSettings(view).forEach((name, values) -> text.append(difference(name, values)));
         for (final ClusterConsole.Found member : view.members()) {

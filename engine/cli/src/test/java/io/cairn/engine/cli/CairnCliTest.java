@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.build.Build;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -72,7 +73,7 @@ class CairnCliTest {
 
     @Test
     void shouldPrintTheVersion() {
-        assertTrue(CliRun.success("--version").out.startsWith("cairn "));
+        assertTrue(CliRun.success("--version").out.startsWith("cairn " + Build.CURRENT));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.Members;
+import io.cairn.engine.build.Build;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,7 +57,8 @@ final class NodeEventsTest {
             assertEquals(List.of(), process.readAll());
             final List<String> lines = process.errors().lines().toList();
             assertEquals(List.of(), lines.stream().filter(line -> !LINE.matcher(line).matches()).toList());
-            assertTrue(lines.get(0).contains(" INFO io.cairn.recovery - member 0: created a new data directory: "), process.errors());
+            assertTrue(lines.get(0).endsWith(" INFO io.cairn.node - member 0: starting Cairn " + Build.CURRENT), process.errors());
+            assertTrue(lines.get(1).contains(" INFO io.cairn.recovery - member 0: created a new data directory: "), process.errors());
             assertTrue(lines.get(lines.size() - 1).contains(" INFO io.cairn.node - member 0: shut down cleanly"), process.errors());
         }
     }

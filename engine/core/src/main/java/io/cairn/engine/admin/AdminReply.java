@@ -22,6 +22,8 @@ public record AdminReply(int code, MemberStatus status, long index, long digest,
     public static final String MACHINE_VERSION_SUPPORTED = "machine.version.supported";
     /** Property: the size of the state's live pages, in bytes. */
     public static final String STATE_BYTES = "state.bytes";
+    /** Property: the version, commit and highest feature level of the member's program, as text. */
+    public static final String BUILD = "build";
     /** The prefix of properties that report configuration settings. */
     public static final String SETTING = "setting.";
 

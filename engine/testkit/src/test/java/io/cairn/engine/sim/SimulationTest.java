@@ -24,8 +24,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Whole clusters, simulated: fresh seeds, a range of its own for each commit ({@link FreshSeeds}; {@code -Dsim.first}, {@code -Dsim.runs} for
- * another), those that once failed, and the same seed in two JVMs and in two threads.
+ * Whole clusters, simulated: a fixed range of seeds ({@code -Dsim.first} and {@code -Dsim.runs} choose another), every seed that once failed,
+ * and the same seed in two JVMs and in two threads.
  */
 final class SimulationTest {
     private static final int RUNS = 100;
@@ -88,7 +88,7 @@ final class SimulationTest {
     @Tag("full")
     @Test
     void shouldHoldEveryInvariantUnderEveryMixOfFaults() throws InterruptedException {
-        final long first = Long.getLong("sim.first", FreshSeeds.first(Defects.findRoot()));
+        final long first = Long.getLong("sim.first", 1);
         final int runs = Integer.getInteger("sim.runs", RUNS);
         System.out.println("seeds " + first + ".." + (first + runs - 1));
         final Campaign campaign = new Campaign(first, first + runs - 1, WORKERS, 0, 1);

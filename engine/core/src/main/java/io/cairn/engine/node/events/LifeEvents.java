@@ -1,5 +1,6 @@
 package io.cairn.engine.node.events;
 
+import io.cairn.engine.build.Build;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.wal.RecoveryReport;
 import io.cairn.wal.io.Fallbacks;
@@ -18,8 +19,9 @@ public final class LifeEvents {
         this.log = log;
     }
 
-    /** Logs the result of opening the data directory, before any log entry is replayed. */
+    /** Logs the program's version and the result of opening the data directory, before any log entry is replayed. */
     public void onOpened(final Path directory, final NodeStorage storage, final long durationNs) {
+        log.tell(EventTopic.NODE, Level.INFO, "starting Cairn " + Build.CURRENT);
         final RecoveryReport report = storage.log().recovery();
         if (report.isFormatted()) {
             log.tell(EventTopic.RECOVERY, Level.INFO, "created a new data directory: " + directory);

@@ -1,6 +1,7 @@
 package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.admin.AdminReply;
+import io.cairn.engine.build.Build;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -38,6 +39,7 @@ public final class MemberProperties implements Supplier<Map<String, String>> {
     @Override
     public Map<String, String> get() {
         final Map<String, String> properties = new TreeMap<>();
+        properties.put(AdminReply.BUILD, Build.CURRENT.toString());
         properties.put(AdminReply.MACHINE, storage.machineName());
         properties.put(AdminReply.MACHINE_VERSION, Long.toString(positions.machineVersion.get()));
         properties.put(AdminReply.MACHINE_VERSION_SUPPORTED, Integer.toString(storage.state().machine().version()));

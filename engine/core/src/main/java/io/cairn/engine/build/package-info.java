@@ -1,0 +1,2 @@
+/** Identifies the running program. */
+package io.cairn.engine.build;
