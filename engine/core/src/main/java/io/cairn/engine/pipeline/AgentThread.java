@@ -23,7 +23,9 @@ final class AgentThread implements Runnable {
     private final IdleStrategy idleStrategy;
     private final EngineFailure failure;
     private final int priority;
+    /** Null until {@link #start}. */
     private volatile Thread thread;
+    /** Set by {@link #stop}, and never cleared. */
     private volatile boolean stopping;
 
     /** @param priority a {@link Thread} priority. It has an effect only if the JVM passes priorities to the OS (docs/decisions/pipeline.md). */

@@ -19,7 +19,9 @@ final class CombinerAgent implements Agent {
     private final CombinerLock combinerLock;
     private final WakeupIdleStrategy idleStrategy;
     private final IdlePark park;
+    /** True while this thread parks without spinning first, because callers have run the engine recently and none has signalled it. */
     private boolean isResting;
+    /** The duty cycles with work that this thread has run since a caller last ran the engine. */
     private int aloneCount;
 
     CombinerAgent(final Agent delegate, final CombinerLock combinerLock, final WakeupIdleStrategy idleStrategy, final IdlePark park) {
@@ -37,7 +39,8 @@ final class CombinerAgent implements Agent {
     @Override
     public int doWork() throws Exception {
         final boolean isCalled = combinerLock.isWanted();
-        // This method runs twice before each park, and a caller preempted by this thread cannot run in between. So the standby persists.
+        // This method runs twice before each park. If this thread has preempted the callers, the second call sees no activity of theirs, so the
+        // first call's decision to stand by is kept until the park.
         final boolean wasLent = combinerLock.wasLent() || park.isStandingBy();
         park.standBy(wasLent && !isCalled && idleStrategy.parks());
         aloneCount = wasLent ? 0 : aloneCount;

@@ -21,7 +21,9 @@ final class FailStopAgent implements Agent {
     private final int timedEvery;
     /** Preallocated, because the failure may be a full heap. */
     private final AgentTerminationException termination = new AgentTerminationException("the engine has failed");
+    /** The duty cycles since the last timed one; always below {@link #timedEvery}. */
     private int untimed;
+    /** The longest timed duty cycle that did work. It never decreases. */
     private long cycleMaxNs;
 
     /** @param timedEvery one in this many duty cycles is timed. Sampling spares application threads the cost of reading the clock. */

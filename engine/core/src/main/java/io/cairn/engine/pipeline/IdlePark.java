@@ -30,10 +30,15 @@ final class IdlePark implements LongSupplier {
     private final EpochClock clock;
     private final CombinerLock combinerLock;
     private final long limitMs;
+    /** The last timeout computed outside standby; at least {@link #SHORT_MS}. It grows only while the node stays idle. */
     private long parkMs = SHORT_MS;
+    /** The request counter when {@link #parkMs} was computed. */
     private long seenRequests;
+    /** Set by {@link #standBy}, and cleared when the next timeout is computed. */
     private boolean isStandingBy;
+    /** True during every park that may outlast a new timer. It is set before the check for idleness, and corrected after it. */
     private volatile boolean isLong;
+    /** The number of writes that callers had applied themselves when the last park began. */
     private volatile long seenWrites;
 
     IdlePark(final NodeSettings settings, final CommandPath path, final PipelineCounts counts, final CombinerLock combinerLock) {

@@ -158,7 +158,7 @@ public final class LocalWriter implements StoreWriter {
         } finally {
             if (!isLocked) {
                 writes.offer(write);
-                // The end sets its flag and then collects, so either it sees this write or this thread sees the flag.
+                // A stopping engine sets its flag and then collects the offered writes, so it sees this write or this thread sees the flag.
                 if (writes.hasEnded()) {
                     writes.end();
                 }

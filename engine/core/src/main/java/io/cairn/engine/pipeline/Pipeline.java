@@ -81,8 +81,11 @@ public final class Pipeline implements AutoCloseable {
     private final BlockedCallers localCallers;
     private final CombinerLock combinerLock;
     private final Shutdown shutdown;
+    /** False from the moment that {@link #close} begins. */
     private volatile boolean isOpen = true;
+    /** True once {@link #start} has succeeded. Until then no caller runs the engine through {@link #lend}. */
     private volatile boolean isStarted;
+    /** True once all agents have stopped; {@link #isOpen} is then false. It is set before the memory of the rings is freed. */
     private volatile boolean hasEnded;
 
     /**

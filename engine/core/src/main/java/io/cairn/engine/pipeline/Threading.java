@@ -51,6 +51,7 @@ final class Threading {
     private final Durability durability;
     private final LoadGauge gauge = new LoadGauge();
     private final List<AgentThread> threads = new ArrayList<>();
+    /** The first this many {@link #threads} have been started and not yet joined. */
     private int startedCount;
 
     /** @param transport the connection to the other members; null on a single node. */

@@ -75,6 +75,7 @@ public final class ApplierAgent implements Agent {
     private final RebuildHandover rebuild;
     private final WriteThrottle throttle;
     private final SpaceCheck space;
+    /** This, {@link #sessions}, {@link #tables}, {@link #memory} and {@link #views} all belong to the current state. */
     private StateMachine machine;
     private SessionTable sessions;
     private Tables tables;
@@ -103,25 +104,32 @@ public final class ApplierAgent implements Agent {
     private final Reply reply = new Reply();
     private final UnsafeBuffer body;
 
+    /** The last entry in the current state. It is committed, and decreases only when a damaged state is replaced. */
     private long applied;
-    /** The highest index ever applied and answered. It exceeds {@link #applied} only while a rebuilt state catches up. */
+    /** The highest index ever applied and answered. It never decreases, and exceeds {@link #applied} only while a rebuilt state catches up. */
     private long answered;
     /** True from the replacement of the state until it is published as having caught up. */
     private boolean isRebuilding;
+    /** The size in the log of the entries applied since startup, without those that a rebuild applies again. */
     private long appliedBytes;
+    /** The value of {@link #applied} when the current state was last frozen, or -1. */
     private long frozenIndex = -1;
+    /** The term, log time and chain checksum of the entry at {@link #applied}. While an entry is being applied, they are that entry's. */
     private long appliedTerm;
     private long timestampMs;
     private int chain;
     private final SyncerRequests syncerRequests;
     /** The encoded cluster configuration as of the applied index. Null on a new member until its configuration is known. */
     private byte[] configuration;
+    /** When the state was last frozen for a read view. */
     private long lastViewNs;
     private final MarkedDigests digests;
     private final long replayedIndex;
+    /** The time of the next expiry, as last published in {@link #positions}. */
     private long nextTimerMs = PipelinePositions.NO_TIMER;
     /** True if entries are missing between the state and the log, so that nothing can be applied until a snapshot is installed. */
     private boolean isBlocked;
+    /** False if {@link #cursor} must seek the entry after {@link #applied} before it reads on. */
     private boolean isPositioned = true;
     private long appliedCount;
 
@@ -203,7 +211,7 @@ public final class ApplierAgent implements Agent {
         }
         used.beginBatch();
         try {
-            // In memory the write buffer makes every sixteenth put pay for all. That sets a single node's tail, but is small beside a round trip.
+            // A single node whose state fits in the cache does not buffer puts, because flushing them would dominate its tail latency.
             views.bufferPuts(isMember || used.exceedsCache());
             final int work = applyUpTo(Math.min(committed, applied + APPLY_LIMIT), ownIndex);
             if (views.isBufferFull() || throttle.isPacing()) {

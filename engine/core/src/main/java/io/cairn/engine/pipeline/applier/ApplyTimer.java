@@ -14,10 +14,14 @@ final class ApplyTimer {
 
     private final NanoClock clock;
     private final PipelineCounts counts;
+    /** True if the current batch is timed, from {@link #startNs} on. */
     private boolean isTimed;
     private long startNs;
+    /** Counts small batches, to choose those that are timed. Resetting it to 0 has the next one timed. */
     private long batchCount;
+    /** The time per entry in the last small batch that was timed. */
     private long sampleNsPerEntry;
+    /** The small batches since that one. They become the weight of the next sample. */
     private long smallBatchesSinceSample;
 
     ApplyTimer(final NanoClock clock, final PipelineCounts counts) {

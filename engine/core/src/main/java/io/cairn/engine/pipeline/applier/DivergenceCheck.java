@@ -23,6 +23,7 @@ final class DivergenceCheck {
     private final EffectHash effects;
     private final DivergedMarker marker;
     private final RangeHash majority = new RangeHash();
+    /** True if the current state is checked. It changes only in {@link #use}. */
     private boolean isActive;
 
     DivergenceCheck(final NodeSettings settings, final OwnHashes hashes) {

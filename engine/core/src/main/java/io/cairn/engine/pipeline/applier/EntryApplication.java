@@ -26,11 +26,14 @@ import org.agrona.DirectBuffer;
 public final class EntryApplication {
     private final LogEntry entry = new LogEntry();
     private final Bytes sessionName = new Bytes();
+    /** With {@link #sessions} and {@link #arena}, the parts of one state; null until {@link #use}. */
     private StateMachine machine;
     private SessionTable sessions;
     private PageArena arena;
+    /** The index that the reply to the last entry reports. */
     private long replyIndex;
     private long duplicateCount;
+    /** Whether the last command took effect. Entries of other types leave it unchanged. */
     private boolean tookEffect;
 
     /** Sets the state to which later entries are applied. */

@@ -14,6 +14,7 @@ import io.cairn.fsm.StateMachine;
 final class MarkedDigests {
     private final DigestMailbox mailbox;
     private final NodeStorage storage;
+    /** True once the state machine has taken a snapshot. Only then is {@link #isInTables} valid. */
     private boolean hasSeenSnapshot;
     private boolean isInTables;
 

@@ -37,11 +37,14 @@ final class QueryServer implements ControlledMessageHandler {
     private final DivergenceCheck divergence;
     private final Reply reply;
     private final UnsafeBuffer body;
+    /** With {@link #memory}, belongs to the current state. */
     private StateMachine machine;
     private PageMemory memory;
+    /** The index and the log time of the state that answers the queries. Valid only during {@link #serve}. */
     private long applied;
     private long timestampMs;
     private long queryCount;
+    /** The queued queries, from the last one served on, that {@link #prefetch} has already examined. */
     private int seenCount;
 
     /** The reply and its body buffer are shared with the application of entries. */

@@ -28,8 +28,10 @@ final class SpaceCheck {
     private final PageCache cache;
     private final EntryCost cost;
 
+    /** With {@link #arena}, belongs to the current state. */
     private Tables tables;
     private PageArena arena;
+    /** The cost of all entries applied since startup. The {@link #ledger} has its value as of the last {@link #publish}. */
     private long chargedBytes;
 
     /** The arena's changed bytes that {@link #chargedBytes} includes. */
@@ -127,7 +129,10 @@ final class SpaceCheck {
         }
     }
 
-    /** Pages that were added since the census are dirty already, so it holds until the next snapshot makes them clean. */
+    /**
+     * Records the dirty bytes at the capture, and invalidates the census. A census may omit newer pages only while they are dirty, and the snapshot
+     * makes them clean.
+     */
     void onSnapshotCaptured() {
         ledger.capturedDirtyBytes = cache.dirtyBytes(arena);
         ledger.capturedChangedBytes = cache.changedBytes(arena);

@@ -37,22 +37,32 @@ final class WriteThrottle {
     private final Span stall = new Span(Operation.WRITE_STALL);
     /** Null while the state is rebuilt from an empty one, which no snapshot can relieve. */
     private PageCache cache;
+    /** The cache's dirty bytes when the current batch began. */
     private long dirtyBytesBefore;
+    /** The batch ends once the cache's dirty bytes or its miss count exceed these. */
     private long dirtyBytesMax;
     private long missesMax;
+    /** True if, at the last check, so little of the cache was left for dirty pages that a pause follows each batch. */
     private boolean isPacing;
+    /** True if the cache had a miss between the starts of the last two batches. */
     private boolean isMissing;
+    /** Set together with {@link #isMissing}, at {@link #missedNs}, and cleared by the first check that comes {@link #READ_NS} later. */
     private boolean hasMissedLately;
     private long missedNs;
+    /** The bytes that the last batch dirtied, and when it ended. The bytes are 0 unless it was paced. */
     private long lastBatchBytes;
     private long lastBatchNs;
+    /** The applied log bytes when the current batch began, and the value beyond which it ends. */
     private long logBytesBefore;
     private long logBytesMax;
-    /** The bytes applied in excess of the write limit's rate. */
+    /** The bytes applied in excess of the write limit's rate, as of {@link #paidAtNs}. Never negative. */
     private double debtBytes;
     private long paidAtNs;
+    /** When the last batch under the write limit began. The debt is dropped {@link #PAUSE_MAX_NS} later, which bounds a pause. */
     private long appliedAtNs;
+    /** True if the applied log bytes were beyond the start of the write limit at the last check. */
     private boolean isLimited;
+    /** True if the last {@link #tryBeginBatch} refused. The stall time up to {@link #stalledAtNs} has then been published. */
     private boolean isStalled;
     private long stalledAtNs;
 

@@ -24,15 +24,20 @@ public final class ClockKeeper {
     private static final int TRIES = 5;
 
     private final SyncerRequests requests;
+    /** The offset that was last stored, or UNKNOWN if there is none or it has been discarded. */
     private long keptMs;
     /** True once the offset is stored, or storing it has been given up. */
     private boolean isSettled;
     /** True while an obsolete offset may still be on disk. */
     private boolean isForgetting;
+    /** True from submitting a write of {@link #askedMs} until its result is collected. At most one write is pending. */
     private boolean isAsked;
+    /** True if the last write failed, which is exactly when {@link #failures} is not 0. */
     private boolean isFailed;
+    /** The number of consecutive failed writes. */
     private int failures;
     private long askedMs;
+    /** After a failed write, {@link #onTime} does not retry before this time. */
     private long notBeforeNs;
 
     /** @param keptMs the stored offset (log time minus wall-clock time), or {@link ClockFile#UNKNOWN}. */

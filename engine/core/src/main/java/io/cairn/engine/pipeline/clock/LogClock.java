@@ -32,14 +32,17 @@ public final class LogClock {
 
     private final long keptOffsetMs;
     private final boolean isWallTrusted;
+    /** The current log time. It goes back only when {@link #onEntry} adopts an entry's timestamp. */
     private long timestampMs;
-    /** The timestamp of the newest entry in the log or the state. */
+    /** The timestamp of the newest entry known at startup or received since; 0 after {@link #forget}. */
     private long lastEntryMs;
     /** The fraction of the current millisecond that has elapsed. */
     private long partNs;
+    /** The wall-clock time and the monotonic time of the last {@link #update}. Valid once {@link #isStarted} is true. */
     private long wallMs;
     private long lastNs;
     private boolean isStarted;
+    /** True if log time is established: on a single node, by a stored offset, by leading, or by a fresh entry from the leader. */
     private boolean isKnown;
     /** True if log time comes from entries that are known not to have been delayed in transit. */
     private boolean isConfirmed;

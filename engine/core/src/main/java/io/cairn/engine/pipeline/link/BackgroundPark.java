@@ -13,6 +13,7 @@ public final class BackgroundPark {
     private final WriteAheadLog log;
     private final long minNs;
     private final long maxNs;
+    /** The last timeout, from {@link #minNs} to {@link #maxNs}, and the log's last index when it was computed. */
     private long parkNs;
     private long lastIndex;
 

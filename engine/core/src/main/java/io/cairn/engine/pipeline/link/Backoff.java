@@ -24,7 +24,12 @@ public final class Backoff {
     /** The work count that indicates a bulk load. A media driver in invoker mode reports bytes as its work count. */
     private static final int BULK_WORK = 16 << 10;
 
+    /**
+     * From 0 to {@link #DEBT_MAX}. A yield that loses a time slice adds {@link #LOSS}, and a quick one subtracts 1. The maximum suspends
+     * yielding.
+     */
     private int debt;
+    /** Yielding is suspended for {@link #suspensionNs} from this time on. A duration of 0 means no suspension. */
     private long lostNs;
     private long suspensionNs;
 

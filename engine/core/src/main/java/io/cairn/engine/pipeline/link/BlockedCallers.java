@@ -19,6 +19,7 @@ public final class BlockedCallers {
     private static final int WAKING_MIN = 2;
 
     private final AtomicInteger count = new AtomicInteger();
+    /** True if the last caller to decide has left its command to the others, and none of them has woken the engine since. */
     private volatile boolean isDeferred;
 
     /** Counts a caller that starts to wait for its command. */

@@ -24,11 +24,15 @@ public final class ClientChannel {
 
     /** The index of this client's last appended command. The client's later queries wait for it, so it reads its own writes. Owner: the Sequencer. */
     private long lastAppendedIndex;
+    /** Null until the client sets it. */
     private volatile Runnable listener;
+    /** Why a member refused this remote client, or null. */
     private volatile String cause;
     /** Set by the registry before the channel is published. Null if the channel was created outside a registry. */
     private ClientRegistry registry;
+    /** Never changes after construction. */
     private boolean isSignalled = true;
+    /** This and {@link #loadGauge} may be null, and do not change once the channel is published. */
     private BlockedCallers blockedCallers;
     private LoadGauge loadGauge;
 

@@ -24,9 +24,13 @@ public final class ClientRegistry {
     private final AtomicReferenceArray<ClientChannel> channels;
     private final int replyRingBytes;
     private final boolean isOneWriter;
+    /** The channels that have a listener. The array is replaced under the monitor and never modified, so readers need no lock. */
     private volatile ClientChannel[] listening = new ClientChannel[0];
+    /** Set once, before any client registers; null in a registry without an engine. */
     private SpaceLedger space;
+    /** The generation in the last client id. It wraps at 21 bits, so that ids are never negative. Guarded by the monitor. */
     private int generation;
+    /** The back-pressured requests of the clients that have unregistered. Guarded by the monitor. */
     private long backPressuredBefore;
 
     /**

@@ -25,8 +25,10 @@ public final class CombinerLock {
         }
     }
 
+    /** The thread that holds the lock, or null. */
     @SuppressWarnings("unused")
     private volatile Thread driver;
+    /** Set by any thread that signals the engine's thread. Only that thread clears it, once it holds the lock. */
     private volatile boolean isWanted;
     /** The number of duty cycles run by callers. Written under the lock; other threads read it without synchronization. */
     private long lentCount;

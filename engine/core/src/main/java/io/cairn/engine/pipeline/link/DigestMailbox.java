@@ -23,7 +23,9 @@ public final class DigestMailbox {
     private final Deque<Result> known = new ArrayDeque<>();
     private final Deque<Due> due = new ArrayDeque<>();
     private final List<Waiting> waiting = new ArrayList<>();
+    /** True from starting the background thread until it finds {@link #due} empty. So at most one thread computes. */
     private boolean isRunning;
+    /** Never cleared. Once it is set, {@link #due} stays empty. */
     private boolean isClosed;
 
     /**

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 public final class EngineFailure {
     private final HeapWait heap = new HeapWait();
     private final Consumer<Throwable> handler;
+    /** Null until the first report, and constant afterwards. */
     private volatile Throwable first;
 
     /** @param handler called once with the first error, on the thread that reported it. Anything it throws is added as a suppressed exception. */

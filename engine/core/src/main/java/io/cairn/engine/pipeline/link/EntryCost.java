@@ -50,7 +50,7 @@ public final class EntryCost {
         }
         final long pages = Math.min(Math.abs((long)pagesBound), ledger.livePages + defaultPagesBound(length));
         final long bytes = ofRecord(length) + (expiryPages + pages) * pageSize;
-        // A loose estimate must not keep a delete out for good.
+        // A negative bound marks a delete. Its cost is capped at the reserve, or an overestimate could get it refused forever on a full volume.
         return pagesBound < 0 ? Math.min(bytes, ledger.deleteReserveBytes) : bytes;
     }
 

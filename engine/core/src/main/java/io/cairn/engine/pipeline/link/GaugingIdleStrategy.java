@@ -19,7 +19,9 @@ public final class GaugingIdleStrategy implements IdleStrategy {
     private final PipelinePositions positions;
     private final NanoClock clock;
     private final boolean isMember;
+    /** True from the first duty cycle without work until the next one with work. The three fields below describe that wait. */
     private boolean isWaiting;
+    /** The duration above which the wait counts as long. */
     private long longNs;
     private long startNs;
     private long endNs;

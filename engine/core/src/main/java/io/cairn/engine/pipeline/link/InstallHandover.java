@@ -21,7 +21,9 @@ public final class InstallHandover {
     public static final long DECLINED = 6;
 
     private final Position state = new Position(IDLE);
+    /** The restored state. It is null exactly while the handover is idle. */
     private NodeState next;
+    /** The replaced state, and the last index answered before the swap. Valid from {@link #SWAPPED} until {@link #done}. */
     private NodeState previous;
     private long appliedBefore;
 

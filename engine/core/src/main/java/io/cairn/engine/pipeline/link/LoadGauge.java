@@ -22,9 +22,12 @@ public final class LoadGauge {
     private static final long TRIAL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long TRIAL_MARGIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** From 0 to {@link #BALANCE_MAX_NS}. Long waits raise it, and all other time lowers it. */
     private long balanceNs;
+    /** When the last wait ended, and when the last one ended that left the load heavy. */
     private long lastEndNs;
     private long lastHeavyNs;
+    /** True exactly if the last wait left {@link #balanceNs} above {@link #LIGHT_NS}. */
     private volatile boolean isLight;
 
     /** Returns true if threads should park as soon as they have no work. Initially false. */

@@ -18,15 +18,21 @@ public final class LocalWrite {
 
     /** Null for a blocking write. */
     final Consumer<LocalWrite> listener;
+    /** The next write in the list of {@link LocalWrites} that holds this one. */
     LocalWrite next;
+    /** True from the engine's acceptance until the next {@link #prepare}. */
     boolean isAccepted;
     /** True once an accepted write has entered one of the lists of {@link LocalWrites}. */
     boolean isListed;
+    /** Valid once the write is finished. */
     int status;
+    /** The log index once the write is logged, or -1 once it is refused. */
     long index;
+    /** The length of the command, and of the reply's body once the write is finished. */
     int length;
     /** The caller sets this and then checks {@link #isDone}; the finishing thread does the reverse. So no wake-up is lost. */
     volatile Thread waiter;
+    /** Written last, so it publishes the result to a blocking caller. */
     volatile boolean isDone;
 
     private final UnsafeBuffer buffer;

@@ -34,9 +34,11 @@ public final class LocalWrites {
     private final Fifo finished = new Fifo();
     /** A stack, newest first, that any thread may push to. */
     private volatile LocalWrite arrived;
+    /** Set under the {@link #lock}, and never cleared. */
     private volatile boolean hasEnded;
 
     private static final class Fifo {
+        /** Both are null exactly if the list is empty. */
         private LocalWrite first;
         private LocalWrite last;
 

@@ -26,7 +26,9 @@ final class OutcomeBlock {
     long firstIndex;
     /** {@link Long#MAX_VALUE} while the block is still open for appends. */
     volatile long lastIndex;
+    /** The bytes of complete records. It is written after them, and only grows until the block is recycled. */
     volatile int length;
+    /** Null for the newest block. It is set only after {@link #lastIndex} is final. */
     volatile OutcomeBlock next;
 
     OutcomeBlock(final int capacity) {

@@ -14,8 +14,11 @@ public final class OutcomeCursor {
     private final Bytes details = new Bytes();
     /** The first index of the in-memory block that was copied. That block may have grown since. */
     private long blockIndex = NO_BLOCK;
+    /** The copy covers the entries up to this index; 0 if it is empty. */
     private long lastIndex;
+    /** The bytes in {@link #records}. */
     private int length;
+    /** The first record that is not before the current entry, or {@link #length} if there is none. */
     private int offset;
     private boolean tookEffect;
 

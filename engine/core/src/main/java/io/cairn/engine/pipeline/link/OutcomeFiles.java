@@ -43,8 +43,10 @@ final class OutcomeFiles implements AutoCloseable {
     private final Deque<Range> finished = new ArrayDeque<>();
     private final UnsafeBuffer writeHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     private final UnsafeBuffer readHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
+    /** The temporary file and its length; null and 0 if none is open. */
     private StorageFile open;
     private long openBytes;
+    /** The entries that the temporary file covers; {@link #openLast} is 0 if there are none. Written under the {@link #lock}. */
     private long openFirst;
     private long openLast;
 

@@ -27,7 +27,9 @@ public final class OutcomeWriter implements AutoCloseable {
     private final Outcomes outcomes;
     private final OutcomeFiles files;
     private final Consumer<Throwable> errors;
+    /** The oldest block in memory; never null. All earlier blocks have been written, or lost in a failed write. */
     private OutcomeBlock oldest;
+    /** True from a failed write until the next successful {@link #sync}. */
     private boolean isFailing;
 
     /**

@@ -27,9 +27,9 @@ public final class Outcomes {
     private final Queue<Thread> waiters = new ConcurrentLinkedQueue<>();
     /** The block being appended to. Owner: the Applier. */
     private OutcomeBlock tail;
-    /** Guarded by the monitor. */
+    /** The oldest block in memory; never null. The list leads from here to {@link #tail}. Guarded by the monitor. */
     private OutcomeBlock head;
-    /** Guarded by the monitor. */
+    /** Null until {@link #attach}. Guarded by the monitor. */
     private OutcomeFiles files;
 
     Outcomes(final long appliedIndex) {

@@ -19,6 +19,7 @@ public final class RebuildHandover {
     private final Position state = new Position(IDLE);
     /** The state that is not in use: the restored one until the swap, then the damaged one. */
     private NodeState spare;
+    /** True if the log holds the entries after the state that was last offered. It stays valid until the next offer. */
     private boolean isContinued;
 
     public long state() {

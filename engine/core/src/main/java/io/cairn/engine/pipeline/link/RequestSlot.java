@@ -10,7 +10,9 @@ public final class RequestSlot<Q, R> {
     private final Position submitted = new Position(0);
     private final Position completed = new Position(0);
     private final Wakeup server;
+    /** The last request. Only the requester writes it, while no request is waiting. */
     private Q request;
+    /** The last result. Only the serving thread writes it, while a request is waiting. */
     private R result;
 
     RequestSlot(final Wakeup server) {

@@ -18,6 +18,7 @@ public final class SnapshotHandover {
     private static final long FAILED = 3;
 
     private final Position state = new Position(IDLE);
+    /** This and the fields up to {@link #configuration} describe the frozen state. They are valid from {@link #capture} until {@link #done}. */
     private Pin pin;
     private MachineSnapshot machineSnapshot;
     private long index;
@@ -26,10 +27,14 @@ public final class SnapshotHandover {
     private int chain;
     private long logBytes;
     private byte[] configuration;
+    /** Not null from {@link #fail} until {@link #done}. */
     private RuntimeException failure;
+    /** The requested base of an incremental snapshot, which the Applier may lower, and the page epoch that was frozen there. */
     private long baseIndex;
     private long baseEpoch;
+    /** True if the captured state includes every entry that had been answered. */
     private boolean isCurrent;
+    /** Set when the engine closes, and never cleared. */
     private volatile boolean isLast;
 
     /** Asks the Applier to freeze the state, unless a request is in progress. */

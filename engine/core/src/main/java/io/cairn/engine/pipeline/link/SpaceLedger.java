@@ -37,8 +37,9 @@ public final class SpaceLedger {
     public volatile long reservedBytes;
     public volatile boolean isHeldByViews;
 
-    /** The cost of the command that was refused last, or 0 if this volume was not the cause, and how often it was. Writer: Sequencer. */
+    /** The cost of the last refused command, or 0 if this volume was not the cause. Writer: Sequencer. */
     public volatile long refusedBytes;
+    /** The commands refused for lack of space on this volume. Writer: Sequencer. */
     public volatile long refusalCount;
 
     /** The total time for which commands have waited. Writer: Sequencer. */
@@ -59,6 +60,7 @@ public final class SpaceLedger {
     public volatile long capturedDirtyBytes;
     public volatile long capturedChangedBytes;
 
+    /** Both are null until {@link #connect}. */
     private Wakeup applierWakeup;
     private Wakeup snapshotterWakeup;
 
@@ -88,13 +90,16 @@ public final class SpaceLedger {
     }
 
     /**
-     * A wait for space. The poster writes the number last and the Snapshotter reads it first, so a refusal never names a request that is newer than
-     * the fields on which it was decided.
+     * A request for disk space, which one agent posts and the Snapshotter may refuse. The poster writes the request's number last and the
+     * Snapshotter reads it first, so a refusal that was decided on an older request's cost never applies to a newer request.
      */
     public final class Request {
+        /** The cost that is waited for, or 0 if the request is withdrawn, and whether the entry may add data. Writer: the poster. */
         private volatile long bytes;
         private volatile boolean isGrowth;
+        /** Increases with each {@link #post} and {@link #withdraw}. Writer: the poster. */
         private volatile long number;
+        /** The last {@link #number} that was refused, or -1. Writer: Snapshotter. */
         private volatile long refusedNumber = -1;
 
         public void post(final long costBytes, final boolean mayAddData) {

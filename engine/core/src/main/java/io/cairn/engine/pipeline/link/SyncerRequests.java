@@ -40,15 +40,21 @@ public final class SyncerRequests {
     /** Records that the log still has every entry that was acknowledged before an unclean stop. */
     public final RequestSlot<Void, Void> verified;
 
+    /** The index up to which the Snapshotter needs the log fsynced. It never decreases. */
     private final Position forceUpTo = new Position(0);
+    /** The index up to which the Sequencer needs the log fsynced, or 0. */
     private final Position syncUpTo = new Position(0);
+    /** The log may be compacted below this index. It never decreases, and a published snapshot covered those entries when it was set. */
     private final Position releaseBelow = new Position(0);
+    /** The last value of {@link #releaseBelow} that the Syncer has served. */
     private final Position releasedBelow = new Position(0);
+    /** Like {@link #releaseBelow}, but used only while the disk is full. */
     private final Position relieveBelow = new Position(0);
     private final Position followersNeedFrom = new Position(Long.MAX_VALUE);
     private final Position closeFollowersNeedFrom = new Position(Long.MAX_VALUE);
     private final Wakeup wakeup;
     private final RequestSlot<?, ?>[] slots;
+    /** The first configuration of a cluster that this member has bootstrapped since startup, or null. */
     private byte[] founding;
 
     public SyncerRequests(final Wakeup wakeup) {

@@ -29,6 +29,7 @@ public final class TransferMailbox {
     private final AtomicLongArray index = new AtomicLongArray(Membership.MEMBERS_MAX);
     /** For each member, the number of transfers ended. Writer: Snapshotter. */
     private final AtomicLongArray ended = new AtomicLongArray(Membership.MEMBERS_MAX);
+    /** The values of {@link #begun} and {@link #ended} that the Raft core has been told of. Owner: the Sequencer. */
     private final long[] begunSeen = new long[Membership.MEMBERS_MAX];
     private final long[] endedSeen = new long[Membership.MEMBERS_MAX];
 

@@ -28,6 +28,7 @@ public final class Wakeup {
     private final Sleeper sleeper;
     private final CombinerLock combinerLock;
     private final WriterLock writerLock;
+    /** The thread that has announced a park and has not been signalled since, or null. */
     private volatile Thread waiter;
 
     /** @param waiterParks false if the waiter never parks, which makes signalling free. */

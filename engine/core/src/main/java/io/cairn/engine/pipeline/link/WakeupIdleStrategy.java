@@ -26,10 +26,14 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     private final IdleKind kind;
     private final LongSupplier parkMaxNs;
     private final Backoff backoff = new Backoff();
+    /** Null if the load does not affect the strategy. */
     private LoadGauge gauge;
+    /** The idle steps since the last work. It selects spinning, yielding or parking; {@link #rest} sets it to the end of the yields. */
     private int idleCount;
     private boolean hasParked;
+    /** True from announcing a park until that park has ended or is cancelled. */
     private boolean announced;
+    /** True if the last park was that of an idle member, so that the next wait parks at once. */
     private boolean isQuiet;
 
     /** @param parkMaxNs supplies the timeout before each park. */

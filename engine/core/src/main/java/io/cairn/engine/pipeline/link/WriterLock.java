@@ -27,12 +27,15 @@ public final class WriterLock {
     private static final long TO_WAKE = UnsafeApi.objectFieldOffset(WriterLock.class, "toWake");
 
     private final Object queueLock = new Object();
+    /** The thread that holds the lock, or null. */
     private volatile Thread owner;
     /** The thread that has reserved the lock, or null. No other thread may take it meanwhile. */
     private volatile Thread successor;
     /** The first waiter if the next unlock must wake it, or null. */
     private volatile Thread toWake;
+    /** True only while the lock is held through {@link #lockFirst}. */
     private volatile boolean isHeldByCycle;
+    /** The ends of the queue; both are null exactly if it is empty. They and the waiters' links change only under {@link #queueLock}. */
     private volatile Waiter first;
     private Waiter last;
 

@@ -31,11 +31,16 @@ public final class Configurations {
     private final WriteAheadLog log;
     /** The recent configurations in log order, newest last. */
     private final Deque<Known> known = new ArrayDeque<>();
+    /** The configuration as of {@link #snapshotIndex}. It applies if no configuration entry follows that index. */
     private ClusterConfiguration ofSnapshot;
     private long snapshotIndex;
+    /** The configuration in effect, committed or not; never null. It carries {@link #clusterId} unless that is 0. */
     private ClusterConfiguration current;
+    /** The entry that holds {@link #current}, or {@link #snapshotIndex} if it comes from the snapshot. */
     private long index;
+    /** The id of the cluster that added this member, or 0 if the configurations supply the id. */
     private long clusterId;
+    /** True from {@link #onGap} until a snapshot from a peer has closed the gap. */
     private boolean hasGap;
 
     /**

@@ -16,7 +16,9 @@ final class LogTerms implements RaftLog {
     private final WriteAheadLog log;
     private final LogRepair repairs;
     private final Configurations configurations;
+    /** Created at first use. It pins no segment between calls. */
     private LogCursor cursor;
+    /** The last entry of the latest snapshot installed since startup, or 0. Damage up to it is not reported. */
     private long coveredIndex;
 
     LogTerms(final WriteAheadLog log, final Configurations configurations) {

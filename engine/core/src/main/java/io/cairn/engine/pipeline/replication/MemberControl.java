@@ -46,8 +46,11 @@ public final class MemberControl {
     private final MembershipController membershipControl;
     private final MemberHealth health;
     private final AtomicLong submittedCount = new AtomicLong();
+    /** True from an append of this leader that found the disk full until it next publishes an entry. */
     private boolean isLogFull;
+    /** A copy of the Raft core's flag for other threads. Never cleared. */
     private volatile boolean isRetired;
+    /** Never cleared. Once it is set, each task runs on a thread that submits one. */
     private volatile boolean hasEnded;
 
     /**

@@ -54,12 +54,17 @@ public final class MemberHealth {
     private final Lag applying;
     private final Lag following;
     private final Position updatedNs;
+    /** The counter of waits for disk reads as last seen, and when it last changed. */
     private long readWaits;
     private long readWaitedNs;
+    /** The Applier's total stall time as last seen. */
     private long applierStalledNs;
+    /** Until this time the Applier counts as throttled for lack of disk space. */
     private long slowedUntilNs;
+    /** The counter of appends that found no segment as last seen, and the log's end when it last changed, or -1. */
     private long refusedAppends;
     private long refusedAtPosition = -1;
+    /** This and {@link #condition} are the results of the last {@link #onTime}, for any thread to read. */
     private volatile boolean isChangeBlocked;
     private volatile MemberCondition condition = MemberCondition.NO_LEADER;
 
@@ -211,8 +216,10 @@ public final class MemberHealth {
     /** Detects work that has been pending for too long without progress. */
     private static final class Stall {
         private final long limitNs;
+        /** With {@link #seenProgress}, the arguments of the last update. */
         private boolean wasPending;
         private long seenProgress;
+        /** The last update at which work was absent, new or progressing. */
         private long sinceNs;
 
         Stall(final long limitNs) {
@@ -236,6 +243,7 @@ public final class MemberHealth {
     private static final class Lag {
         private final long limitNs;
         private boolean isLagging;
+        /** The index that ends the current round, or NONE before the first round, and when the round began. */
         private long roundTarget = RaftCore.NONE;
         private long roundStartNs;
 

@@ -55,13 +55,19 @@ final class MembershipController {
     private final List<PendingChange> changes = new ArrayList<>();
     private final String[] places = new String[Membership.MEMBERS_MAX];
     private final Readmission.Heard heard = this::settledIncarnation;
+    /** Null once the data directory belongs to a cluster, and from then on. */
     private Bootstrap bootstrap;
+    /** The first configuration of a new cluster, from when its write is requested; otherwise null. It is set at most once. */
     private ClusterConfiguration founding;
     /** The id of the cluster that a member with an empty directory is joining. Raft messages from other clusters are dropped. */
     private long heardClusterId;
+    /** True once the write of {@link #heardClusterId} has been requested. Never cleared. */
     private boolean isBelongingRequested;
+    /** A bit mask of the peers to which the current round of Hellos has not been sent yet. */
     private long introducing;
+    /** When the next round of Hellos is due. */
     private long nextNs;
+    /** The time of the last {@link #onTime}. */
     private long nowNs;
 
     /**

@@ -24,10 +24,12 @@ public final class PeerMachines {
     private final PipelinePositions positions;
     private final Configurations configurations;
     private final HashVote vote = new HashVote();
+    /** For each peer, what its last accepted Hello reported, and when that arrived. The name is empty if none was reported. */
     private final String[] names = new String[Membership.MEMBERS_MAX];
     private final long[] incarnations = new long[Membership.MEMBERS_MAX];
     private final int[] versions = new int[Membership.MEMBERS_MAX];
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    /** A bit mask of the peers whose entry in {@link #names} is neither empty nor equal to {@link #name}. */
     private long foreign;
 
     PeerMachines(final MemberCore member, final PipelinePositions positions) {

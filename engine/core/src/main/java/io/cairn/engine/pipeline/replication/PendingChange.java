@@ -13,6 +13,7 @@ public final class PendingChange {
     private final List<Edit> edits;
     private final boolean force;
     private final ObjIntConsumer<String> answer;
+    /** Until this time the change may wait for members to respond. Set when the change is queued. */
     private long deadlineNs;
 
     /**

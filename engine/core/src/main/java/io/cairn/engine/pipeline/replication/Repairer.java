@@ -36,15 +36,22 @@ final class Repairer {
     private final Configurations configurations;
     private final Wakeup syncerWakeup;
     private final RecordRun run = new RecordRun();
+    /** Created at first use. It pins a segment only from {@link #read} until {@link #release}. */
     private LogCursor cursor;
+    /** A copy of {@link #receivedCount} records from {@link #receivedIndex} on. It must not change while {@link #writing} is true. */
     private UnsafeBuffer received = new UnsafeBuffer(0, 0);
     private int receivedCount;
     private long receivedIndex;
+    /** True from submitting the received records to the Syncer until the Raft core has been told the result. */
     private boolean writing;
+    /** True from asking the Syncer to record that the log has regained its end until the Raft core has been told. */
     private boolean endRequested;
+    /** True if the log was marked as unverified at startup, until the Syncer is asked to clear that mark. */
     private boolean isStoredAsUnverified;
+    /** The number of damaged ranges and the first damaged index when the Raft core was last notified. */
     private int knownCount;
     private long knownFirst = RaftLog.NO_FAULT;
+    /** The highest timestamp among the entries repaired since startup, or 0. */
     private long lastTimestampMs;
 
     Repairer(final MemberCore member, final SyncerRequests syncer, final PipelineCounts counts) {

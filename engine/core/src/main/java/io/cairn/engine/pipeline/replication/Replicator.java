@@ -59,6 +59,7 @@ public final class Replicator implements Transport.Receiver {
      * not accept it.
      */
     private final long[] runFirst = new long[Membership.MEMBERS_MAX];
+    /** For each peer, the last index of that batch. Valid only if its {@link #runFirst} is not 0. */
     private final long[] runTo = new long[Membership.MEMBERS_MAX];
     /** For each peer, the first index of the last batch sent. Reading the same batch again means that it is a retransmission. */
     private final long[] sentFirst = new long[Membership.MEMBERS_MAX];
@@ -70,11 +71,15 @@ public final class Replicator implements Transport.Receiver {
     private final EngineStatistics statistics;
     /** The last entry reported as too large for a message, kept so that the error is logged only once. */
     private long unsendableIndex;
+    /** Likewise, the last received entry that was reported as too large for this member's log. */
     private long tooLargeIndex;
+    /** True from submitting a truncation to the Syncer until the Raft core has been told. Nothing is appended meanwhile. */
     private boolean truncationRequested;
     private final LogClock logClock;
     private final ClockKeeper clockKeeper;
+    /** The time of the last {@link #onTime}. */
     private long nowNs;
+    /** The duty cycles in which the transport did more than {@link #BULK_WORK}. */
     private long bulkCount;
 
     /**

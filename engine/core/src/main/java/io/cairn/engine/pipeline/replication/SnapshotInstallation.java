@@ -34,9 +34,13 @@ public final class SnapshotInstallation {
     private final PipelinePositions positions;
     private final Replicator replicator;
     private final Wakeup applierWakeup;
+    /** True from requesting a swap that may need a log reset until the log continues the snapshot, or the Applier declines it. */
     private boolean logBusy;
+    /** True from submitting a reset to the Syncer until it is seen to be done. It implies {@link #logBusy}. */
     private boolean resetRequested;
+    /** True if the latest installation has requested a reset. */
     private boolean wasLogReset;
+    /** The state that was installed and not yet passed on by {@link #takeInstalled}, or null. */
     private NodeState installed;
 
     /**

@@ -17,7 +17,7 @@ public final class SyncBarrier {
     private static final long NONE = Long.MAX_VALUE;
 
     private final WriteAheadLog log;
-    /** With {@code lastIndex}, the range that contains all sync entries that may not be durable yet. {@code NONE} if there are none. */
+    /** With {@link #lastIndex}, a range that contains all sync entries that may not be durable yet. It is {@link #NONE} once they all are. */
     private long firstIndex = 1;
     private long lastIndex;
 

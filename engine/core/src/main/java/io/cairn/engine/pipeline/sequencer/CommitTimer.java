@@ -19,9 +19,15 @@ final class CommitTimer {
     private final long[] startsNs = new long[CAPACITY];
     private final long[] weights = new long[CAPACITY];
 
+    /**
+     * The pending samples have the sequence numbers from {@link #head} up to, but excluding, {@link #tail}. There are at most
+     * {@link #CAPACITY}, in index order.
+     */
     private long head;
     private long tail;
+    /** The term in which all pending samples were taken. */
     private long pendingTerm;
+    /** The entries appended since the last sample; below {@link #sampleEntries} between calls. */
     private long unsampledEntries;
 
     /** @param sampleEntries the least number of entries between two samples. */

@@ -33,11 +33,17 @@ final class DivergenceEntries {
     private final LogTail tail;
     private final AgentReports reports;
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[RangeHash.LENGTH]);
-    /** The term of the next three fields. They are reset in a new term, because older entries may have been truncated. */
+    /**
+     * The term to which {@link #markIndex}, {@link #markNs} and {@link #settledMarkIndex} belong. They are reset in a new term, because older
+     * entries may have been truncated.
+     */
     private long term;
+    /** The last mark that this leader logged, or 0, and when it did so. */
     private long markIndex;
     private long markNs;
+    /** The last mark for which this leader logged the majority's hash, or 0. */
     private long settledMarkIndex;
+    /** The last mark for which a majority's hash was found, and since when the leader has waited for the other members' hashes. */
     private long awaitedMarkIndex;
     private long awaitedNs;
 

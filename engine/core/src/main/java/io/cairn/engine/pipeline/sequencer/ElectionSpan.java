@@ -12,6 +12,7 @@ final class ElectionSpan {
     private final Span span = new Span(Operation.ELECTION);
     private final int selfId;
 
+    /** The arguments of the last {@link #update}. */
     private long knownTerm;
     private int knownLeaderId = RaftCore.NONE;
 

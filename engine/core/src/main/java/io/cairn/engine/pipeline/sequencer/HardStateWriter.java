@@ -8,6 +8,7 @@ import io.cairn.engine.raft.RaftCore;
 final class HardStateWriter {
     private final RaftCore core;
     private final RequestSlot<SyncerRequests.HardState, Void> slot;
+    /** True from submitting a hard state to {@link #slot} until the Raft core has been told that it is durable. */
     private boolean isRequested;
 
     HardStateWriter(final RaftCore core, final RequestSlot<SyncerRequests.HardState, Void> slot) {

@@ -29,12 +29,18 @@ final class LogTail {
     private final int emptyCrc = Crc32c.compute(empty, 0, 0);
     private final Span stall = new Span(Operation.WRITE_STALL);
 
+    /** The last appended entry. On a leader it exceeds the Raft core's last index only while {@link #hasUnpublished} is true. */
     private long lastIndex;
+    /** The log time of the next entries. */
     private long timestampMs;
+    /** The value of {@link #timestampMs} when this node last published an entry of its own; 0 before that. */
     private long lastEntryMs;
+    /** The client entries appended since startup, published or not, and their payload bytes. */
     private long commandCount;
     private long commandBytes;
+    /** True while the log holds entries that neither its readers nor the Raft core know of. */
     private boolean hasUnpublished;
+    /** True if an append found no segment ready since the last {@link #endAbandonedStall}. */
     private boolean hasStalledLately;
 
     LogTail(

@@ -20,6 +20,7 @@ final class QueryForwarder {
     private final ClientRegistry clients;
     private final PipelinePositions positions;
     private final Wakeup applierWakeup;
+    /** The confirmed and the aborted read ticket that were last published in {@link #positions}. Neither decreases. */
     private long readConfirmed;
     private long readAborted;
 

@@ -65,8 +65,11 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final NodeStorage storage;
     private final boolean isMember;
     private final int baseRecordBytesMax;
+    /** Validates commands. It belongs to the current state, or to a replaced one that stays open until the Sequencer has switched. */
     private StateMachine machine;
+    /** A lower bound on the applied index, reread only when the pending slots seem to be used up. */
     private long appliedCache;
+    /** The status of the last refusal. A local write, which has no reply ring, takes its status from here. */
     private int lastRefusal;
     /** True while the request at the head of the ring waits. Local writes that arrive meanwhile wait behind it, so neither kind starves. */
     private boolean isRingBlocked;

@@ -33,10 +33,13 @@ final class RulesEntries {
     private final PeerMachines peers;
     private final int ownVersion;
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[EntryDescriptor.RULES_LENGTH]);
+    /** The term and the version of the last upgrade that this member logged as leader; 0 if there was none. */
     private long loggedTerm;
     private int loggedVersion;
+    /** True if the last {@link #appendDue} had an upgrade to log and could not. That has been so since {@link #dueSinceNs}. */
     private boolean isDue;
     private long dueSinceNs;
+    /** True while {@link #isDue} has been true for less than {@link #PENDING_NS_MAX}. */
     private boolean isPending;
 
     RulesEntries(final MemberCore member, final PeerMachines peers, final PipelinePositions positions, final LogTail tail) {

@@ -87,13 +87,20 @@ public final class SequencerAgent implements Agent {
     private final ElectionSpan election;
     private final CommitTimer commitTimer;
 
+    /** The ingress ring position that was last published. The entries of all requests before it are published. */
     private long taken;
+    /** The wall-clock time and the monotonic time of the last {@link #look}. */
     private long lastLookMs;
     private long lastLookNs;
+    /** Counts the checks that found the wall clock unchanged, so that only every sixteenth reads the monotonic clock. It may overflow. */
     private int cycles;
+    /** True once this node has committed an entry as leader. It stays true if leadership is lost. */
     private boolean serving;
+    /** The log position last reported to the Raft core as durable; -1 at startup and after an installation, to force a report. */
     private long heldPosition = -1;
+    /** The Raft core's commit index as last published. It never exceeds the log's last index. */
     private long committed;
+    /** A sum of counters that changes with any traffic other than heartbeats, and when {@link #parkNs} last saw it change. */
     private long seenActivity = -1;
     private long activeNs;
 
@@ -153,7 +160,7 @@ public final class SequencerAgent implements Agent {
         committed = core.commitIndex();
     }
 
-    /** Without background threads there is no monitor to read the histogram. */
+    /** Returns the entries per sample of the commit latency. Without background threads no monitor reads the samples, so none are taken. */
     private static long commitSampleEntries(final NodeSettings settings, final Durability durability) {
         if (!settings.backgroundThreads()) {
             return Long.MAX_VALUE;

@@ -25,18 +25,23 @@ final class SpaceAdmission {
     private final SpaceLedger ledger;
     private final NanoClock clock;
 
-    /** Totals since the start: the cost of all logged commands, and of those known to be applied. */
+    /** Totals since the start: the cost of all logged entries, and of those known to be applied. The second never exceeds the first. */
     private long reservedBytes;
     private long settledBytes;
 
-    /** Once {@code markIndex} is applied, {@code markBytes} are settled. One mark suffices, at the price of settling in steps. */
+    /**
+     * The value of {@link #reservedBytes} when the log ended at {@link #markIndex}. Once that index is applied, it becomes
+     * {@link #settledBytes}, and a new mark is set.
+     */
     private long markIndex;
     private long markBytes;
 
-    /** The command that waits for the Snapshotter, identified by its checksum, and the cost that was requested for it. */
+    /** True while a request for space is posted to the {@link #ledger}. The four fields below are valid only during that time. */
     private boolean isWaiting;
+    /** The checksum that identifies the waiting command, and the cost that was requested for it. */
     private int waitingCrc;
     private long requestedBytes;
+    /** When the wait began, and when the command was last offered. A command that takes over the request inherits the beginning. */
     private long waitingSinceNs;
     private long offeredNs;
 
@@ -99,7 +104,7 @@ final class SpaceAdmission {
         if (nowNs - waitingSinceNs < WAIT_MAX_NS) {
             return Verdict.WAIT;
         }
-        // Lets the next command take over the request at once.
+        // Mark the wait as abandoned, so that the next command can take over the request at once.
         offeredNs = nowNs - ABANDONED_NS;
         return record(costBytes);
     }

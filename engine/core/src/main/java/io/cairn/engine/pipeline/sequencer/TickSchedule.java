@@ -23,8 +23,10 @@ final class TickSchedule {
     private final PipelinePositions positions;
     private final StateAdmission admission;
     private final long intervalMs;
+    /** The last entry and the term of the latest burst of ticks; 0 if there was none. */
     private long burstIndex;
     private long burstTerm;
+    /** The log time until which commands wait for pages of a full state to be freed, or {@link #NOT_WAITING}. */
     private long roomDeadlineMs = NOT_WAITING;
 
     TickSchedule(final CommandPath path, final long intervalMs) {

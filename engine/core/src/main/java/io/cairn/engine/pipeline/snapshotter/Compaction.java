@@ -23,10 +23,13 @@ final class Compaction {
     private final SnapshotStore store;
     private final SnapshotHistory history;
     private final LogRelease release;
+    /** The applied index when the running compaction began. It ends only after a snapshot includes that entry. */
     private long index;
+    /** With {@link #diskBytesBefore} and {@link #errorsBefore}, the totals when the running compaction began. */
     private long writtenBytesBefore;
     private long diskBytesBefore;
     private long errorsBefore;
+    /** True if the snapshots are compacted and the Syncer has compacted the log. Meaningful only while a compaction runs. */
     private boolean isReleasing;
     private volatile CompactionStatus status = NOT_BEGUN;
 

@@ -69,8 +69,11 @@ final class IncrementAssembly {
     private final Tables tables;
     private final IncrementReader reader;
     private final RateLimit rate;
+    /** It only advances, in the order of the constants. */
     private Step step = Step.APPLYING;
+    /** Holds the new state while its digest is computed. Null before that, and once the snapshot request owns it. */
     private Pin pin;
+    /** This, {@link #writer} and {@link #state} are null until the steps DIGESTING, WRITING and DONE begin, respectively. */
     private StateDigest digest;
     private SnapshotWriter writer;
     private NodeState state;

@@ -46,19 +46,27 @@ final class IncrementPreparer {
     private final EngineStatistics statistics;
     private final boolean isOn;
     private final IncrementFiles files;
+    /** For each peer, true if preparing an incremental snapshot has failed since its last transfer ended. */
     private final boolean[] wholeNext = new boolean[Membership.MEMBERS_MAX];
+    /** For each peer, true from its rejection of an incremental snapshot until a transfer to it succeeds. */
     private final boolean[] refused = new boolean[Membership.MEMBERS_MAX];
     private final TransferMessage out = new TransferMessage();
     private final UnsafeBuffer none = new UnsafeBuffer(0, 0);
 
     private Step step = Step.IDLE;
+    /** With {@link #transferId}, identifies the current or the last preparation. */
     private int peer;
     private long transferId;
+    /** When the peer was last asked for its base. Valid only if {@link #asked} is true. */
     private long askedNs;
+    /** When the peer last replied, or else when the preparation began. */
     private long heardNs;
+    /** True once the current preparation has sent its question to the peer. */
     private boolean asked;
     private long fileBytesMax = Long.MAX_VALUE;
+    /** Not null exactly in the step WRITING. */
     private IncrementWriter writer;
+    /** The finished file until {@link #takeReady}, or null. No new preparation begins while it is set. */
     private TransferSource ready;
 
     /**

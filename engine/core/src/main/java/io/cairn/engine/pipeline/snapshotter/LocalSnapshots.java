@@ -60,13 +60,17 @@ final class LocalSnapshots {
     private final LongConsumer onPublished;
     private final Span span = new Span(Operation.SNAPSHOT);
 
+    /** It is IDLE exactly while {@link #handover} has no request. */
     private State state = State.IDLE;
+    /** With {@link #begunNs} and {@link #formatVersionMax}, describes the current or the last snapshot. All are set in {@link #begin}. */
     private Reason reason = Reason.NONE;
+    /** Not null exactly in the state WRITING. */
     private SnapshotWriter writer;
     private long begunNs;
     private int formatVersionMax;
     /** The memory held by old page versions before the capture. Those are kept for read views, and do not count against this snapshot. */
     private long retiredBytesBefore;
+    /** Once set, it stays set until the next snapshot begins. */
     private boolean hadTooManyCopies;
 
     /** @param onPublished is called with the current time after each publication, before the waiting callers are answered. */

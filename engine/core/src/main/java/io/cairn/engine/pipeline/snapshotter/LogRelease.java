@@ -19,10 +19,14 @@ final class LogRelease {
     private final SyncerRequests syncer;
     private final LongSupplier neededFrom;
     private final boolean isTrailingExplicit;
+    /** True from {@link #beginCompaction} until {@link #endCompaction}. */
     private boolean isCompacting;
+    /** The inputs from which {@link #releasableIndex} was computed: the index before which recovery needs no entry, and the latest snapshot's. */
     private long coveredIndex;
     private long newestIndex;
+    /** The index below which the log can be compacted without shortening the trailing log. At most {@link #coveredIndex}. */
     private long releasableIndex;
+    /** No compaction is requested beyond this index; {@code Long.MAX_VALUE} for no limit. */
     private long keptIndex = Long.MAX_VALUE;
 
     /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */

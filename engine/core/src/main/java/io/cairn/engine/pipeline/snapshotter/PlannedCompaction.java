@@ -17,12 +17,20 @@ final class PlannedCompaction {
     private final SnapshotStore store;
     private final EngineStatistics statistics;
 
+    /** True from {@link #begin} until the compaction ends or a user's compaction takes over. */
     private boolean isRunning;
+    /** The newest snapshot's index when the compaction began. */
     private long index;
     /** The index of the last completed compaction. Compacting again at this index would have no effect. */
     private long completedIndex;
+    /** The store's count of failed merges when the compaction began. */
     private long failuresBefore;
+    /** Whether the fallback was dropped at the last {@link #measure}. */
     private boolean wasFallbackDropped;
+    /**
+     * True after a failure at {@link #failedNs}, until {@link #RETRY_NS} has passed or the newest snapshot is no longer at
+     * {@link #failedIndex}.
+     */
     private boolean hasFailed;
     private long failedNs;
     private long failedIndex;

@@ -15,9 +15,13 @@ final class ReaderPriority {
     static final long ACTIVE_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final NanoClock clock;
+    /** The cache misses at the last {@link #update}. */
     private long missCount;
+    /** Readers count as active until this time. */
     private long activeUntilNs;
+    /** While {@link #isYielding} is true, no slice of work starts before this time. */
     private long pauseUntilNs;
+    /** True if, at the last {@link #update}, the work was optional and readers were active. */
     private boolean isYielding;
 
     ReaderPriority(final NanoClock clock) {

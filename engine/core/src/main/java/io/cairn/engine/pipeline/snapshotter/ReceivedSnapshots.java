@@ -64,10 +64,13 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     private final EpochClock epochClock;
     private final boolean isIncremental;
     private final long transferBytesPerSecond;
+    /** Not null while a state is being built from an incremental snapshot. {@link #isInstalling} is then false. */
     private IncrementAssembly assembly;
     /** The id of the transfer for which a fresh base snapshot was last requested. */
     private long baseAskedBy;
+    /** True exactly while {@link #installs} is not idle. */
     private boolean isInstalling;
+    /** True from the arrival of an incremental snapshot until its installation ends or fails. */
     private boolean isInstallingIncrement;
 
     ReceivedSnapshots(

@@ -32,7 +32,9 @@ final class ReplayEstimate {
     private final long lastIndexAtStart;
     private final long pagesPerTouchedPage;
 
+    /** The counters when the state was last restored, or captured for a snapshot that has since been published. A replay would start here. */
     private volatile Mark covered;
+    /** The counters at the last capture or restore. It becomes {@link #covered} when that snapshot is published. */
     private Mark frozen;
 
     /** The Applier's progress counters at one point in time. */

@@ -41,7 +41,7 @@ final class ReplayReadAhead implements AutoCloseable {
     private static final int AUTO_THREADS_MAX = 8;
     private static final int CACHE_SHARE = 32;
     private static final int KEYS_AHEAD_MAX = 64 << 10;
-    /** A full cache keeps a new page only briefly unless it is used, whatever its size. */
+    /** The limit if the state exceeds the cache. A full cache of any size soon evicts a page that was loaded but not used. */
     private static final int KEYS_AHEAD_IN_FULL_CACHE_MAX = 4 << 10;
     /** The Applier prefetches for this many entries itself. */
     private static final int APPLIER_WINDOW = LookupBatch.CAPACITY;
@@ -63,10 +63,14 @@ final class ReplayReadAhead implements AutoCloseable {
 
     /** The last index of each group that was taken recently, as a ring. It and the three fields below are guarded by this object's monitor. */
     private final long[] groupEnds;
+    /** The slot of {@link #groupEnds} to fill next. */
     private int nextGroup;
+    /** The first entry that no reader has taken or skipped. It never decreases. */
     private long nextIndex;
+    /** Opened on demand, and null after {@link #releaseCursor}. */
     private LogCursor cursor;
 
+    /** Set by {@link #close} or by a reader's failure, and never cleared. */
     private volatile boolean isClosed;
 
     /** @param errors receives an unexpected failure of a reader, after which nothing more is read ahead. */

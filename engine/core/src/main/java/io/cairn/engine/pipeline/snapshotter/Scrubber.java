@@ -35,10 +35,14 @@ final class Scrubber {
     private final EngineStatistics statistics;
     private final long intervalNs;
     private final boolean isMember;
+    /** The snapshots that this pass has yet to verify. Empty outside the phase SNAPSHOTS. */
     private final Deque<String> names = new ArrayDeque<>();
     private Phase phase = Phase.RESTING;
+    /** The next pass begins no earlier than this. */
     private long nextRunNs;
+    /** The durable index when this pass began. Later entries are left to the next pass. */
     private long lastIndex;
+    /** True if damage was found since the last {@link #takeDamaged}. */
     private boolean damaged;
 
     /**

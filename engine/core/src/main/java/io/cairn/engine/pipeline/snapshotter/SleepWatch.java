@@ -24,9 +24,13 @@ final class SleepWatch implements AutoCloseable {
 
     private final ByteBuffer text = ByteBuffer.allocateDirect(LENGTH_MAX);
     private final Position slept;
+    /** Null if the file cannot be read, or after {@link #close}. */
     private FileChannel uptime;
+    /** When the uptime is read next. Valid once {@link #isStarted} is true. */
     private long nextNs;
+    /** Monotonic time minus uptime at the first reading. That difference falls by the length of each suspend. */
     private long awakeNs;
+    /** True after the first successful reading. */
     private boolean isStarted;
 
     /**

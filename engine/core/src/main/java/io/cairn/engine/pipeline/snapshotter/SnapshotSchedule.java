@@ -57,13 +57,18 @@ final class SnapshotSchedule {
 
     /** The applied log bytes at the last {@link #replan}. The write limits of the plan are relative to this position. */
     private long logBytes;
+    /** When the applied log bytes last grew by more than {@link #idleLogBytesMax}, and their value at that time. */
     private long activeNs;
     private long activeLogBytes;
+    /** The size of all snapshots when their chains were last measured, or -1. */
     private long measuredBytes = -1;
+    /** The sum of the store's releasable and newest index at that time, or -1. It serves only to detect a change. */
     private long measuredIndex = -1;
+    /** The size of the log when it was last searched for nearly empty segments, or -1. */
     private long measuredLogBytes = -1;
     /** The snapshot that will become the fallback: the newest one, or the one that was newest when the running compaction started. */
     private SnapshotManifest nextFallback;
+    /** These three are the planner's mode when the chains were last measured. */
     private boolean wasCompacting;
     private boolean wasFallbackDropped;
     private boolean wasShortOfSpace;
@@ -148,7 +153,7 @@ final class SnapshotSchedule {
         volume.apply(nowNs, now, plan);
         grants.publish(now, plan);
         store.upkeep().unthrottle(plan.isUnthrottled);
-        // A step without room would fail. That is the right answer only to a user, and only if no room is on its way.
+        // Pause a compaction that has no space for its next step. A user's compaction is left to fail instead, unless space is being freed.
         store.upkeep().pauseCompaction(plan.cleaningBytesMax == 0 && (now.isFreeing || !compaction.isRunning()));
         store.warming(replay.isWorthWarming());
         final WriteLimit limit = positions.writeLimit;

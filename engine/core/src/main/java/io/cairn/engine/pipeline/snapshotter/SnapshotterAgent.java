@@ -96,11 +96,15 @@ public final class SnapshotterAgent implements Agent {
     /** Null unless the node runs on the system clock. */
     private final SleepWatch sleepWatch;
 
+    /** True from offering a rebuilt state until the Applier and the Sequencer have both switched to it. */
     private boolean isRebuilding;
+    /** True if a transfer has done work since the last {@link #parkNs}. */
     private boolean hasTransferred;
+    /** When compaction and retention are polled next. */
     private long nextTidyNs;
     /** True while the log does not continue the state, so that a snapshot from a peer is needed. */
     private volatile boolean isIncomplete;
+    /** Set by {@link #demandLast}, {@link #hurry} and {@link #onClose}, respectively. None of the three is ever cleared. */
     private volatile boolean isClosing;
     private volatile boolean isStopping;
     private volatile boolean closed;

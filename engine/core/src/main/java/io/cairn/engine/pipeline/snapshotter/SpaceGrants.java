@@ -13,7 +13,9 @@ final class SpaceGrants {
     private final SpaceLedger ledger;
     private final EntryCost cost;
     private final long deletesMax;
+    /** The ledger's charges before the volume was last measured. The published limits are relative to this value. */
     private long chargedBytes;
+    /** The number of the command's request at that time. A refusal applies only to that request. */
     private long commandNumber;
 
     SpaceGrants(final NodeSettings settings, final NodeStorage storage, final SpaceLedger ledger) {
@@ -22,7 +24,10 @@ final class SpaceGrants {
         deletesMax = settings.hooks().scaled(Limits.BATCH_OPERATIONS_MAX);
     }
 
-    /** Must precede the other measurements. What is applied meanwhile then counts twice, and never not at all. */
+    /**
+     * Reads the ledger's charges and requests. Call it before measuring the volume: an entry that is applied in between is then counted twice, which
+     * is safe, instead of being missed.
+     */
     void measure(final Measurements now) {
         chargedBytes = ledger.chargedBytes.get();
         commandNumber = ledger.command.number();

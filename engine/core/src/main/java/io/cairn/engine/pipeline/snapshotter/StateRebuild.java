@@ -40,6 +40,7 @@ final class StateRebuild {
     private final EngineStatistics statistics;
     /** The unreadable page that has made the live state unusable, or null. */
     private SnapshotFinding unread;
+    /** When the damage was first seen, and the earliest time for the next attempt. Valid while {@link #unread} is not null. */
     private long unreadSinceNs;
     private long retryNs;
 

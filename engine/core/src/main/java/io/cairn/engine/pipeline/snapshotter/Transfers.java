@@ -60,29 +60,45 @@ final class Transfers implements TransferOutlet {
     private final IncrementPreparer increments;
     private final ToLongFunction<TransferMessage> baseOf;
     private final SnapshotReceiver.Host host;
+    /** For each peer, its running transfer, or null. */
     private final SnapshotSender[] senders = new SnapshotSender[Membership.MEMBERS_MAX];
+    /** For each peer, the last full snapshot that a transfer began to send, or null. */
     private final SnapshotLease[] sent = new SnapshotLease[Membership.MEMBERS_MAX];
+    /** For each peer, true if it requested its last transfer. Such a transfer continues even if this member is not the leader. */
     private final boolean[] asked = new boolean[Membership.MEMBERS_MAX];
+    /** For each peer, the earliest start of its next transfer; 0 for no limit. */
     private final long[] notBeforeNs = new long[Membership.MEMBERS_MAX];
+    /** For each peer, the first entry after the last snapshot sent to it, or 0, and until when the log is retained from there. */
     private final long[] logNeededIndex = new long[Membership.MEMBERS_MAX];
     private final long[] logNeededUntilNs = new long[Membership.MEMBERS_MAX];
+    /** For each peer, when a transfer message was last sent to it or received from it. */
     private final long[] usedNs = new long[Membership.MEMBERS_MAX];
     private final TransferMessage message = new TransferMessage();
     private final TransferMessage request = new TransferMessage();
     private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[TransferCodec.PREFIX_LENGTH]);
     private final UnsafeBuffer none = new UnsafeBuffer(0, 0);
     private final TransferChannel.Receiver handler = this::onTransfer;
+    /** A bit mask of the peers that were sent a message since their connection was last released. */
     private long used;
+    /** The number of {@link #senders} that are not null. */
     private int sending;
+    /** The last transfer id. It only increases. */
     private long transferCount;
+    /** The bytes of the full and of the incremental snapshots whose transfers have ended. */
     private long sentBefore;
     private long incrementsSentBefore;
+    /** When this member last tried to request a snapshot. */
     private long requestedNs;
+    /** The peer that was last asked while no leader was known. */
     private int requestTurn;
+    /** True if a new snapshot has become necessary since the last {@link #takeSnapshotWanted}. */
     private boolean snapshotWanted;
+    /** A snapshot whose transfer suggested damage and that awaits verification, or null. */
     private SnapshotLease doubtful;
+    /** The snapshot that the last verification found intact, or null. It is not verified again before {@link #trustedUntilNs}. */
     private SnapshotManifest trusted;
     private long trustedUntilNs;
+    /** The time of the last {@link #doWork}. */
     private long nowNs;
 
     /**

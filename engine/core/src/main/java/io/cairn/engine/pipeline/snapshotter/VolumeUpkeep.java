@@ -51,15 +51,22 @@ final class VolumeUpkeep {
     private final PipelinePositions positions;
     private final EngineStatistics statistics;
 
+    /** True if the next {@link #measure} must sample the free space, however recent the last sample is. */
     private boolean isSampleDue = true;
+    /** The time and the log's last index at the last sample. */
     private long sampledNs;
     private long sampledIndex;
+    /** When the deletion of files last began. For a while afterwards, their space is expected to become free. */
     private long releasedNs;
+    /** When a view or a snapshot was last seen to pin the state while space was low. */
     private long pinnedNs;
+    /** The fallback is not dropped before this time, which follows the last attempt by {@link #VERIFY_RETRY_NS}. */
     private long verifyNs;
     /** The first log index that is retained for followers even though the volume is short of space. */
     private long keptIndex = Long.MAX_VALUE;
+    /** True while no fallback snapshot is kept, to save space. The store has the same value. */
     private boolean isFallbackDropped;
+    /** True if the last plan found no headroom left. */
     private boolean isExhausted;
 
     /** @param logNeededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
@@ -133,7 +140,7 @@ final class VolumeUpkeep {
         now.cycleRoomBytesMin = isTight(now) ? upkeep.roomBesideFallbackBytes() : 2 * now.liveStoredBytes;
     }
 
-    /** Measures what views hold, and returns true if some of it is being freed. */
+    /** Measures the disk space of deleted data that read views still pin, and returns true if some of it is being freed. */
     private boolean measureHeld(final long nowNs, final Measurements now) {
         now.heldBytes = 0;
         if (!isTight(now)) {

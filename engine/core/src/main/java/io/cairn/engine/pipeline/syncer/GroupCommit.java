@@ -28,12 +28,17 @@ final class GroupCommit {
 
     private final long waitMaxNs;
     private final IntSupplier blockedCallers;
+    /** The moving average of the fsync duration; 0 before the first fsync. */
     private long usualForceNs;
+    /** With {@link #endedNs} and {@link #lastEntries}, describes the last fsync: when it ran and how many entries it covered. */
     private long beganNs;
     private long lastEntries;
     private long endedNs;
+    /** The waiting entries at the last call of {@link #isComplete}; 0 if there was no call since the last fsync. */
     private long seenEntries;
+    /** True if at least {@link #QUEUED_GROUP_MIN} entries were waiting at the first call after the last fsync. */
     private boolean hasQueuedUp;
+    /** True if the last call of {@link #isComplete} found that the Sequencer was still appending a backlog. */
     private boolean isDraining;
 
     /**

@@ -58,6 +58,7 @@ public final class SyncerAgent implements Agent {
     private final Span hardStateSpan = new Span(Operation.FSYNC);
     /** Told about each fsync, so that background I/O can yield to commits. Null if commits wait for no fsync, or the engine is simulated. */
     private final IoBudget budget;
+    /** When the last call of {@link #force} ended, or else when the agent was created. The interval of durability counts from here. */
     private long lastForceNs;
 
     /**
