@@ -2,10 +2,12 @@ package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.InstallHandover;
+import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
@@ -37,6 +39,7 @@ import io.cairn.fsm.page.PageStateException;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 import io.cairn.wal.LogCursor;
+import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.BitUtil;
 import org.agrona.concurrent.Agent;
@@ -83,6 +86,8 @@ public final class ApplierAgent implements Agent {
     private final LogCursor cursor;
     /** True in a cluster, where damaged entries can be fetched from peers. */
     private final boolean isMember;
+    /** True on a single node under {@code group} durability. A member may apply what only the others have fsynced. */
+    private final boolean appliesOnlySynced;
     private final PendingCommands pending;
     private final LocalWrites localWrites;
     private final ReplyPublisher replies;
@@ -150,6 +155,7 @@ public final class ApplierAgent implements Agent {
         this.storage = storage;
         this.configuration = configuration;
         isMember = settings.member();
+        appliesOnlySynced = !isMember && settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
         isBlocked = storage.needsSnapshot();
         final NodeState state = storage.state();
         positions = path.positions();
@@ -423,6 +429,9 @@ public final class ApplierAgent implements Agent {
     }
 
     private int applyUpTo(final long limit, final long ownIndex) {
+        if (appliesOnlySynced) {
+            Invariants.checkAtMost(limit, WriteAheadLog.index(storage.log().durablePosition()), "an entry would be applied before its fsync");
+        }
         if (!isPositioned) {
             if (!cursor.seek(applied + 1)) {
                 throw new EngineException("the log does not continue the snapshot that was restored at entry " + applied);
@@ -631,6 +640,8 @@ public final class ApplierAgent implements Agent {
             to.fail(new EngineException("entry " + applied + " is applied, and no entry up to it says who the members of the cluster are"));
             return;
         }
+        // An installed state can be ahead of the published commit index for a moment.
+        Invariants.checkAtMost(applied, Math.max(positions.committed.get(), storage.state().index()), "a snapshot would hold an uncommitted entry");
         freeze();
         final Pin pin = tables.newPin();
         try {

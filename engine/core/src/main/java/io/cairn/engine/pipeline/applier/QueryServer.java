@@ -4,6 +4,7 @@ import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -43,6 +44,8 @@ final class QueryServer implements ControlledMessageHandler {
     /** The index and the log time of the state that answers the queries. Valid only during {@link #serve}. */
     private long applied;
     private long timestampMs;
+    /** The published read index when {@link #serve} began. It may have grown since, but never falls. */
+    private long readIndexMin;
     private long queryCount;
     /** The queued queries, from the last one served on, that {@link #prefetch} has already examined. */
     private int seenCount;
@@ -73,6 +76,7 @@ final class QueryServer implements ControlledMessageHandler {
     int serve(final long appliedIndex, final long appliedTimestampMs) {
         applied = appliedIndex;
         timestampMs = appliedTimestampMs;
+        readIndexMin = positions.readIndex.get();
         return queries.controlledRead(this, QUERY_LIMIT);
     }
 
@@ -89,6 +93,7 @@ final class QueryServer implements ControlledMessageHandler {
             replies.refuse(clientId, correlationId, ReplyStatus.NOT_LEADER);
             return Action.CONTINUE;
         }
+        checkAnswerable(QueryDescriptor.readIndex(buffer, offset), ticket);
         divergence.erase(reply);
         reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
         try {
@@ -111,6 +116,14 @@ final class QueryServer implements ControlledMessageHandler {
         replies.answer(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length());
         reports.counts().queries.set(++queryCount);
         return Action.CONTINUE;
+    }
+
+    private void checkAnswerable(final long readIndex, final long ticket) {
+        Invariants.checkAtMost(readIndex, applied, "a query would be answered before its read index is applied");
+        if (ticket != 0) {
+            Invariants.checkAtMost(ticket, positions.readConfirmed.get(), "a query would be answered before a quorum has confirmed it");
+            Invariants.checkAtMost(readIndexMin, applied, "a query would be answered before the confirmed index is applied");
+        }
     }
 
     /** Returns true if leadership is confirmed for this ticket or a later one, and the index of that confirmation is applied. */

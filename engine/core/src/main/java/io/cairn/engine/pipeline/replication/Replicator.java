@@ -10,6 +10,7 @@ import io.cairn.engine.pipeline.clock.ClockKeeper;
 import io.cairn.engine.pipeline.clock.LogClock;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
@@ -417,6 +418,9 @@ public final class Replicator implements Transport.Receiver {
     }
 
     private boolean send(final int peer) {
+        if (out.type == Message.APPEND_RESPONSE) {
+            checkAcknowledgement();
+        }
         if (out.type == Message.FETCH_RESPONSE && out.fetchResult == Fetched.PRESENT) {
             return sendFetched();
         }
@@ -440,6 +444,17 @@ public final class Replicator implements Transport.Receiver {
         runFirst[peer] = 0;
         sentFirst[peer] = first;
         return true;
+    }
+
+    /**
+     * Checks that under {@code group} durability a follower acknowledges only what it has fsynced, or what is already committed, such as an installed
+     * snapshot. During a truncation the log's durable position falls before the Raft core learns of it, so nothing is checked then.
+     */
+    private void checkAcknowledgement() {
+        if (durability == Durability.GROUP && !truncationRequested) {
+            final long indexMax = Math.max(WriteAheadLog.index(log.durablePosition()), core.commitIndex());
+            Invariants.checkAtMost(out.logIndex, indexMax, "an entry would be acknowledged before its fsync");
+        }
     }
 
     private boolean sendFetched() {

@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.clock.LogClock;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -375,6 +376,7 @@ public final class SequencerAgent implements Agent {
         if (commitIndex == committed && !isToServe) {
             return 0;
         }
+        Invariants.checkAtMost(commitIndex, log.lastIndex(), "the commit index is beyond the end of the log");
         committed = commitIndex;
         positions.committed.set(commitIndex);
         if (isToServe) {

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.storage.LogRetention;
 import io.cairn.snapshot.SnapshotStore;
@@ -90,9 +91,18 @@ final class LogRelease {
         if (wantedIndex > syncer.releaseBelow()) {
             final long index = Math.min(Math.min(wantedIndex, keptIndex), neededFrom.getAsLong());
             if (index > syncer.releaseBelow()) {
+                checkCovered(index);
                 syncer.requestRelease(index);
             }
         }
+    }
+
+    /**
+     * Checks that a published snapshot includes all entries below an index. Call it before requesting their compaction. The Syncer cannot check this,
+     * because the snapshot may be found damaged in the meantime.
+     */
+    void checkCovered(final long belowIndex) {
+        Invariants.checkAtMost(belowIndex - 1, store.newestIndex(), "the log would be compacted beyond the newest snapshot");
     }
 
     /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */

@@ -220,6 +220,7 @@ final class VolumeUpkeep {
         // With no headroom left, also delete log that a catching-up peer needs. That peer can get another snapshot, but the volume has no other
         // remedy.
         final long index = Math.min(Math.min(store.releasableIndex(), keptIndex), isExhausted ? Long.MAX_VALUE : logNeededFrom.getAsLong());
+        release.checkCovered(index);
         if (index > syncer.releaseBelow()) {
             syncer.requestRelease(index);
             releasedNs = nowNs;

@@ -6,6 +6,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.BackgroundPark;
 import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.RequestSlot;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
@@ -106,15 +107,20 @@ public final class SyncerAgent implements Agent {
             if (hardStateSpan.end()) {
                 hardStateSpan.commit("hard state");
             }
+            Invariants.checkEqual(stableStore.term(), requests.hardState.request().term(), "the term was not stored");
+            Invariants.checkEqual(stableStore.vote(), requests.hardState.request().vote(), "the vote was not stored");
             work += complete(requests.hardState);
         }
         if (requests.truncation.isDue()) {
             log.truncateSuffix(requests.truncation.request());
+            Invariants.checkEqual(log.lastIndex(), requests.truncation.request() - 1, "the truncated log ends at the wrong entry");
             work += complete(requests.truncation);
         }
         if (requests.reset.isDue()) {
             final SyncerRequests.LastIncluded last = requests.reset.request();
             log.reset(last.index(), last.term(), last.chain());
+            Invariants.checkEqual(log.firstIndex(), last.index() + 1, "the reset log does not start after the snapshot");
+            Invariants.checkEqual(log.lastIndex(), last.index(), "the reset log is not empty");
             work += complete(requests.reset);
         }
         if (requests.bootstrap.isDue()) {
