@@ -118,7 +118,9 @@ final class Arguments {
 
     private static boolean isForeign(final String word, final int i) {
         final char c = word.charAt(i);
-        return c >= (FOREIGN | 0x80) && c <= (FOREIGN | 0xFF) && (i == 0 || !Character.isHighSurrogate(word.charAt(i - 1)));
+        final boolean isInEscapeRange = c >= (FOREIGN | 0x80) && c <= (FOREIGN | 0xFF);
+        final boolean endsSurrogatePair = i > 0 && Character.isHighSurrogate(word.charAt(i - 1));
+        return isInEscapeRange && !endsSurrogatePair;
     }
 
     /** Formats an argument for a message, showing bytes that are not valid UTF-8 as {@code \xNN}. */

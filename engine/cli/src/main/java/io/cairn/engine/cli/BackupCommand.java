@@ -75,7 +75,8 @@ final class BackupCommand implements Runnable {
 
     @Override
     public void run() {
-        if (cluster != null && (dataDir != null || words != null || snapshotDir != null)) {
+        final boolean hasDirectory = dataDir != null || words != null || snapshotDir != null;
+        if (cluster != null && hasDirectory) {
             throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
         }
         if (cluster == null) {

@@ -63,8 +63,8 @@ final class ClusterConsole implements AutoCloseable {
         Found leader() {
             Found leader = null;
             for (final Found member : members) {
-                if (member.status() != null && member.status().role() == Role.LEADER &&
-                    (leader == null || member.status().term() > leader.status().term())) {
+                final boolean isLeader = member.status() != null && member.status().role() == Role.LEADER;
+                if (isLeader && (leader == null || member.status().term() > leader.status().term())) {
                     leader = member;
                 }
             }
@@ -79,9 +79,12 @@ final class ClusterConsole implements AutoCloseable {
         /** Returns the leader's configuration, or else that of the member with the highest commit index. Returns null if no member responded. */
         ClusterConfiguration configuration() {
             final Found leader = leader();
-            MemberStatus best = leader == null ? null : leader.status();
+            if (leader != null) {
+                return leader.status().configuration();
+            }
+            MemberStatus best = null;
             for (final Found member : members) {
-                if (member.status() != null && (best == null || leader == null && member.status().commitIndex() > best.commitIndex())) {
+                if (member.status() != null && (best == null || member.status().commitIndex() > best.commitIndex())) {
                     best = member.status();
                 }
             }
@@ -187,12 +190,19 @@ final class ClusterConsole implements AutoCloseable {
                 ": check the endpoints and data directories, and keep all data until you know which cluster is current");
     }
 
+    /** Prefers a leader's status, and otherwise the one with the higher commit index. {@code best} may be null. */
+    private static boolean isMoreCurrent(final MemberStatus status, final MemberStatus best) {
+        if (best == null || status.role() == Role.LEADER) {
+            return true;
+        }
+        return best.role() != Role.LEADER && status.commitIndex() > best.commitIndex();
+    }
+
     /** Returns the members' endpoints by id, according to the newest configuration among the replies. */
     private static Map<Integer, String> places(final Map<String, Object> answers) {
         MemberStatus best = null;
         for (final Object answer : answers.values()) {
-            if (answer instanceof AdminReply reply && (best == null || reply.status().role() == Role.LEADER ||
-                best.role() != Role.LEADER && reply.status().commitIndex() > best.commitIndex())) {
+            if (answer instanceof AdminReply reply && isMoreCurrent(reply.status(), best)) {
                 best = reply.status();
             }
         }

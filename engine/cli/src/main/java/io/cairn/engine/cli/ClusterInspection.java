@@ -28,7 +28,8 @@ final class ClusterInspection {
     void status(final boolean wantsDigests) {
         ClusterConsole.View view = console.survey();
         Map<Integer, AdminReply> digests = Map.of();
-        if (view.conflict() == null && view.leader() != null && (wantsDigests || isStateSmall(view))) {
+        final boolean isOneClusterWithLeader = view.conflict() == null && view.leader() != null;
+        if (isOneClusterWithLeader && (wantsDigests || isStateSmall(view))) {
             digests = console.digestsInPassing(view);
             // Query again, so that the indexes shown are not older than the digests.
             view = console.survey();

@@ -141,7 +141,9 @@ final class ClusterReport {
         final Long version = number(member, AdminReply.MACHINE_VERSION);
         final Long supported = number(member, AdminReply.MACHINE_VERSION_SUPPORTED);
         final String name = member.properties().getOrDefault(AdminReply.MACHINE, "-");
-        if (version == null || supported == null || version == 0 && supported == 0) {
+        final boolean reportsVersions = version != null && supported != null;
+        final boolean isVersioned = reportsVersions && (version != 0 || supported != 0);
+        if (!isVersioned) {
             return name;
         }
         return name + " v" + version + (supported.equals(version) ? "" : " (supports v" + supported + ")");

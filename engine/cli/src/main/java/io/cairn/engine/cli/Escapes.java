@@ -96,13 +96,15 @@ final class Escapes {
             offset + 3 : offset;
         for (int i = offset; i < offset + length; i++) {
             final byte value = source[i];
+            final boolean isControl = value >= 0 && value < ' ' || value == 0x7F;
+            final boolean isBinary = value < 0 && (!isText || i < markEnd);
             if (value == '\t') {
                 escape('t', target);
             } else if (value == '\n') {
                 escape('n', target);
             } else if (value == '\\') {
                 escape('\\', target);
-            } else if (value >= 0 && value < ' ' || value == 0x7F || value < 0 && (!isText || i < markEnd)) {
+            } else if (isControl || isBinary) {
                 escape('x', target);
                 target.write(HEX[value >> 4 & 0xF]);
                 target.write(HEX[value & 0xF]);

@@ -188,7 +188,8 @@ final class Examination {
         String options = "";
         for (final String line : text("proc/self/mounts").orElse("").split("\n")) {
             final String[] fields = line.split(" ");
-            if (fields.length > 3 && temporary.startsWith(fields[1]) && (options.isEmpty() || !"/".equals(fields[1]))) {
+            final boolean isEnclosingMount = fields.length > 3 && temporary.startsWith(fields[1]);
+            if (isEnclosingMount && (options.isEmpty() || !"/".equals(fields[1]))) {
                 options = fields[3];
             }
         }

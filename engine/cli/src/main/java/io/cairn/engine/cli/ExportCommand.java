@@ -47,7 +47,7 @@ final class ExportCommand implements Runnable {
         if (isStandardOutput && root.isJson()) {
             throw new ParameterException(spec.commandLine(), "standard output carries the export: it takes no --json");
         }
-        final boolean isStream = isStandardOutput || Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file);
+        final boolean isStream = isStandardOutput || isPipeOrDevice(file);
         if (!isStream) {
             checkNewFile();
         }
@@ -68,6 +68,10 @@ final class ExportCommand implements Runnable {
         return isJson ?
             new Json().object().put("tables", summary.tables()).put("rows", summary.rows()).put("index", summary.index()).endObject().toString() :
             "OK tables=" + summary.tables() + " rows=" + summary.rows() + " index=" + summary.index();
+    }
+
+    private static boolean isPipeOrDevice(final Path path) {
+        return Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path);
     }
 
     private void checkNewFile() {

@@ -194,8 +194,11 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         int count = 0;
         while (next < tail) {
             final BatchLine line = window[slot(next)];
-            if (line.state() == BatchLine.State.QUEUED && (line.writes() && readsInFlight > 0 || !send(line))) {
-                break;
+            if (line.state() == BatchLine.State.QUEUED) {
+                final boolean mustWaitForReads = line.writes() && readsInFlight > 0;
+                if (mustWaitForReads || !send(line)) {
+                    break;
+                }
             }
             next++;
             count++;

@@ -202,7 +202,8 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         final int length = lines.length();
         readBytes += length + 1L;
         final boolean isWithinRow = cells != null && !cells.isWhole();
-        if (!isWithinRow && (length == 0 || form.input().isText() && isBlank(lines.buffer(), start, length))) {
+        final boolean isEmptyLine = length == 0 || form.input().isText() && isBlank(lines.buffer(), start, length);
+        if (!isWithinRow && isEmptyLine) {
             return ApplyStatus.OK;
         }
         if (cells != null) {
@@ -381,7 +382,8 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     }
 
     private void report(final boolean isLast) {
-        if (!json && (acked > reported || isLast && acked == 0)) {
+        final boolean isReportDue = acked > reported || isLast && acked == 0;
+        if (!json && isReportDue) {
             reported = acked;
             console.answer("acked " + acked);
             if (console.isGone()) {

@@ -102,7 +102,8 @@ final class KvNode implements KvTarget {
             throw new CliFailure(dir + ": not a data directory: it holds " + foreign + " and no log; name another directory");
         }
         final String[] log = wal.toFile().list();
-        if (!isUsed && purpose == Purpose.READ && (log == null || log.length == 0)) {
+        final boolean hasLog = log != null && log.length > 0;
+        if (!isUsed && purpose == Purpose.READ && !hasLog) {
             throw new CliFailure(dir + ": no log in this directory; name an existing data directory (kv put and kv load make one)");
         }
         if (!Files.isWritable(dir)) {

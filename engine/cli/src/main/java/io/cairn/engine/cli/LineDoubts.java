@@ -61,7 +61,9 @@ final class LineDoubts {
     private boolean holdsControls() {
         final byte[] buffer = lines.buffer();
         for (int i = lines.offset(); i < lines.limit(); i++) {
-            if (buffer[i] >= 0 && buffer[i] < ' ' && (buffer[i] < '\t' || buffer[i] > '\r')) {
+            final boolean isControl = buffer[i] >= 0 && buffer[i] < ' ';
+            final boolean isWhiteSpace = buffer[i] >= '\t' && buffer[i] <= '\r';
+            if (isControl && !isWhiteSpace) {
                 return true;
             }
         }
@@ -85,8 +87,10 @@ final class LineDoubts {
                 if (rows == 0 && tabs == 0) {
                     title = Escapes.start(buffer, start, i - start - (i > start && buffer[i - 1] == '\r' ? 1 : 0));
                 }
+                final boolean isRow = i - start > 1 && !DecorationLines.isFence(buffer, start, i - start);
                 // Skip an unterminated last line if there are enough others, because the buffer may hold only part of it.
-                if (i - start > 1 && !DecorationLines.isFence(buffer, start, i - start) && (buffer[i] == '\n' || rows < 2)) {
+                final boolean isSkipped = buffer[i] != '\n' && rows >= 2;
+                if (isRow && !isSkipped) {
                     rows++;
                     same(commas);
                     same(semicolons);
@@ -119,13 +123,13 @@ final class LineDoubts {
         final int valueLength = length - valueStart;
         final boolean isValueQuoted = isQuoted(buffer, start + valueStart, valueLength);
         final boolean isKeyQuoted = isQuoted(buffer, start, keyLength);
-        final boolean isCell = isKeyQuoted && (isValueQuoted || valueLength == 0) ||
-            isValueQuoted && isDoubled(buffer, start + valueStart, valueLength);
-        final boolean isEndOfCell = openLine == lines.number() - 1 && openLine > 0 && keyLength == length && length > 0 &&
-            buffer[start + length - 1] == '"';
+        final boolean isFullyQuoted = isKeyQuoted && (isValueQuoted || valueLength == 0);
+        final boolean isValueCell = isValueQuoted && isDoubled(buffer, start + valueStart, valueLength);
+        final boolean followsOpenQuote = openLine == lines.number() - 1 && openLine > 0;
+        final boolean isEndOfCell = followsOpenQuote && keyLength == length && length > 0 && buffer[start + length - 1] == '"';
         openLine = valueLength > 0 && buffer[start + valueStart] == '"' && quotesIn(buffer, start + valueStart, valueLength) % 2 == 1 ?
             lines.number() : 0;
-        if (isCell || isEndOfCell) {
+        if (isFullyQuoted || isValueCell || isEndOfCell) {
             return "'" + Escapes.start(buffer, start, length) + "' looks like cells of a spreadsheet in quotes; use --cells=tab to read them, or "
                 + "--cells=none if the quotes are part of the data";
         }

@@ -161,8 +161,13 @@ final class WalReplay {
 
     private void take(final LogReplay replay, final boolean isEnd) {
         final long index = replay.index();
-        final boolean isWanted = isEnd || options.every != 0 && index > 0 && index % options.every == 0 || given.containsKey(index);
-        if (!isWanted || !digests.isEmpty() && digests.get(digests.size() - 1).index() == index) {
+        final boolean isAtInterval = options.every != 0 && index > 0 && index % options.every == 0;
+        final boolean isWanted = isEnd || isAtInterval || given.containsKey(index);
+        if (!isWanted) {
+            return;
+        }
+        final boolean isRecorded = !digests.isEmpty() && digests.get(digests.size() - 1).index() == index;
+        if (isRecorded) {
             return;
         }
         final Taken taken = new Taken(index, replay.term(), replay.digest());
