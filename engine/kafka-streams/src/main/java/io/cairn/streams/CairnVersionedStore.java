@@ -224,15 +224,20 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         return time < streamTimeMs - historyMs ? null : new VersionedRecord<>(version.value(), version.time, next.time);
     }
 
+    private boolean isWithinHistory(final long timeMs) {
+        return timeMs >= streamTimeMs - historyMs;
+    }
+
     /** Returns all versions of the key that were valid at some time between {@code from} and {@code to}, inclusive. */
     private List<VersionedRecord<byte[]>> find(final BTreeCursor cursor, final Bytes key, final long from, final long to, final ResultOrder order) {
         final List<VersionedRecord<byte[]>> found = new ArrayList<>();
         final TreeScan scan = new TreeScan(cursor, versionKey(key.get(), 0), versionKey(key.get(), Long.MAX_VALUE), false);
         long validTo = Long.MAX_VALUE;
         boolean isLatest = true;
-        while (scan.next() && validTo > from && (isLatest || to >= streamTimeMs - historyMs)) {
+        while (scan.next() && validTo > from && (isLatest || isWithinHistory(to))) {
             final Version version = version(scan);
-            if (version.time <= to && !version.isRemoval() && (isLatest || validTo >= streamTimeMs - historyMs)) {
+            final boolean isRetained = isLatest || isWithinHistory(validTo);
+            if (version.time <= to && !version.isRemoval() && isRetained) {
                 found.add(isLatest ? new VersionedRecord<>(version.value(), version.time) :
                     new VersionedRecord<>(version.value(), version.time, validTo));
             }

@@ -127,8 +127,10 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
         final Keys keys, final long timeFrom, final long timeTo, final boolean isForward, final boolean isCommitted, final Function<byte[], K> rows) {
         synchronized (pages()) {
             final long from = segments.leastTime(timeFrom);
-            final Predicate<byte[]> isWanted = key ->
-                segments.time(key) >= from && segments.time(key) <= timeTo && (keys == null || segments.isKeyWithin(key, keys.least, keys.greatest));
+            final Predicate<byte[]> isWanted = key -> {
+                final boolean isInTimeRange = segments.time(key) >= from && segments.time(key) <= timeTo;
+                return isInTimeRange && (keys == null || segments.isKeyWithin(key, keys.least, keys.greatest));
+            };
             return segments.iterator(
                 new TimeSegments.Selection(keys == null ? null : keys.bounds(from, timeTo), from, timeTo, isForward, isWanted), isCommitted, rows);
         }

@@ -61,6 +61,9 @@ final class FormatEvidence {
 
     /** Returns true if there are no values, or if all have a plausible timestamp at the expected offset and at least one has bytes after it. */
     boolean isConfirmed() {
-        return !hasValues || !isRefuted && !isDoubtful && hasPayload;
+        if (!hasValues) {
+            return true;
+        }
+        return !isRefuted && !isDoubtful && hasPayload;
     }
 }

@@ -63,7 +63,11 @@ final class KafkaRuntime {
         final boolean isConfluent = version.endsWith("-ccs") || version.endsWith("-ce");
         final int major = Integer.parseInt(matcher.group(1)) - (isConfluent ? CONFLUENT_MAJOR_OFFSET : 0);
         final int minor = Integer.parseInt(matcher.group(2));
-        return major == 3 && minor == 9 || major == 4 && minor <= NEWEST_MINOR;
+        return switch (major) {
+            case 3 -> minor == 9;
+            case 4 -> minor <= NEWEST_MINOR;
+            default -> false;
+        };
     }
 
     /** Returns the version of Kafka Streams, or null if its jar was repackaged without the version file. */

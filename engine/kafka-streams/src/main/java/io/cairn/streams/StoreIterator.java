@@ -78,12 +78,20 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         return iterator;
     }
 
+    private boolean isOpen() {
+        return !isClosed && pages.isOpen();
+    }
+
+    private boolean hasMoreSources() {
+        return source != null || sources.hasNext();
+    }
+
     @Override
     public boolean hasNext() {
-        while (!isClosed && pages.isOpen() && rows.isEmpty() && (source != null || sources.hasNext())) {
+        while (isOpen() && rows.isEmpty() && hasMoreSources()) {
             fill();
         }
-        if (isClosed || !pages.isOpen()) {
+        if (!isOpen()) {
             if (isStrict) {
                 throw new InvalidStateStoreException("An iterator of store " + pages.name() + " was used after it or the store was closed");
             }

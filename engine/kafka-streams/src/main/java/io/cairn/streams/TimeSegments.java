@@ -185,7 +185,9 @@ final class TimeSegments {
     /** Returns true if the application's part of the key lies within the inclusive bounds. A null bound means unbounded. */
     boolean isKeyWithin(final byte[] key, final Bytes least, final Bytes greatest) {
         final int length = key.length - layout.kind().suffixBytes;
-        return (least == null || Arrays.compareUnsigned(key, 0, length, least.get(), 0, least.get().length) >= 0) &&
-            (greatest == null || Arrays.compareUnsigned(key, 0, length, greatest.get(), 0, greatest.get().length) <= 0);
+        if (least != null && Arrays.compareUnsigned(key, 0, length, least.get(), 0, least.get().length) < 0) {
+            return false;
+        }
+        return greatest == null || Arrays.compareUnsigned(key, 0, length, greatest.get(), 0, greatest.get().length) <= 0;
     }
 }
