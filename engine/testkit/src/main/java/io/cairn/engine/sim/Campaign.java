@@ -91,10 +91,15 @@ final class Campaign {
         return this;
     }
 
+    private boolean mayRun(final long seed) {
+        final boolean isWanted = seed <= last || needsMoreRuns();
+        return isWanted && System.nanoTime() - deadlineNs < 0 && !isFailed();
+    }
+
     private void work() {
         try {
             long seed = next.getAndIncrement();
-            while ((seed <= last || needsMoreRuns()) && System.nanoTime() - deadlineNs < 0 && !isFailed()) {
+            while (mayRun(seed)) {
                 final Simulation simulation = new Simulation(seed, reduction);
                 AssertionError failure = null;
                 try {

@@ -214,7 +214,9 @@ final class ClusterInvariants {
         final WriteAheadLog log = EngineAccess.log(engine(id));
         final boolean isYoung = log.configurationAtOrBelow(log.lastIndex()) > index;
         final boolean isHeldByOldVoters = isYoung && (membership.isJoint() || isHeldBeforeSingleChange(holding, membership));
-        if (!isHeldByOldVoters && isLess(holding, membership.voters()) || membership.isJoint() && isLess(holding, membership.outgoing())) {
+        final boolean lacksIncomingMajority = !isHeldByOldVoters && isLess(holding, membership.voters());
+        final boolean lacksOutgoingMajority = membership.isJoint() && isLess(holding, membership.outgoing());
+        if (lacksIncomingMajority || lacksOutgoingMajority) {
             throw new AssertionError("durability: member " + id + " leads term " + status.term() + " and commits entry " + index +
                 ", which of " + membership + " only " + Long.toBinaryString(holding) + " (mask) hold");
         }

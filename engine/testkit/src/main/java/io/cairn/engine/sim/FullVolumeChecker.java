@@ -90,20 +90,26 @@ final class FullVolumeChecker {
             return;
         }
         operatorAtNs = timeline.nowNs() + OPERATOR_NS;
-        final boolean isHeldByFallback = (members.size() > 1 || members.get(0).hasMetDiskErrors()) &&
-            filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
+        final boolean mayNeedFallback = members.size() > 1 || members.get(0).hasMetDiskErrors();
+        final boolean isHeldByFallback =
+            mayNeedFallback && filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
         final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
         final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
         for (int id = 0; id < seenApplied.length; id++) {
             final StorageEngine engine = members.get(id).engine();
-            final boolean isBehind = engine != null && !engine.isLeader() && applied[id] > 0 && applied[id] < firstIndex - 1 &&
-                (applied[id] == seenApplied[id] || EngineAccess.log(engine).allocator().isOutOfSpace() && engine.appendedIndex() < firstIndex - 1);
-            if (isHeldByFallback || isBehind) {
+            final boolean isFollower = engine != null && !engine.isLeader();
+            final boolean needsSnapshot = isFollower && applied[id] > 0 && applied[id] < firstIndex - 1;
+            final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
+            if (isHeldByFallback || isStuck) {
                 members.get(id).enlargeVolume();
             }
         }
         seenProgress = filler.progressCount();
         seenApplied = applied;
+    }
+
+    private static boolean isLogFullBefore(final StorageEngine engine, final long index) {
+        return EngineAccess.log(engine).allocator().isOutOfSpace() && engine.appendedIndex() < index;
     }
 
     private void crashIfDue() {

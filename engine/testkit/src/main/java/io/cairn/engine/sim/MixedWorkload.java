@@ -143,11 +143,12 @@ final class MixedWorkload implements Workload {
         if (!isQuery()) {
             acknowledged.onCommand(index);
         }
+        final boolean isUnexpectedError = status < 0 && status != ApplyStatus.UNKNOWN_TABLE && status != ApplyStatus.NOT_A_NUMBER;
         if (kind == Kind.BASE) {
             base.onAnswer(index, status, buffer, offset, length);
         } else if (kind == Kind.UNIQUE_PUT && status == ApplyStatus.OK) {
             acknowledged.onWrite(uniqueKey(), index);
-        } else if (kind == Kind.UNIQUE_PUT || status < 0 && status != ApplyStatus.UNKNOWN_TABLE && status != ApplyStatus.NOT_A_NUMBER) {
+        } else if (kind == Kind.UNIQUE_PUT || isUnexpectedError) {
             throw new AssertionError("client " + id + " was refused " + kind + ": " + ReplyStatus.name(status));
         } else if (kind == Kind.CREATE_TABLE) {
             sideTableId = new KeyValueReplies().wrap(buffer, offset, length).tableId();

@@ -114,14 +114,19 @@ final class PassingErrors implements FaultPlan {
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        return hasHitProcess && (root instanceof StorageException || root instanceof WalException || root instanceof SnapshotException ||
-            root instanceof EngineException || root instanceof DamagedPageException);
+        final boolean isCairnException = root instanceof StorageException || root instanceof WalException || root instanceof SnapshotException ||
+            root instanceof EngineException || root instanceof DamagedPageException;
+        return hasHitProcess && isCairnException;
     }
 
     @Override
     public StorageException.Kind decide(final long number, final SimulatedOperation operation, final Path path) {
-        if (period == null || !isProductRunning || !period.cause().operations.contains(operation) || clock.getAsLong() >= period.untilNs() ||
-            !path.toString().contains(period.path()) || random.nextInt(period.oneOf()) != 0) {
+        if (period == null || !isProductRunning) {
+            return null;
+        }
+        final boolean isAffected =
+            period.cause().operations.contains(operation) && clock.getAsLong() < period.untilNs() && path.toString().contains(period.path());
+        if (!isAffected || random.nextInt(period.oneOf()) != 0) {
             return null;
         }
         hasHitProcess = true;

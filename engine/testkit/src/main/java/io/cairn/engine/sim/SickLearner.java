@@ -64,10 +64,21 @@ final class SickLearner {
 
     private boolean makeLearner() {
         final int id = learner.id();
-        return await(this::isStable, STEP_MAX_NS) &&
-            (!membership().isVoter(id) || ask(MemberChange.REMOVE, false) && await(() -> isStable() && !membership().isMember(id), STEP_MAX_NS)) &&
-            (membership().isMember(id) || ask(MemberChange.ADD_LEARNER, false)) &&
-            await(() -> isStable() && membership().isLearner(id) && isReady(learner), STEP_MAX_NS);
+        if (!await(this::isStable, STEP_MAX_NS)) {
+            return false;
+        }
+        if (membership().isVoter(id) && !removeFromCluster()) {
+            return false;
+        }
+        if (!membership().isMember(id) && !ask(MemberChange.ADD_LEARNER, false)) {
+            return false;
+        }
+        return await(() -> isStable() && membership().isLearner(id) && isReady(learner), STEP_MAX_NS);
+    }
+
+    private boolean removeFromCluster() {
+        final int id = learner.id();
+        return ask(MemberChange.REMOVE, false) && await(() -> isStable() && !membership().isMember(id), STEP_MAX_NS);
     }
 
     private void promoteAfterHang() {

@@ -465,7 +465,8 @@ final class SimulatedMember {
 
     private boolean isExpected(final Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof SimulatedCrash || mayFail && (cause instanceof StorageException || isFullDisk(cause))) {
+            final boolean isInjectedDiskError = mayFail && (cause instanceof StorageException || isFullDisk(cause));
+            if (cause instanceof SimulatedCrash || isInjectedDiskError) {
                 return true;
             }
         }
@@ -538,7 +539,8 @@ final class SimulatedMember {
 
     private void replaceDisk() {
         final SimulatedStorageIo before = disk;
-        if (takesPower && mix.variant().isLostPages() && !"group".equals(mix.durability()) && (verifiesLog || mix.variant().isSingleNode())) {
+        final boolean mayLosePages = takesPower && mix.variant().isLostPages() && !"group".equals(mix.durability());
+        if (mayLosePages && (verifiesLog || mix.variant().isSingleNode())) {
             coverage.add(Coverage.Event.PAGES_LOST_WITHOUT_A_REBOOT);
             use(before.afterLostPages(random.nextLong()));
         } else {

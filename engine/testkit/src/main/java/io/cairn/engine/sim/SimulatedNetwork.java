@@ -112,7 +112,8 @@ final class SimulatedNetwork {
     }
 
     private boolean happens(final double probability, final Coverage.Event event) {
-        if (isHealed || quietUntilNs > 0 && clock.getAsLong() < quietUntilNs || probability <= 0 || random.nextDouble() >= probability) {
+        final boolean isQuiet = isHealed || quietUntilNs > 0 && clock.getAsLong() < quietUntilNs;
+        if (isQuiet || probability <= 0 || random.nextDouble() >= probability) {
             return false;
         }
         coverage.add(event);

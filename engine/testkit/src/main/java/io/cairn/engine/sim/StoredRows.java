@@ -115,7 +115,9 @@ final class StoredRows {
 
     private void check(final int row, final byte[] value) {
         final int version = Payloads.versionOf(value);
-        if (version != acknowledged[row] && unknown.getOrDefault(version, -1) != row || value != null && !Arrays.equals(value, value(row, version))) {
+        final boolean isVersionExpected = version == acknowledged[row] || unknown.getOrDefault(version, -1) == row;
+        final boolean isIntact = isVersionExpected && (value == null || Arrays.equals(value, value(row, version)));
+        if (!isIntact) {
             throw new AssertionError("acknowledged write is missing: row " + row + " was written in version " + acknowledged[row] + " and reads " +
                 (value == null ? "as absent" : Payloads.text(value)));
         }

@@ -36,19 +36,18 @@ record Variant(
     static Variant draw(final SplittableRandom random) {
         final boolean isSingleNode = random.nextInt(5) == 0;
         final boolean isLargeState = random.nextInt(isSingleNode ? 3 : 16) == 0;
+        final boolean isApplication = random.nextInt(3) == 0 || isSingleNode;
+        final long settings = random.nextInt(3) > 0 || isLargeState ? random.nextLong(1, Long.MAX_VALUE) : 0;
+        final long passingErrorMeanNs = random.nextInt(isSingleNode ? 2 : 3) == 0 ? (200 + random.nextInt(1_300)) * Timeline.MS : 0;
+        final boolean isLostPages = random.nextInt(3) > 0;
+        final boolean isSickDisk = random.nextInt(4) == 0 && !isSingleNode;
+        final boolean isUpgrade = random.nextInt(7) == 0 && !isLargeState;
+        final boolean isPermanentKeys = random.nextInt(5) < 2;
+        final long volume = random.nextInt(isSingleNode ? 2 : 20) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0;
+        final boolean isSnapshotDamage = isSingleNode && random.nextInt(3) > 0;
         return new Variant(
-            isSingleNode,
-            isLargeState,
-            random.nextInt(3) == 0 || isSingleNode,
-            random.nextInt(3) > 0 || isLargeState ? random.nextLong(1, Long.MAX_VALUE) : 0,
-            random.nextInt(isSingleNode ? 2 : 3) == 0 ? (200 + random.nextInt(1_300)) * Timeline.MS : 0,
-            random.nextInt(3) > 0,
-            random.nextInt(4) == 0 && !isSingleNode,
-            random.nextInt(7) == 0 && !isLargeState,
-            random.nextInt(5) < 2,
-            random.nextInt(isSingleNode ? 2 : 20) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0,
-            isSingleNode && random.nextInt(3) > 0,
-            false);
+            isSingleNode, isLargeState, isApplication, settings, passingErrorMeanNs, isLostPages, isSickDisk, isUpgrade, isPermanentKeys, volume,
+            isSnapshotDamage, false);
     }
 
     /**

@@ -167,8 +167,16 @@ final class VolumeFiller implements ReplyHandler {
         return timeline.nowNs() >= dueNs && (phase != Phase.DELETING || !deletions.isEmpty());
     }
 
+    /** Returns true if the member has stopped or restarted, or if it is running but no longer the leader to write to. */
+    private boolean isLinkStale() {
+        if (member.engine() != engine) {
+            return true;
+        }
+        return member.isAwake() && (!engine.isLeader() || isImpatient());
+    }
+
     private boolean connect() {
-        if (link != null && (member.engine() != engine || member.isAwake() && (!engine.isLeader() || isImpatient()))) {
+        if (link != null && isLinkStale()) {
             disconnect();
         }
         if (link == null) {

@@ -70,7 +70,9 @@ final class VolumeRows {
             final byte[] value = stored == null ? null : Rows.bytes(stored.text());
             final int version = Payloads.versionOf(value);
             final int expected = acknowledged.getOrDefault(row, Payloads.ABSENT);
-            if (version != expected && unknown.getOrDefault(version, -1) != row || value != null && !Arrays.equals(value, value(row, version))) {
+            final boolean isVersionExpected = version == expected || unknown.getOrDefault(version, -1) == row;
+            final boolean isIntact = isVersionExpected && (value == null || Arrays.equals(value, value(row, version)));
+            if (!isIntact) {
                 throw new AssertionError("a full volume changed the data: row " + row + " was acknowledged in version " + expected +
                     " and reads as version " + version + " (0 is absent)");
             }
