@@ -83,8 +83,9 @@ public final class Comparison {
         if (SnapshotPause.isIn(cairn)) {
             return List.of("max", "p99.9");
         }
-        if (cairn.rate() == null && cairn.more().containsKey(THREADS)
-            || cairn.more().get("inFlight") instanceof final Number window && window.intValue() > 1) {
+        final boolean hasUnpacedThreads = cairn.rate() == null && cairn.more().containsKey(THREADS);
+        final boolean isPipelined = cairn.more().get("inFlight") instanceof final Number window && window.intValue() > 1;
+        if (hasUnpacedThreads || isPipelined) {
             return List.of(Summary.RATE, "p99");
         }
         if (cairn.more().containsKey(THREADS)) {

@@ -119,7 +119,12 @@ final class DelayedNetwork {
             ledTo |= 1L << to;
             saidIndex[to] = Math.max(saidIndex[to], message.logIndex + records.count());
         }
-        if (from == silent || to == silent || lines[to] == null || records.count() > 0 && message.logIndex + records.count() > reachesIndex[to]) {
+        final boolean isUnreachable = from == silent || to == silent || lines[to] == null;
+        if (isUnreachable) {
+            return true;
+        }
+        final boolean isBeyondLimit = records.count() > 0 && message.logIndex + records.count() > reachesIndex[to];
+        if (isBeyondLimit) {
             return true;
         }
         if (lines[to].letters.size() >= LETTERS_MAX) {

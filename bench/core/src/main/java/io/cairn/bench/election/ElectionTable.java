@@ -64,7 +64,9 @@ public final class ElectionTable {
      */
     static String figure(final double nanos, final Distribution of, final boolean isMean) {
         final double ms = nanos / NS_PER_MS;
-        final boolean isBound = of != null && (of.isLimit(nanos) || isMean && of.cutOff() > 0);
+        final boolean isAtLimit = of != null && of.isLimit(nanos);
+        final boolean includesTimeouts = of != null && isMean && of.cutOff() > 0;
+        final boolean isBound = isAtLimit || includesTimeouts;
         return (isBound ? ">" : "") + String.format(Locale.ROOT, ms >= 999.5 ? "%,.0f" : "%.1f", ms);
     }
 }

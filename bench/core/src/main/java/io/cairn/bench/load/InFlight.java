@@ -101,7 +101,8 @@ final class InFlight implements Target.Completions {
 
     int poll() {
         final int answers = target.poll(this, POLL_LIMIT);
-        if (!isSending && !isDone && (count() == 0 || clock.nanoTime() - drainDeadlineNs >= 0)) {
+        final boolean isDraining = !isSending && !isDone;
+        if (isDraining && (count() == 0 || clock.nanoTime() - drainDeadlineNs >= 0)) {
             tally.unanswered = count();
             isDone = true;
         }

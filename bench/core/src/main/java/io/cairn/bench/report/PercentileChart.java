@@ -95,7 +95,9 @@ final class PercentileChart {
                 final double y = y(Math.pow(10, log));
                 out.append(String.format(Locale.ROOT, "<line class=\"%s\" x1=\"%d\" x2=\"%d\" y1=\"%.1f\" y2=\"%.1f\"/>%n",
                     step == 1 ? "grid" : "grid minor", LEFT, WIDTH - right, y, y));
-                if (step == 1 || (step == 5 || step == 2) && highLog - lowLog < 2.6) {
+                final boolean isMinorTick = step == 5 || step == 2;
+                final boolean hasLabel = step == 1 || isMinorTick && highLog - lowLog < 2.6;
+                if (hasLabel) {
                     out.append(String.format(Locale.ROOT, "<text class=\"tick\" text-anchor=\"end\" x=\"%d\" y=\"%.1f\">%s</text>%n",
                         LEFT - 10, y + 4, tick(Math.pow(10, log))));
                 }

@@ -61,8 +61,11 @@ final class Attribution {
         if (io.threadId() == threadId) {
             return true;
         }
-        return (io.kind() != EventKind.FSYNC || isSynced && operation.isWrite())
-            && BACKGROUND_THREADS.stream().noneMatch(io.threadName()::startsWith);
+        final boolean waitsForFsync = isSynced && operation.isWrite();
+        if (io.kind() == EventKind.FSYNC && !waitsForFsync) {
+            return false;
+        }
+        return BACKGROUND_THREADS.stream().noneMatch(io.threadName()::startsWith);
     }
 
     Timeline.Spike toSpike(final long originNs) {

@@ -90,7 +90,10 @@ final class ClusterPeer implements Peer {
     /** Member processes skip the warm-up round, because they warm up during their first recorded turn. */
     @Override
     public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
-        return !(isWarmUp && isProcesses) && (!isForced || rows.contains(ClusterSuite.PUT));
+        if (isWarmUp && isProcesses) {
+            return false;
+        }
+        return !isForced || rows.contains(ClusterSuite.PUT);
     }
 
     @Override
