@@ -1,9 +1,9 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.EngineContext;
-import io.cairn.engine.Members;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.status.EngineCounter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

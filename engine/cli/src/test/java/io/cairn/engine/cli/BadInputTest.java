@@ -2,12 +2,12 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.Members;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.SharedSecret;
+import io.cairn.engine.fixture.Members;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;

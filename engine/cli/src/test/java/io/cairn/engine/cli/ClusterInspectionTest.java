@@ -1,7 +1,7 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

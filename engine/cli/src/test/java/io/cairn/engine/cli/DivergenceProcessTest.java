@@ -2,8 +2,8 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.Members;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.fixture.Members;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.MachineSnapshot;

@@ -1,8 +1,8 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.SharedSecret;
+import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

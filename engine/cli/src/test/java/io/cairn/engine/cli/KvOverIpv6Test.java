@@ -1,6 +1,6 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
+import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -1,7 +1,7 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.storage.StateFactory;
 import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.Tag;

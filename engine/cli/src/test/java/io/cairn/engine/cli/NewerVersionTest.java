@@ -1,8 +1,8 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.fixture.Members;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;

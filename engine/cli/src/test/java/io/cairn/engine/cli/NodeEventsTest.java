@@ -1,7 +1,7 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
 import io.cairn.engine.build.Build;
+import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-import static io.cairn.engine.Members.await;
+import static io.cairn.engine.fixture.Members.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

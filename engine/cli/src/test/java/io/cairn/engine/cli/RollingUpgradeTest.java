@@ -2,10 +2,10 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.Members;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.link.TransferCounts;
 import io.cairn.engine.raft.FeatureLevel;

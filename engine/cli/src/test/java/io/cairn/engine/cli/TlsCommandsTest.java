@@ -1,6 +1,6 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Members;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.tls.TestCa;
 import io.cairn.engine.net.tls.TlsSettings;
 import org.junit.jupiter.api.AfterEach;

@@ -1,9 +1,9 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
-import io.cairn.engine.Members;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

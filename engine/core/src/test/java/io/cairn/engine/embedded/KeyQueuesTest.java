@@ -1,11 +1,11 @@
 package io.cairn.engine.embedded;
 
-import io.cairn.engine.Members;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.KeyQueues.Key;
 import io.cairn.engine.embedded.KeyQueues.Turn;
 import io.cairn.engine.embedded.KeyQueues.Use;
+import io.cairn.engine.fixture.Members;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

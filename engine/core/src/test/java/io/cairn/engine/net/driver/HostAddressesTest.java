@@ -1,6 +1,6 @@
 package io.cairn.engine.net.driver;
 
-import io.cairn.engine.Members;
+import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

@@ -1,9 +1,9 @@
 package io.cairn.engine.net.driver;
 
 import io.aeron.Subscription;
-import io.cairn.engine.Members;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.auth.Gate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

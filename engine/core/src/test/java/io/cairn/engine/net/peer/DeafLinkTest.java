@@ -3,7 +3,7 @@ package io.cairn.engine.net.peer;
 import io.aeron.Aeron;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
-import io.cairn.engine.Members;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.driver.GivenAeron;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.net.tls.MemberTls;

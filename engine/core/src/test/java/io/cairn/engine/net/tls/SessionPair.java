@@ -1,6 +1,6 @@
 package io.cairn.engine.net.tls;
 
-import io.cairn.engine.Members;
+import io.cairn.engine.fixture.Members;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

@@ -10,7 +10,7 @@ import org.slf4j.event.Level;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-import static io.cairn.engine.Members.await;
+import static io.cairn.engine.fixture.Members.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** Loggers of all kinds: none of them holds up who tells. */

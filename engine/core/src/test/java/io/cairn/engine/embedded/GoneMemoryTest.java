@@ -1,0 +1,60 @@
+package io.cairn.engine.embedded;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.File;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/**
+ * Whatever an application still holds when an engine or a client is closed answers or throws: {@link EveryMethod} in a process of its own, since
+ * a method that touches memory that is gone ends its process.
+ */
+@Tag("full")
+final class GoneMemoryTest {
+    private static final long TIMEOUT_S = 180;
+
+    @TempDir
+    Path dir;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"invoker", "callers", "shared", "dedicated", "member"})
+    void shouldAnswerOrThrowWhenItIsClosed(final String mode) throws Exception {
+        final List<String> command = new ArrayList<>();
+        command.add(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java");
+        for (final String flag : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
+            if (flag.startsWith("--") || flag.startsWith("-Dslf4j") || flag.startsWith("-Daeron")) {
+                command.add(flag);
+            }
+        }
+        command.addAll(List.of("-Xmx512m", "-XX:ErrorFile=" + dir.resolve("crash"), "-XX:-CreateCoredumpOnCrash"));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), EveryMethod.class.getName(), mode, dir.resolve("data").toString()));
+        final Path output = dir.resolve("output");
+        // Where backups named by a relative path go.
+        final Process process = new ProcessBuilder(command).directory(dir.toFile()).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        try {
+            assertTrue(process.waitFor(TIMEOUT_S, TimeUnit.SECONDS), () -> "it still runs: " + read(output));
+            assertEquals(0, process.exitValue(), () -> read(output));
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private static String read(final Path output) {
+        try {
+            return Files.readString(output);
+        } catch (final java.io.IOException ex) {
+            return ex.toString();
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** The group commit of {@code callers} mode, observed while the disk holds back one fsync of the log. */
+@Timeout(60)
+final class LocalGroupCommitTest {
+    private static final int LATER_WRITES = 8;
+
+    @TempDir
+    private Path dir;
+    private final AtomicBoolean holdsNextFsync = new AtomicBoolean();
+    private final CompletableFuture<Void> held = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> succeeds = new CompletableFuture<>();
+    private final AtomicInteger fsyncCount = new AtomicInteger();
+    private StorageEngine engine;
+    private KeyValueStore store;
+    private CompletableFuture<Long> first;
+
+    @BeforeEach
+    void beginAnFsync() {
+        engine = StorageEngine.launch(
+            new EngineContext().dataDirectory(dir).profile("small").storageIo(intercept(StorageIo.class, new MappedStorageIo())));
+        store = engine.keyValueStore();
+        store.put(key(-1), key(-1));
+        holdsNextFsync.set(true);
+        first = putOnNewThread(0);
+        held.join();
+    }
+
+    @AfterEach
+    void close() {
+        succeeds.complete(true);
+        store.close();
+        engine.close();
+    }
+
+    private <T> T intercept(final Class<T> type, final T real) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+            if (type == StorageFile.class && "force".equals(method.getName()) && isGroupCommit()) {
+                onFsync();
+            }
+            try {
+                final Object result = method.invoke(real, arguments);
+                return result instanceof StorageFile file ? intercept(StorageFile.class, file) : result;
+            } catch (final InvocationTargetException ex) {
+                throw ex.getCause();
+            }
+        }));
+    }
+
+    private static boolean isGroupCommit() {
+        return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".SyncerAgent")));
+    }
+
+    private void onFsync() {
+        fsyncCount.incrementAndGet();
+        if (holdsNextFsync.getAndSet(false)) {
+            held.complete(null);
+            if (!succeeds.join()) {
+                throw new StorageException(StorageException.Kind.IO, dir, "injected failure");
+            }
+        }
+    }
+
+    private static byte[] key(final int number) {
+        return new byte[] {(byte)number};
+    }
+
+    private CompletableFuture<Long> putOnNewThread(final int number) {
+        return CompletableFuture.supplyAsync(() -> store.put(key(number), key(number)), task -> new Thread(task).start());
+    }
+
+    /** Starts blocking and asynchronous writes in turn, and returns once the engine has accepted them all. */
+    private List<CompletableFuture<Long>> writeDuringTheFsync() {
+        final long before = EngineAccess.localWriteCount(engine);
+        final List<CompletableFuture<Long>> puts = IntStream.rangeClosed(1, LATER_WRITES)
+            .mapToObj(number -> number % 2 == 0 ? putOnNewThread(number) : store.putAsync(key(number), key(number))).toList();
+        while (EngineAccess.localWriteCount(engine) < before + LATER_WRITES) {
+            assertFalse(Thread.interrupted(), "the writes were not accepted during the fsync");
+            Thread.yield();
+        }
+        return puts;
+    }
+
+    @Test
+    void shouldAcceptWritesDuringAnFsyncAndShowNoneBeforeItsCommit() {
+        final List<CompletableFuture<Long>> later = writeDuringTheFsync();
+        try (KeyValueStore reader = engine.keyValueStore()) {
+            IntStream.rangeClosed(0, LATER_WRITES).forEach(number -> assertNull(reader.get(key(number))));
+            assertFalse(first.isDone() || later.stream().anyMatch(CompletableFuture::isDone));
+
+            final int before = fsyncCount.get();
+            succeeds.complete(true);
+            later.forEach(put -> assertTrue(put.join() > first.join()));
+            assertTrue(fsyncCount.get() - before < LATER_WRITES, "the later writes share fsyncs");
+            IntStream.rangeClosed(0, LATER_WRITES).forEach(number -> assertArrayEquals(key(number), reader.get(key(number))));
+        }
+    }
+
+    @Test
+    void shouldAcknowledgeNothingAndEndEveryWaitWhenTheFsyncFails() {
+        final List<CompletableFuture<Long>> later = writeDuringTheFsync();
+        succeeds.complete(false);
+        assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.await(first)).status());
+        for (final CompletableFuture<Long> put : later) {
+            final int status = assertThrows(KeyValueException.class, () -> store.await(put)).status();
+            assertTrue(status == ReplyStatus.UNKNOWN || status == ReplyStatus.CLOSED, ReplyStatus.name(status));
+        }
+        assertNotNull(engine.failure());
+        assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> store.put(key(0), key(0))).status());
+        assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> store.await(store.putAsync(key(0), key(0)))).status());
+    }
+
+    @Test
+    void shouldCommitTheWriteOfAnInterruptedWaiterWithoutIt() {
+        Thread.currentThread().interrupt();
+        assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.put(key(1), key(1))).status());
+        assertTrue(Thread.interrupted());
+        succeeds.complete(true);
+        assertEquals(first.join() + 2, store.put(key(2), key(2)));
+        assertArrayEquals(key(1), store.get(key(1)));
+    }
+}

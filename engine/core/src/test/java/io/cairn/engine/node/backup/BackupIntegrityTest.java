@@ -1,0 +1,166 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.node.backup.BackupRig.Source;
+import io.cairn.snapshot.ReadPace;
+import io.cairn.wal.io.MappedStorageIo;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+import static io.cairn.engine.node.backup.BackupRig.BACKUP;
+import static io.cairn.engine.node.backup.BackupRig.DATA;
+import static io.cairn.engine.node.backup.BackupRig.assertRefused;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A backup that succeeds can be restored, whatever its directory held before. */
+final class BackupIntegrityTest {
+    private static final Path OTHER = Path.of("/other");
+
+    private final BackupRig rig = new BackupRig();
+
+    @AfterEach
+    void close() {
+        rig.close();
+    }
+
+    /** A full snapshot, an incremental one, and two entries after it. */
+    private long backUpChainAndTail() {
+        rig.launch(DATA);
+        rig.put(60);
+        rig.snapshot();
+        rig.put(2);
+        assertTrue(rig.snapshot().isIncremental());
+        final long last = rig.put(2, 8);
+        assertEquals(last, rig.take(rig.backup(), Source.DIRECTORY).index());
+        return last;
+    }
+
+    @Test
+    void shouldCopyTheLogAfterTheSnapshotWhereverItIs() {
+        rig.settings.put("wal.dir", "/fast/wal");
+        assertEquals(backUpChainAndTail(), rig.verified(rig.backup()::restore));
+        final long last = rig.put(3);
+        rig.stop();
+        rig.backup().take(DATA.resolve("snapshots"));
+        assertEquals(last, rig.verified(rig.backup()::restore));
+        assertEquals(0, rig.backup().take(DATA).copiedBytes());
+        assertRefused("writes after its newest snapshot", () -> EngineInternals.newBackup(rig.io, OTHER).take(BACKUP));
+    }
+
+    @Test
+    void shouldFailWhenTheSourceHasLostWritesUnlessStaleIsAllowed() {
+        rig.launch(DATA);
+        final long first = rig.put(1);
+        rig.snapshot();
+        rig.put(60);
+        rig.stop();
+        rig.files(DATA.resolve("wal"), "").stream().filter(file -> file.getFileName().toString().startsWith("0"))
+            .forEach(file -> rig.flip(file, 10_000));
+        assertRefused("the writes after the newest snapshot cannot be copied", () -> rig.backup().take(DATA));
+        assertFalse(rig.take(rig.backup().allowStale(true), Source.DIRECTORY).isCurrent());
+        assertEquals(first, rig.verified(rig.backup()::restore));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("full")
+    void shouldRefuseToRestoreAndThenRepairWhicheverFileIsDamaged(final boolean isLost) {
+        final long last = backUpChainAndTail();
+        final List<Path> files = rig.files(BACKUP, "").stream().filter(file -> !file.endsWith(MappedStorageIo.LOCK_FILE_NAME)).toList();
+        assertEquals(8, files.size());
+        for (final Path file : files) {
+            if (isLost) {
+                rig.io.delete(file);
+            } else {
+                rig.flip(file, rig.io.sizeOf(file) / 2);
+            }
+            assertThrows(RuntimeException.class, () -> rig.verified(rig.backup()::restore), file.toString());
+            rig.take(rig.backup().retain(2), Source.DIRECTORY);
+            assertEquals(last, rig.verified(rig.backup()::restore), file.toString());
+        }
+    }
+
+    @Test
+    void shouldCopyADamagedBaseAgainAndSaySo() {
+        final long last = backUpChainAndTail();
+        rig.flip(rig.files(BACKUP, "pages.dat").get(0), 4_100);
+        assertTrue(rig.take(rig.backup().retain(2), Source.ENGINE).warnings().get(0).contains("pages.dat"));
+        assertEquals(last, rig.verified(rig.backup()::restore));
+        assertEquals(List.of(), rig.take(rig.backup(), Source.ENGINE).warnings());
+    }
+
+    @Test
+    void shouldNoticeEveryDamagedByteOfALogFile() {
+        backUpChainAndTail();
+        final Path file = rig.files(BACKUP, ".log").get(0);
+        for (int offset = 0; offset < rig.io.sizeOf(file); offset++) {
+            rig.flip(file, offset);
+            assertEquals(file + ": this log file is damaged", new BackupCatalog(rig.io, BACKUP, ReadPace.NONE).verifyLog().get(0));
+            rig.flip(file, offset);
+        }
+        assertEquals(List.of(), new BackupCatalog(rig.io, BACKUP, ReadPace.NONE).verifyLog());
+    }
+
+    @Test
+    void shouldAcceptTheRootOfANewVolume() {
+        Stream.of(BACKUP, OTHER, OTHER.resolve("wal"), OTHER.resolve("snapshots"))
+            .forEach(root -> rig.io.createDirectories(root.resolve("lost+found")));
+        final long last = backUpChainAndTail();
+        rig.backup().restore(rig.context(rig.io, OTHER));
+        assertEquals(rig.digests.get(last), rig.digestOf(rig.io, OTHER));
+        assertTrue(rig.io.exists(OTHER.resolve("wal/lost+found")));
+    }
+
+    @ParameterizedTest
+    @EnumSource(Source.class)
+    void shouldRefuseANodeThatWasRestoredToAnEarlierEntry(final Source source) {
+        rig.backup().restoreUntil(rig.context(rig.io, OTHER), null, backUpChainAndTail() - 1);
+        final List<Path> files = rig.files(BACKUP, "");
+        rig.launch(OTHER);
+        rig.put(10);
+        assertRefused("holds backups of history", () -> rig.take(rig.backup().retain(2), source));
+        assertEquals(files, rig.files(BACKUP, ""));
+    }
+
+    @Test
+    void shouldContinueAfterARestoreOfTheEndAndKeepTheEarlierHistory() {
+        final long last = backUpChainAndTail();
+        rig.backup().restore(rig.context(rig.io, OTHER));
+        rig.settings.put("snapshot.incremental", "false");
+        rig.launch(OTHER);
+        for (int run = 0; run < 4; run++) {
+            rig.put(2);
+            rig.take(rig.backup().retain(2).includeLog(true), Source.ENGINE);
+        }
+        assertEquals(4, rig.files(BACKUP, "MANIFEST").size());
+        rig.assertRestores(last);
+        assertEquals(rig.digests.lastKey(), rig.verified(rig.backup()::restore));
+        rig.launch(DATA);
+        rig.put(20);
+        assertRefused("holds backups of history", () -> rig.take(rig.backup(), Source.ENGINE));
+    }
+
+    @Test
+    void shouldNotDeleteAnotherLogWhenARestoreIsRepeatedWithOtherSettings() {
+        final long last = backUpChainAndTail();
+        rig.stop();
+        assertRefused("killed", () -> rig.backup().progress((name, done, all) -> {
+            throw new IllegalStateException("killed");
+        }).restore(rig.context(rig.io, OTHER)));
+        assertRefused("has not finished", () -> rig.digestOf(rig.io, OTHER));
+        assertRefused("has not finished", () -> rig.backup().take(OTHER));
+        assertRefused("there is something in this directory", () -> rig.backup().restore(rig.context(rig.io, OTHER).set("wal.dir", "/data/wal")));
+        assertEquals(rig.digests.get(last), rig.digestOf(rig.io, DATA));
+    }
+}

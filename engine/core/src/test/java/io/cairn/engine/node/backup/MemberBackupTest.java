@@ -1,0 +1,138 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.cluster.membership.MemberChange;
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.MappedStorageIo;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+
+import static io.cairn.engine.node.backup.BackupRig.assertRefused;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Backups of cluster members are current or fail, and stay with their cluster. */
+@Tag("full")
+final class MemberBackupTest {
+    @TempDir(factory = MemoryDirectory.class)
+    private Path dir;
+    private HandDrivenCluster cluster;
+    private Backup backup;
+
+    @BeforeEach
+    void launch() {
+        cluster = new HandDrivenCluster(dir, 3, 3);
+        IntStream.range(0, 3).forEach(cluster::launch);
+        cluster.put(5);
+        cluster.awaitEqualStates();
+        backup = new Backup(dir.resolve("backup"));
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void takeSession(final StorageEngine member, final Runnable pause) {
+        EngineAccess.takeBackup(backup, member, true, pause);
+    }
+
+    @Test
+    void shouldWaitUntilAFollowerHasCaughtUpAndContinueTheLogOfAnotherMember() {
+        final int follower = (cluster.leader() + 1) % 3;
+        EngineAccess.takeBackup(backup.includeLog(true), cluster.member(cluster.leader()), false, cluster::cycle);
+        cluster.stop(follower);
+        cluster.put(20);
+        final StorageEngine.Digest middle = cluster.member(cluster.leader()).digest(false);
+        cluster.put(20);
+        final long acknowledged = cluster.member(cluster.leader()).appliedIndex();
+        EngineAccess.takeBackup(backup, cluster.launch(follower), false, cluster::cycle);
+        assertTrue(backup.report().index() >= acknowledged);
+        assertEquals(List.of(), backup.report().gaps());
+        try (HandDrivenCluster next = new HandDrivenCluster(dir.resolve("next"), 1, 2)) {
+            backup.restoreUntil(new EngineContext().dataDirectory(next.directory(0)).profile("small"), null, middle.index());
+            next.recover(0);
+            next.launch(0);
+            next.launch(1);
+            next.change(MemberChange.ADD, 1);
+            next.awaitEqualStates();
+            assertEquals(middle.value(), next.member(1).digest(false).value());
+        }
+    }
+
+    /** Only the source is driven, so it hears from nobody, and at first still believes in its leader or its leadership. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void shouldFailOnAPartitionedLeaderOrFollowerUnlessStaleIsAllowed(final int distanceFromLeader) {
+        final StorageEngine member = cluster.member((cluster.leader() + distanceFromLeader) % 3);
+        assertRefused("cannot confirm", () -> takeSession(member, member::doWork));
+        assertRefused("cannot confirm", () -> EngineAccess.takeBackup(backup, member, false, member::doWork));
+        assertFalse(Files.exists(dir.resolve("backup")));
+        backup.allowStale(true);
+        takeSession(member, member::doWork);
+        assertEquals(member.appliedIndex(), backup.report().index());
+        assertFalse(backup.report().isCurrent());
+    }
+
+    @Test
+    void shouldFailOnARemovedMember() {
+        final int removed = (cluster.leader() + 1) % 3;
+        cluster.change(MemberChange.REMOVE, removed);
+        cluster.put(1);
+        assertRefused("cannot confirm", () -> takeSession(cluster.member(removed), cluster::cycle));
+    }
+
+    /** A member of the previous release serves its snapshot files and confirms nothing. */
+    @Test
+    void shouldDemandAReadIndexOfAnOlderMember() {
+        final StorageEngine member = cluster.member(0);
+        final Version.Source older =
+            least -> new SnapshotFiles(new MappedStorageIo(), EngineInternals.storage(member).snapshotDirectory(), member::takeSnapshot);
+        assertRefused("before entry 1000", () -> EngineInternals.take(backup, older, () -> 1_000, cluster::cycle));
+        EngineInternals.take(backup, older, member::committedIndex, cluster::cycle);
+        assertTrue(backup.report().isCurrent());
+        assertRefused("cannot send its log", () -> EngineInternals.take(backup.includeLog(true), older, member::committedIndex, cluster::cycle));
+    }
+
+    /** Without {@code backup.info} the directory is as the previous release wrote it, which also let clusters share one. */
+    @Test
+    void shouldRefuseAnotherClusterAndNeverDeleteItsCopies() throws IOException {
+        final Path target = dir.resolve("backup");
+        final String first = EngineInternals.take(backup.retain(2), cluster.member(0), cluster::cycle).manifest().name();
+        try (HandDrivenCluster other = new HandDrivenCluster(dir.resolve("other"), 1, 1).set("snapshot.incremental", "false")) {
+            final StorageEngine member = other.launch(0);
+            other.put(30);
+            assertRefused("holds backups of history", () -> takeSession(member, other::cycle));
+            Files.delete(target.resolve("backup.info"));
+            assertRefused("holds backups of history", () -> backup.take(other.directory(0)));
+            new SnapshotCopy(new MappedStorageIo(), EngineInternals.storage(member).snapshotDirectory(), target).run(null);
+            for (int run = 0; run < 3; run++) {
+                other.put(1);
+                takeSession(member, other::cycle);
+            }
+        }
+        final List<String> names = new SnapshotVerifier(new MappedStorageIo()).names(target);
+        assertEquals(3, names.size());
+        assertEquals(first, names.get(0));
+    }
+}

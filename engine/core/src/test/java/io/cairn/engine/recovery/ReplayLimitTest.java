@@ -1,0 +1,83 @@
+package io.cairn.engine.recovery;
+
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.fixture.RowsMachine;
+import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.wal.io.SimulatedOperation;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** {@code snapshot.trigger.replay} bounds the replay after a crash. Applying an entry takes a fixed virtual time, far more than reading it. */
+final class ReplayLimitTest {
+    private static final Path SNAPSHOTS = VolumeRig.DATA.resolve("snapshots");
+    private static final long APPLY_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final int ENTRIES_MAX = 400;
+    private static final int KEYS = 300;
+
+    private final VolumeRig rig = new VolumeRig(1, 1L << 40);
+    private long baseIndex;
+    private long replayEntriesMax;
+
+    @AfterEach
+    void close() {
+        rig.close();
+    }
+
+    private void launch() {
+        rig.machine(() -> new RowsMachine(() -> rig.nowNs += APPLY_NS)).set("snapshot.trigger.ratio", "0").set("snapshot.trigger.idle", "0")
+            .set("snapshot.trigger.replay", TimeUnit.NANOSECONDS.toSeconds(ENTRIES_MAX * APPLY_NS * VolumeRig.SCALE) + "s").launch();
+        // The Applier times only one in so many small batches.
+        for (int batch = 0; batch < PipelineCounts.APPLY_SAMPLE; batch++) {
+            rig.load(1);
+        }
+        baseIndex = rig.await(rig.members[0].takeSnapshot()).index();
+        rig.check = () -> replayEntriesMax = Math.max(replayEntriesMax, rig.members[0].appliedIndex() - rig.snapshots(0).newestIndex());
+    }
+
+    @Test
+    void shouldTakeNoSnapshotFarBelowTheLimitAndOneBeforeIt() {
+        launch();
+        rig.load(ENTRIES_MAX / 4);
+        rig.driveFor(15_000);
+        assertEquals(baseIndex, rig.snapshots(0).newestIndex());
+
+        rig.overwrite(ENTRIES_MAX / 2, KEYS);
+        rig.driveUntil("a snapshot is taken", () -> rig.snapshots(0).newestIndex() > baseIndex);
+        assertEquals(0, EngineInternals.positions(rig.members[0]).writeLimit.stalledNs);
+    }
+
+    @Test
+    void shouldExceedTheRateToHoldTheLimit() {
+        rig.set("snapshot.rate", "64k");
+        launch();
+        rig.overwrite(3 * ENTRIES_MAX, KEYS);
+        assertTrue(replayEntriesMax <= ENTRIES_MAX, replayEntriesMax + " entries to replay");
+    }
+
+    /** The disk of the snapshots is so slow that each takes about as long as the limit. */
+    @Test
+    @Tag("full")
+    void shouldSlowAWriterThatOutrunsTheSnapshots() {
+        launch();
+        final long[] busyUntilNs = {0};
+        rig.disks[0].observer((number, operation, path) -> {
+            if (path.startsWith(SNAPSHOTS) && (operation == SimulatedOperation.WRITE || operation == SimulatedOperation.FORCE)) {
+                busyUntilNs[0] = Math.max(busyUntilNs[0], rig.nowNs) + ENTRIES_MAX * APPLY_NS / 8;
+            }
+        });
+        rig.isSnapshotterBlocked = () -> rig.nowNs < busyUntilNs[0];
+        rig.overwrite(3 * ENTRIES_MAX, KEYS);
+        assertTrue(EngineInternals.positions(rig.members[0]).writeLimit.stalledNs > 0);
+        assertTrue(replayEntriesMax <= ENTRIES_MAX, replayEntriesMax + " entries to replay");
+        rig.isSnapshotterBlocked = () -> false;
+        rig.verify();
+    }
+}

@@ -1,0 +1,37 @@
+package io.cairn.engine.space;
+
+import io.cairn.engine.Cairn;
+import io.cairn.engine.EngineContext;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Each start is a term, and a segment holds 64 terms however little they log. */
+@Tag("full")
+final class ManyStartsTest {
+    @Test
+    void shouldNotGrowWithStartsThatOnlyRead(@TempDir final Path dir) throws IOException {
+        final byte[] key = {1};
+        for (int start = 0; start < 330; start++) {
+            try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir).profile("small").set("wal.record.max", "4k"))) {
+                if (start == 0) {
+                    store.put(key, key);
+                }
+                assertArrayEquals(key, store.get(key));
+            }
+        }
+        try (Stream<Path> files = Files.list(dir.resolve("wal"))) {
+            final List<Path> segments = files.filter(file -> file.toString().endsWith(".wal")).toList();
+            assertTrue(segments.size() <= 4, segments::toString);
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.cairn.engine.upgrade;
+
+import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.raft.FeatureLevel;
+import org.agrona.collections.MutableInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** An older member would answer BAD_COMMAND to the newer kinds of batch and to long keys, and diverge. Nor can it read page format 2. */
+@Timeout(60)
+final class BatchFeatureLevelTest {
+    private static final byte[] KEY = {1};
+
+    private static int write(final HandDrivenCluster cluster, final WriteBatch batch) {
+        final MutableInteger result = new MutableInteger();
+        try (AsyncKeyValue client = cluster.member(cluster.leader()).newClient()) {
+            assertTrue(client.command(batch.buffer(), 0, batch.lengthBytes()) >= 0);
+            cluster.driveUntil("a reply", () -> {
+                client.poll((id, status, index, body, offset, length) -> result.set(status), 1);
+                return client.inFlight() == 0;
+            });
+        }
+        return result.get();
+    }
+
+    @Test
+    void shouldRefuseNewOperationsUntilEveryMemberUnderstandsThem(@TempDir final Path dir) {
+        final List<WriteBatch> batches = List.of(
+            new WriteBatch().increment(KEY, 1), new WriteBatch().deleteRange(KEY, new byte[0]), new WriteBatch().ifCount(KEY, new byte[0], 0),
+            new WriteBatch().put(new byte[1_025], KEY));
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 2, 2)) {
+            cluster.advertise(1, FeatureLevel.BASE);
+            cluster.advertise(0, FeatureLevel.BASE);
+            cluster.launch(0);
+            cluster.launch(1);
+            cluster.lead(0);
+            cluster.advertise(0, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+            batches.forEach(batch -> assertEquals(ReplyStatus.UNSUPPORTED, write(cluster, batch)));
+            assertEquals(ReplyStatus.OK, write(cluster, new WriteBatch().ifAbsent(KEY).delete(KEY)));
+            assertEquals(ReplyStatus.OK, write(cluster, new WriteBatch().put(new byte[1_024], new byte[2_100])));
+            assertEquals(1, cluster.takeSnapshot(1).formatVersion());
+            cluster.stop(1);
+            cluster.launch(1);
+            cluster.lead(0);
+            cluster.put(1);
+            assertEquals(1, cluster.takeSnapshot(1).formatVersion());
+
+            cluster.advertise(1, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+            assertEquals(3, cluster.takeSnapshot(1).formatVersion());
+            batches.forEach(batch -> assertEquals(ReplyStatus.OK, write(cluster, batch)));
+            cluster.awaitEqualStates();
+        }
+    }
+}

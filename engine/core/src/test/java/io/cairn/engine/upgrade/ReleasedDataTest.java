@@ -1,0 +1,203 @@
+package io.cairn.engine.upgrade;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.ReleaseFixture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+
+import static io.cairn.engine.fixture.ReleaseFixture.bytes;
+import static io.cairn.engine.fixture.ReleaseFixture.context;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Directories that earlier releases wrote with {@link ReleaseFixture} open with all their data, accept writes, and open again. */
+@Timeout(120)
+final class ReleasedDataTest {
+    private static final int ROUNDS_MAX = 400;
+
+    @TempDir
+    private Path dir;
+
+    private void unpack(final String release) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("/io/cairn/engine/released/" + release + ".zip"))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                final Path path = dir.resolve(entry.getName());
+                if (entry.isDirectory()) {
+                    Files.createDirectories(path);
+                } else {
+                    Files.copy(zip, path);
+                }
+            }
+        }
+    }
+
+    private long digest(final String name) throws IOException {
+        return Long.parseLong(Files.readString(dir.resolve(name + ".digest")));
+    }
+
+    private static void checkAndContinue(final Path directory, final long digest, final long visits, final String city) {
+        try (StorageEngine engine = StorageEngine.launch(context(directory)); KeyValueStore store = engine.keyValueStore()) {
+            assertEquals(digest, engine.digest(false).value());
+            assertNull(store.get(bytes("key/0")));
+            assertEquals(ReleaseFixture.KEYS - 1, store.scan(bytes("key/"), ReleaseFixture.KEYS).size());
+            assertArrayEquals(bytes("value 77".repeat(10)), store.get(bytes("key/77")));
+            assertArrayEquals(bytes(ReleaseFixture.LONG_VALUE), store.get(bytes("long")));
+            assertArrayEquals(bytes("held"), store.get(bytes("lease")));
+            assertArrayEquals(bytes(city), store.table("cities").get(bytes("IT")));
+            assertEquals(visits + 1, store.increment(bytes("visits"), 1));
+            engine.takeSnapshot().join();
+        }
+        try (StorageEngine engine = StorageEngine.launch(context(directory)); KeyValueStore store = engine.keyValueStore()) {
+            assertEquals(visits + 2, store.increment(bytes("visits"), 1));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed",
+        "c1a055e0, node", "c1a055e0, killed", "ac0424c9, killed", "ac0424c9, chain", "ac0424c9, compacted",
+        "a68ef3c3, killed", "a68ef3c3, chain", "a68ef3c3, compacted"})
+    void shouldOpenASingleNode(final String release, final String name) throws IOException {
+        unpack(release);
+        checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3"})
+    @Tag("full")
+    void shouldContinueACluster(final String release) throws IOException {
+        unpack(release);
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, ReleaseFixture.MEMBERS, ReleaseFixture.MEMBERS)) {
+            long digest = digest("cluster");
+            for (int start = 0; start < 2; start++) {
+                for (int id = 0; id < ReleaseFixture.MEMBERS; id++) {
+                    cluster.launch(id);
+                }
+                cluster.awaitEqualStates();
+                assertEquals(digest, cluster.member(0).digest(false).value());
+                cluster.put(10);
+                cluster.awaitEqualStates();
+                digest = cluster.member(0).digest(false).value();
+                for (int id = 0; id < ReleaseFixture.MEMBERS; id++) {
+                    cluster.stop(id);
+                }
+            }
+        }
+    }
+
+    /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
+    @ParameterizedTest
+    @CsvSource({
+        "7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome",
+        "a68ef3c3, node, 42, Rome"})
+    @Tag("full")
+    void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
+        unpack(release);
+        new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
+        checkAndContinue(dir.resolve("restored"), digest(state), visits, city);
+    }
+
+    /** Its increment names a base that the backup lacks: it has the merged snapshot that replaces that base. */
+    @Test
+    void shouldRestoreABackupWithAMergedBase() throws IOException {
+        unpack("ac0424c9");
+        new Backup(dir.resolve("chain-backup")).restore(context(dir.resolve("restored")), null);
+        checkAndContinue(dir.resolve("restored"), digest("chain"), 42, "Rome");
+    }
+
+    /** The keys of the release are never written again, so their pages must be carried over from its files. */
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({
+        "199df4d, node", "7fa6afe, killed", "cbeed25c, node", "c1a055e0, killed", "ac0424c9, chain", "ac0424c9, compacted", "a68ef3c3, chain"})
+    void shouldReplaceTheFilesOfAReleaseWhileItWrites(final String release, final String name) throws IOException {
+        unpack(release);
+        final Path directory = dir.resolve(name);
+        final List<Path> released = snapshots(directory);
+        long digest = digest(name);
+        for (int round = 0; released.stream().anyMatch(Files::exists);) {
+            assertTrue(round < ROUNDS_MAX, () -> "snapshots of the release are left: " + released.stream().filter(Files::exists).toList());
+            try (StorageEngine engine = StorageEngine.launch(context(directory)); KeyValueStore store = engine.keyValueStore()) {
+                assertEquals(digest, engine.digest(false).value());
+                for (final int end = 2 * round + 3; round < end && released.stream().anyMatch(Files::exists); round++) {
+                    for (int i = 0; i < 20; i++) {
+                        store.put(bytes("new/" + i), bytes(("round " + round).repeat(100)));
+                    }
+                    engine.takeSnapshot().join();
+                }
+                digest = engine.digest(false).value();
+            }
+        }
+        compactAndCheck(directory, digest);
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({"199df4d, killed", "7fa6afe, node", "cbeed25c, killed", "c1a055e0, node", "ac0424c9, chain", "ac0424c9, compacted"})
+    void shouldCompactBeforeTheFirstWrite(final String release, final String name) throws IOException {
+        unpack(release);
+        final List<Path> released = snapshots(dir.resolve(name));
+        compactAndCheck(dir.resolve(name), digest(name));
+        assertEquals(List.of(), released.stream().filter(Files::exists).toList());
+    }
+
+    private static List<Path> snapshots(final Path directory) throws IOException {
+        try (Stream<Path> snapshots = Files.list(directory.resolve("snapshots"))) {
+            return snapshots.toList();
+        }
+    }
+
+    private static void compactAndCheck(final Path directory, final long digest) {
+        try (StorageEngine engine = StorageEngine.launch(context(directory))) {
+            assertEquals(digest, engine.digest(false).value());
+            engine.compact().join();
+            assertEquals(0, engine.errorCount());
+        }
+        checkAndContinue(directory, digest, 42, "Rome");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3"})
+    @Tag("full")
+    void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
+        unpack(release);
+        try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("node")))) {
+            engine.backup(dir.resolve("node-backup")).join();
+        }
+        new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
+        checkAndContinue(dir.resolve("restored"), digest("node"), 42, "Rome");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster", "a68ef3c3, cluster"})
+    @Tag("full")
+    void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
+        unpack(release);
+        try (HandDrivenCluster cluster = new HandDrivenCluster(Files.createDirectory(dir.resolve("restored")), 1, 1)) {
+            cluster.restore(dir.resolve("cluster-backup"), 0);
+            cluster.recover(0);
+            cluster.launch(0);
+            cluster.awaitEqualStates();
+            assertEquals(digest(state), cluster.member(0).digest(false).value());
+            cluster.put(10);
+        }
+    }
+}
