@@ -44,7 +44,8 @@ final class CombinerAgent implements Agent {
         final boolean wasLent = combinerLock.wasLent() || park.isStandingBy();
         park.standBy(wasLent && !isCalled && idleStrategy.parks());
         aloneCount = wasLent ? 0 : aloneCount;
-        isResting = !isCalled && (wasLent || isResting && aloneCount < ALONE_MIN);
+        final boolean wasRecentlyLent = wasLent || isResting && aloneCount < ALONE_MIN;
+        isResting = !isCalled && wasRecentlyLent;
         // Polling would keep taking the lock from callers that apply their own writes.
         if (isResting || park.areCallersApplying()) {
             idleStrategy.rest();

@@ -32,7 +32,8 @@ final class HandDrivenAgents implements Agent {
     @Override
     public int doWork() throws Exception {
         final int chosen = random.nextInt(agents.length);
-        final int work = chosen == slow && random.nextInt(SLOW_ONE_OF) != 0 || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
+        final boolean isDelayed = chosen == slow && random.nextInt(SLOW_ONE_OF) != 0;
+        final int work = isDelayed || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
         localWrites.deliver();
         return work;
     }

@@ -66,14 +66,18 @@ final class IdlePark implements LongSupplier {
         isLong = requests() == seenRequests;
         final boolean isFree = combinerLock.isFree();
         final long requests = requests();
-        final boolean isIdle = isFree && requests == seenRequests && path.ingress().producerPosition() == positions.taken.get() &&
-            path.localWrites().unfinishedCount() == 0 && positions.serving.get() != 0 && path.isEverythingApplied();
+        final boolean isIdle = isFree && requests == seenRequests && isDrained(positions);
         seenRequests = requests;
         final long logTimeMs = Math.max(0, clock.time() + counts.clockOffsetMs.get());
         final long untilTimerMs = Math.max(logTimeMs, positions.nextTimerMs.get()) - logTimeMs;
         parkMs = isIdle ? Math.max(SHORT_MS, Math.min(Math.min(GROWTH * parkMs, limitMs), untilTimerMs)) : SHORT_MS;
         isLong = parkMs > SHORT_MS;
         return TimeUnit.MILLISECONDS.toNanos(parkMs);
+    }
+
+    private boolean isDrained(final PipelinePositions positions) {
+        final boolean hasNoRequests = path.ingress().producerPosition() == positions.taken.get() && path.localWrites().unfinishedCount() == 0;
+        return hasNoRequests && positions.serving.get() != 0 && path.isEverythingApplied();
     }
 
     /** Returns a counter that grows with every request, including local writes. */

@@ -32,8 +32,16 @@ record Shutdown(
      * a leader waits for its log to be applied, because a follower's tail may never commit. A leader without a quorum soon steps down.
      */
     boolean isDrained(final boolean isLeader) {
-        final boolean isDone = needsPeers() || path.isEveryRequestTaken() && (path.isEverythingApplied() || isMember && !isLeader);
+        final boolean isDone = needsPeers() || hasFinishedRequests(isLeader);
         return isDone && (path.remote() == null || path.remote().isStopped());
+    }
+
+    private boolean hasFinishedRequests(final boolean isLeader) {
+        if (!path.isEveryRequestTaken()) {
+            return false;
+        }
+        final boolean isFollower = isMember && !isLeader;
+        return path.isEverythingApplied() || isFollower;
     }
 
     /** A member that is rebuilding its state, or needs a snapshot to fill a gap before its log, could wait for other members indefinitely. */

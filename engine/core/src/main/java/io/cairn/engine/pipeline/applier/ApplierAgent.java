@@ -236,7 +236,10 @@ public final class ApplierAgent implements Agent {
 
     /** When a node with a custom state machine closes, no entry may be applied after its last snapshot. */
     private boolean mayApply() {
-        return !isBlocked && !memory.isDamaged() && (isCatchingUp() || !handover.isLastExpected());
+        if (isBlocked || memory.isDamaged()) {
+            return false;
+        }
+        return isCatchingUp() || !handover.isLastExpected();
     }
 
     /**

@@ -84,7 +84,7 @@ final class WriteThrottle {
      */
     boolean tryBeginBatch(final long logBytes, final boolean lacksSpace) {
         final WriteLimit limit = positions.writeLimit;
-        final Reason reason = lacksSpace ? Reason.SPACE : !isWithin(limit, logBytes) ? Reason.REPLAY : hasDirtyRoom() ? null : Reason.DIRTY;
+        final Reason reason = lacksSpace ? Reason.SPACE : throttleReason(limit, logBytes);
         if (reason != null || isStalled) {
             final long nowNs = clock.nanoTime();
             limit.stalledNs += isStalled ? nowNs - stalledAtNs : 0;
@@ -98,6 +98,14 @@ final class WriteThrottle {
             }
         }
         return reason == null;
+    }
+
+    /** Returns why the next batch must wait, or null if it may begin. */
+    private Reason throttleReason(final WriteLimit limit, final long logBytes) {
+        if (!isWithin(limit, logBytes)) {
+            return Reason.REPLAY;
+        }
+        return hasDirtyRoom() ? null : Reason.DIRTY;
     }
 
     private boolean isWithin(final WriteLimit limit, final long logBytes) {
@@ -165,7 +173,10 @@ final class WriteThrottle {
 
     /** Returns true if the batch has reached its limit of log bytes, dirty pages or cache misses. Called after each entry. */
     boolean isBatchFull(final long logBytes) {
-        return logBytes > logBytesMax || cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);
+        if (logBytes > logBytesMax) {
+            return true;
+        }
+        return cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);
     }
 
     void endBatch(final long logBytes) {

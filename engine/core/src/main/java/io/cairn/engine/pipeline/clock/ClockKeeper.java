@@ -76,7 +76,8 @@ public final class ClockKeeper {
             return;
         }
         final boolean isNews = offsetMs != ClockFile.UNKNOWN && (keptMs == ClockFile.UNKNOWN || Math.abs(offsetMs - keptMs) >= CHANGE_MIN_MS);
-        if (isNews && !isAsked && (!isFailed || nowNs - notBeforeNs >= 0)) {
+        final boolean isBackingOff = isFailed && nowNs - notBeforeNs < 0;
+        if (isNews && !isAsked && !isBackingOff) {
             ask(offsetMs);
         }
     }

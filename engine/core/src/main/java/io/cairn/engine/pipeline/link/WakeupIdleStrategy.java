@@ -97,7 +97,7 @@ public final class WakeupIdleStrategy implements IdleStrategy {
 
     private void backOff() {
         idleCount++;
-        if (isQuiet || idleCount == 1 && gauge != null && gauge.isLight()) {
+        if (isQuiet || isFirstStepUnderLightLoad()) {
             rest();
             announceThenPark();
         } else if (idleCount <= spins) {
@@ -106,6 +106,10 @@ public final class WakeupIdleStrategy implements IdleStrategy {
             rest();
             announceThenPark();
         }
+    }
+
+    private boolean isFirstStepUnderLightLoad() {
+        return idleCount == 1 && gauge != null && gauge.isLight();
     }
 
     private void announceThenPark() {

@@ -57,7 +57,10 @@ public final class WriterLock {
 
     /** Waits for the lock in turn. Returns false if a duty cycle holds it, the wait timed out, or the thread is interrupted, which it stays. */
     public boolean lock(final Waiter waiter) {
-        return tryLock() || trySpin() || !isHeldByCycle && await(waiter);
+        if (tryLock() || trySpin()) {
+            return true;
+        }
+        return !isHeldByCycle && await(waiter);
     }
 
     private boolean trySpin() {

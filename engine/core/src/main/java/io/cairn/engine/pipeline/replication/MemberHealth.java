@@ -138,11 +138,21 @@ public final class MemberHealth {
         // A member with a full volume stays ready, because it serves reads and deletes.
         final boolean isDegraded = isSlow || now.isDiskFault() || isFull || isSlowed;
         final boolean isNotApplying = now == MemberCondition.APPLYING_SLOWLY && !isSlowedForSpace(nowNs);
-        core.onHealth(isStalled ? Health.STALLED : isNotApplying ? Health.NOT_APPLYING : isDegraded ? Health.DEGRADED : Health.GOOD);
+        core.onHealth(health(isStalled, isNotApplying, isDegraded));
         if (now != condition) {
             condition = now;
         }
         updatedNs.set(nowNs);
+    }
+
+    private static Health health(final boolean isStalled, final boolean isNotApplying, final boolean isDegraded) {
+        if (isStalled) {
+            return Health.STALLED;
+        }
+        if (isNotApplying) {
+            return Health.NOT_APPLYING;
+        }
+        return isDegraded ? Health.DEGRADED : Health.GOOD;
     }
 
     private boolean isSlowedForSpace(final long nowNs) {
@@ -265,7 +275,8 @@ public final class MemberHealth {
             if (reached < roundTarget) {
                 isLagging |= isLate;
             } else {
-                isLagging = reached < target && (isLate || isLagging && roundTarget == RaftCore.NONE);
+                final boolean startsBehind = isLagging && roundTarget == RaftCore.NONE;
+                isLagging = reached < target && (isLate || startsBehind);
                 roundTarget = target;
                 roundStartNs = nowNs;
             }

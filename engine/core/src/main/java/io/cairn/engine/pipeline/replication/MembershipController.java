@@ -342,7 +342,8 @@ final class MembershipController {
             final int id = Long.numberOfTrailingZeros(rest);
             final PeerProgress peer = core.peer(id);
             final boolean isUsable = !membership.isVoter(id) || peer.keepsUp(core.commitIndex()) && !peer.isUnfit();
-            working |= core.isHeard(id) && isUsable && (peer.state() != PeerProgress.PROBE || peer.match() > 0) ? 1L << id : 0;
+            final boolean hasMatched = peer.state() != PeerProgress.PROBE || peer.match() > 0;
+            working |= core.isHeard(id) && isUsable && hasMatched ? 1L << id : 0;
         }
         for (final PendingChange.Edit edit : change.edits()) {
             working |= edit.action() == MemberChange.ADD ? 1L << edit.id() : 0;
@@ -382,8 +383,10 @@ final class MembershipController {
      */
     boolean isUpgradeDue() {
         final ClusterConfiguration current = configurations.current();
-        return current.featureLevel() < FeatureLevel.CURRENT && commonLevel(current.membership().members()) > current.featureLevel() &&
-            core.acceptsCommands() && core.configurationIndex() <= core.commitIndex() && core.configurationDue() == null;
+        if (current.featureLevel() >= FeatureLevel.CURRENT || commonLevel(current.membership().members()) <= current.featureLevel()) {
+            return false;
+        }
+        return core.acceptsCommands() && core.configurationIndex() <= core.commitIndex() && core.configurationDue() == null;
     }
 
     /** Returns an error message if a new member's address belongs to another member that is not being removed, or else null. */

@@ -83,8 +83,12 @@ public final class PeerMachines {
     private boolean isStray(final Hello hello, final long nowNs) {
         final long clusterId = configurations.current().clusterId();
         final long known = configurations.current().membership().incarnation(hello.from);
-        return known != 0 && hello.incarnation != known &&
-            (hello.clusterId != 0 && hello.clusterId != clusterId || incarnations[hello.from] == known && nowNs - heardNs[hello.from] <= PRESENT_NS);
+        if (known == 0 || hello.incarnation == known) {
+            return false;
+        }
+        final boolean isOfOtherCluster = hello.clusterId != 0 && hello.clusterId != clusterId;
+        final boolean isRealMemberPresent = incarnations[hello.from] == known && nowNs - heardNs[hello.from] <= PRESENT_NS;
+        return isOfOtherCluster || isRealMemberPresent;
     }
 
     /** Returns true if a peer's latest Hello reported a different state machine. */

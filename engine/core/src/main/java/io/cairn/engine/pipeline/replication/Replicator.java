@@ -483,8 +483,9 @@ public final class Replicator implements Transport.Receiver {
         }
         final LogCursor cursor = cursors[peer];
         final int bytesMax = Math.min(transport.recordsBytesMax(), core.sendableBytesMax(peer));
+        final boolean isPositioned = cursor.nextIndex() == first || cursor.seek(first);
         // Old entries may not be in memory. Skip them for now rather than block the Sequencer on a disk read.
-        if (cursor.nextIndex() != first && !cursor.seek(first) || !isAtHand(cursor, bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
+        if (!isPositioned || !isAtHand(cursor, bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
             runFirst[peer] = 0;
             return false;
         }

@@ -110,7 +110,8 @@ public final class SnapshotInstallation {
             }
             return 1;
         }
-        if (core.role() == Role.LEADER && !core.repair().isRepairingLeader() || core.isBusy() || core.term() < next.term()) {
+        final boolean isActiveLeader = core.role() == Role.LEADER && !core.repair().isRepairingLeader();
+        if (isActiveLeader || core.isBusy() || core.term() < next.term()) {
             // Try again later. A leader has all committed entries and will soon learn that they are committed; a hard state write or truncation ends
             // soon; and the snapshot's term arrives with the next message.
             return 0;

@@ -23,8 +23,17 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs replication, snapshot installation and health checks within the duty cycle of a cluster member. Owner: the Sequencer. */
 record ClusterPeers(
-    MemberCore member, Replicator replicator, SnapshotInstallation installations, MemberHealth health, DivergenceEntries divergence,
-    TransferMailbox transfers, SyncerRequests syncer, HardStateWriter hardState, LogTail tail, LogClock logClock, QueryForwarder queries)
+    MemberCore member,
+    Replicator replicator,
+    SnapshotInstallation installations,
+    MemberHealth health,
+    DivergenceEntries divergence,
+    TransferMailbox transfers,
+    SyncerRequests syncer,
+    HardStateWriter hardState,
+    LogTail tail,
+    LogClock logClock,
+    QueryForwarder queries)
     implements Peers {
     private static final int LONG_BATCH_ENTRIES = 16;
     /** A leader that is short of disk space stops retaining log entries for a follower that lags by more than this. */

@@ -271,8 +271,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
      * Refuses a request that needs a higher feature level. A new leader may raise the level after its first commit, so until then the request waits.
      */
     private boolean refuseUntilUpgraded(final int clientId, final long correlationId, final int status) {
-        return core.acceptsCommands() ? core.servesReads() && reject(clientId, correlationId, status) :
-            reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
+        if (!core.acceptsCommands()) {
+            return reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
+        }
+        return core.servesReads() && reject(clientId, correlationId, status);
     }
 
     /**
@@ -418,7 +420,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
      * a client needs one to delete data.
      */
     private boolean lacksRoomToGrow(final int type) {
-        return type == RecordDescriptor.COMMAND && positions.volumeFull.get() != 0 || positions.snapshotsFailing.get() != 0 && isCacheAllDirty();
+        if (type == RecordDescriptor.COMMAND && positions.volumeFull.get() != 0) {
+            return true;
+        }
+        return positions.snapshotsFailing.get() != 0 && isCacheAllDirty();
     }
 
     /** Returns true if the cache is full of dirty pages, which only a snapshot can make evictable. */

@@ -54,9 +54,12 @@ final class RulesEntries {
     /** Appends the term's no-op. Returns 1 on success, and otherwise 0. */
     int appendNoOp() {
         final int level = configurations.current().featureLevel();
-        final boolean isRaising = peers == null && level >= FeatureLevel.RULES &&
-            (level > positions.stateFeatureLevel.get() || ownVersion > positions.machineVersion.get());
+        final boolean isRaising = peers == null && level >= FeatureLevel.RULES && isStateOutdated(level);
         return isRaising ? append(RecordDescriptor.NO_OP, level, ownVersion) : tail.appendControl(RecordDescriptor.NO_OP, 0);
+    }
+
+    private boolean isStateOutdated(final int level) {
+        return level > positions.stateFeatureLevel.get() || ownVersion > positions.machineVersion.get();
     }
 
     /** Appends a version upgrade if this member leads and all members support it. Returns 1 if it was appended, and otherwise 0. */

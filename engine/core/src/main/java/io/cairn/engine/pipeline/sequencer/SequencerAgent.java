@@ -241,7 +241,10 @@ public final class SequencerAgent implements Agent {
      * clock is checked occasionally, in case the wall clock is stuck.
      */
     private boolean isNewMillisecond() {
-        return epochClock.time() != lastLookMs || !serving || (++cycles & STANDING_MASK) == 0 && isTimeToLook();
+        if (epochClock.time() != lastLookMs || !serving) {
+            return true;
+        }
+        return (++cycles & STANDING_MASK) == 0 && isTimeToLook();
     }
 
     /** Returns true if a member's periodic work is due. Elections and heartbeats depend only on monotonic time. */

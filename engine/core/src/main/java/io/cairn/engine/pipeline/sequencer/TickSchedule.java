@@ -49,7 +49,8 @@ final class TickSchedule {
         final long timerMs = positions.nextTimerMs.get();
         // An entry that is logged but not yet applied will fire the timer. More ticks would only add to the backlog of a slow Applier.
         final boolean isCovered = timerMs <= lastEntryMs && positions.applied.get() < lastIndex;
-        return timerMs != PipelinePositions.NO_TIMER && (sinceMs >= intervalMs || sinceMs >= spacingMs && timerMs <= nowMs && !isCovered);
+        final boolean isExpiryDue = sinceMs >= spacingMs && timerMs <= nowMs && !isCovered;
+        return timerMs != PipelinePositions.NO_TIMER && (sinceMs >= intervalMs || isExpiryDue);
     }
 
     /**

@@ -75,9 +75,17 @@ final class LocalSnapshots {
 
     /** @param onPublished is called with the current time after each publication, before the waiting callers are answered. */
     LocalSnapshots(
-        final NodeSettings settings, final NodeStorage storage, final PipelinePositions positions, final SyncerRequests syncer,
-        final ApplierRequests applier, final EngineStatistics statistics, final SnapshotSchedule schedule, final OutcomeWriter outcomes,
-        final LogRelease release, final Compaction compaction, final LongConsumer onPublished) {
+        final NodeSettings settings,
+        final NodeStorage storage,
+        final PipelinePositions positions,
+        final SyncerRequests syncer,
+        final ApplierRequests applier,
+        final EngineStatistics statistics,
+        final SnapshotSchedule schedule,
+        final OutcomeWriter outcomes,
+        final LogRelease release,
+        final Compaction compaction,
+        final LongConsumer onPublished) {
         this.settings = settings;
         this.storage = storage;
         this.positions = positions;

@@ -107,7 +107,11 @@ final class LogRelease {
 
     /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
     private long indexWithoutTrailing() {
-        if (isTrailingExplicit || coveredIndex == 0 || !isCompacting && !log.allocator().isTrimming()) {
+        if (isTrailingExplicit || coveredIndex == 0) {
+            return 0;
+        }
+        final boolean isReclaimingSpace = isCompacting || log.allocator().isTrimming();
+        if (!isReclaimingSpace) {
             return 0;
         }
         final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));

@@ -60,7 +60,8 @@ final class PlannedCompaction {
         // Retry after a delay, or as soon as there is a new snapshot, because further snapshots would use up the space for the retry.
         hasFailed &= nowNs - failedNs < RETRY_NS && store.newestIndex() == failedIndex;
         now.isCompacting = isRunning || isRequestRunning;
-        now.isCompactionBarred = isRequestRunning || hasFailed || !isRunning && store.newestIndex() == completedIndex;
+        final boolean isAlreadyCompacted = !isRunning && store.newestIndex() == completedIndex;
+        now.isCompactionBarred = isRequestRunning || hasFailed || isAlreadyCompacted;
     }
 
     /** Starts a compaction unless one is running, and returns the amount of work done. */

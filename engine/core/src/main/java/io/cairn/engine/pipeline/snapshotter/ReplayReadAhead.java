@@ -121,7 +121,10 @@ final class ReplayReadAhead implements AutoCloseable {
 
     private boolean hasPagesToRead(final NodeState state) {
         final PageMemory memory = state.tables().arena().memory();
-        return memory.mayMiss() && !memory.isDamaged() && (state.views().live() != null || isReadInFileOrder(memory));
+        if (!memory.mayMiss() || memory.isDamaged()) {
+            return false;
+        }
+        return state.views().live() != null || isReadInFileOrder(memory);
     }
 
     private boolean isReadInFileOrder(final PageMemory memory) {

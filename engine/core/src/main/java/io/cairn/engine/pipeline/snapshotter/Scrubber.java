@@ -132,7 +132,10 @@ final class Scrubber {
             return;
         }
         final FaultyRange range = log.repairs().from(cursor.nextIndex());
-        if (range != null && range.first() <= cursor.nextIndex() && (range.last() >= lastIndex || !cursor.seek(range.last() + 1))) {
+        if (range == null || range.first() > cursor.nextIndex()) {
+            return;
+        }
+        if (range.last() >= lastIndex || !cursor.seek(range.last() + 1)) {
             endLog();
         }
     }

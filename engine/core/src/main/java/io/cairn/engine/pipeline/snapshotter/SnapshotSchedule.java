@@ -134,7 +134,8 @@ final class SnapshotSchedule {
         now.nextReplayNs = writer == null ? 0 : replay.nextReplayNs();
         measureDirtyPages(isCaptured, hasChosenPages);
         final long writingBytes = hasChosenPages ? Math.max(1, writer.bytesExpected()) : writer == null ? store.upkeep().copyingBytes() : 0;
-        if (writingBytes == 0 != (now.writingBytes == 0)) {
+        final boolean hasStartedOrEnded = (writingBytes == 0) != (now.writingBytes == 0);
+        if (hasStartedOrEnded) {
             volume.onChanged();
         }
         now.writingBytes = writingBytes;

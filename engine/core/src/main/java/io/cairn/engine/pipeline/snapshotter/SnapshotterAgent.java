@@ -249,13 +249,23 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns how long this agent's thread may park after a duty cycle without work. */
     public long parkNs() {
-        final boolean isBusy = !isIdle() || received.isActive() || isIncomplete || hasTransferred ||
-            transfers != null && transfers.isActive() ||
-            storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || plan.isShortOfSpace && !plan.isFull || compaction.isRunning();
+        final boolean isBusy = !isIdle() || isExchangingSnapshots() || isReclaimingSpace();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
         final long pauseNs = pause.delayNs(nanoClock.nanoTime());
         return Math.min(isBusy ? PARK_BUSY_NS : parkNs, pauseNs > 0 ? pauseNs : Long.MAX_VALUE);
+    }
+
+    private boolean isExchangingSnapshots() {
+        if (received.isActive() || isIncomplete || hasTransferred) {
+            return true;
+        }
+        return transfers != null && transfers.isActive();
+    }
+
+    private boolean isReclaimingSpace() {
+        final boolean isNearlyFull = plan.isShortOfSpace && !plan.isFull;
+        return storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || isNearlyFull || compaction.isRunning();
     }
 
     @Override
@@ -287,7 +297,10 @@ public final class SnapshotterAgent implements Agent {
         if (isRebuilding) {
             return awaitRebuild(nowNs);
         }
-        return received.isActive() ? received.doWork(nowNs, pause) : rebuild.begin(nowNs) ? awaitRebuild(nowNs) : decide(nowNs);
+        if (received.isActive()) {
+            return received.doWork(nowNs, pause);
+        }
+        return rebuild.begin(nowNs) ? awaitRebuild(nowNs) : decide(nowNs);
     }
 
     private boolean isIdle() {

@@ -105,8 +105,10 @@ final class StateRebuild {
     }
 
     private static boolean isReadFailure(final Throwable failure) {
-        return failure instanceof StorageException || failure instanceof DamagedPageException ||
-            failure.getCause() != null && isReadFailure(failure.getCause());
+        if (failure instanceof StorageException || failure instanceof DamagedPageException) {
+            return true;
+        }
+        return failure.getCause() != null && isReadFailure(failure.getCause());
     }
 
     private void rebuild(final SnapshotFinding finding) {

@@ -252,7 +252,8 @@ final class Transfers implements TransferOutlet {
 
     /** Starts sending a snapshot to a peer, unless a transfer to it is running or no suitable snapshot exists. */
     private int send(final int peer, final long indexMin, final boolean onRequest) {
-        if (senders[peer] != null || sending == SENDERS_MAX || nowNs - notBeforeNs[peer] < 0 && notBeforeNs[peer] != 0) {
+        final boolean isTooSoon = nowNs - notBeforeNs[peer] < 0 && notBeforeNs[peer] != 0;
+        if (senders[peer] != null || sending == SENDERS_MAX || isTooSoon) {
             return 0;
         }
         if (!onRequest && increments.isFor(peer)) {

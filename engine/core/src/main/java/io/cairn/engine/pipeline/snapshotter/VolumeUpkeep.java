@@ -130,7 +130,9 @@ final class VolumeUpkeep {
         final boolean isActive = index != sampledIndex || now.isWriting || upkeep.isRewriting() || now.isFreeing || now.isLogFull;
         final long intervalNs = isTight && isActive ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS;
         final boolean isAwaited = now.commandBytes > 0 || now.entryBytes > 0;
-        if (isSampleDue || isAwaited || (isActive || last.isShortOfSpace || isFallbackDropped) && nowNs - sampledNs >= intervalNs) {
+        final boolean isPolling = isActive || last.isShortOfSpace || isFallbackDropped;
+        final boolean isPollDue = isPolling && nowNs - sampledNs >= intervalNs;
+        if (isSampleDue || isAwaited || isPollDue) {
             isSampleDue = false;
             sampledNs = nowNs;
             sampledIndex = index;

@@ -62,7 +62,9 @@ final class GroupCommit {
         if (nowNs - endedNs < Math.min(waitMaxNs, usualForceNs) && lastEntries > 0 && waiting < blockedCallers.getAsInt()) {
             return false;
         }
-        return !isDraining && (hasQueuedUp || waiting >= lastEntries || nowNs - beganNs >= Math.min(waitMaxNs, FORCES_MAX * usualForceNs));
+        final boolean isGathered = hasQueuedUp || waiting >= lastEntries;
+        final boolean isOverdue = nowNs - beganNs >= Math.min(waitMaxNs, FORCES_MAX * usualForceNs);
+        return !isDraining && (isGathered || isOverdue);
     }
 
     /** Returns true if the fsync is delayed to append queued requests, and false if it waits for more callers. */
