@@ -127,7 +127,11 @@ final class BatchReader {
         }
         tableId = buffer.getInt(block + BatchDecoder.ConditionsDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         kind = buffer.getByte(block + BatchDecoder.ConditionsDecoder.kindEncodingOffset()) & 0xFF;
-        return reader.next(key) && reader.next(value) && (kind != COUNT && kind != EQUAL_WITH_EXPIRY || splitNumber());
+        if (!reader.next(key) || !reader.next(value)) {
+            return false;
+        }
+        final boolean hasNumber = kind == COUNT || kind == EQUAL_WITH_EXPIRY;
+        return !hasNumber || splitNumber();
     }
 
     /**
@@ -249,7 +253,10 @@ final class BatchReader {
         expiringPuts = 0;
         expiringKeyBytes = 0;
         for (int i = 0; i < operations; i++) {
-            if (!nextOperation() || kind > DELETE_RANGE || number < 0 && kind != INCREMENT) {
+            if (!nextOperation() || kind > DELETE_RANGE) {
+                return ApplyStatus.MALFORMED;
+            }
+            if (number < 0 && kind != INCREMENT) {
                 return ApplyStatus.MALFORMED;
             }
             final int status = kind == DELETE_RANGE ? checkBounds() : checkKeyAndValue(valueBytesMax);

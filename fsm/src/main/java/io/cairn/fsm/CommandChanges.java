@@ -188,8 +188,11 @@ public final class CommandChanges {
      * @param wantedPrefix the key prefix to match, or empty for all keys.
      */
     public boolean concerns(final int wantedTable, final Bytes wantedPrefix) {
-        return kind == Kind.CREATE_TABLE || kind == Kind.DROP_TABLE ||
-            (wantedTable == NO_TABLE || wantedTable == tableId) && (kind == Kind.DELETE_RANGE || beginsWith(wantedPrefix));
+        if (kind == Kind.CREATE_TABLE || kind == Kind.DROP_TABLE) {
+            return true;
+        }
+        final boolean isWantedTable = wantedTable == NO_TABLE || wantedTable == tableId;
+        return isWantedTable && (kind == Kind.DELETE_RANGE || beginsWith(wantedPrefix));
     }
 
     private boolean beginsWith(final Bytes prefix) {

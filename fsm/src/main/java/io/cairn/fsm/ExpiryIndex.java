@@ -114,14 +114,19 @@ final class ExpiryIndex {
             }
             final long expiryId = cursor.key().getLong(Long.BYTES, BIG_ENDIAN);
             rowValue.wrap(row, Integer.BYTES, cursor.copyValue(row, 0, row.capacity()) - Integer.BYTES);
-            final boolean isInside = row.getInt(0, LITTLE_ENDIAN) == tree.tableId() && rowValue.compareTo(from) >= 0 &&
-                (to.isEmpty() || rowValue.compareTo(to) < 0);
-            if (isInside && tree.find(row, Integer.BYTES, rowValue.length(), view) && StoredValue.isExpired(view.head(), 0, timestampMs) &&
-                StoredValue.expiryId(view.head(), 0) == expiryId) {
+            final boolean isInside = row.getInt(0, LITTLE_ENDIAN) == tree.tableId() && isInRange(rowValue, from, to);
+            if (!isInside || !tree.find(row, Integer.BYTES, rowValue.length(), view)) {
+                continue;
+            }
+            if (StoredValue.isExpired(view.head(), 0, timestampMs) && StoredValue.expiryId(view.head(), 0) == expiryId) {
                 count++;
             }
         }
         return count;
+    }
+
+    private static boolean isInRange(final Bytes key, final Bytes from, final Bytes to) {
+        return key.compareTo(from) >= 0 && (to.isEmpty() || key.compareTo(to) < 0);
     }
 
     static long expiryId(final long index, final int position) {

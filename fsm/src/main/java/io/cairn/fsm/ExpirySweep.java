@@ -67,12 +67,16 @@ final class ExpirySweep {
 
     /** Returns true if a sweep pass is in progress or should start at the next tick. */
     boolean isDue() {
-        return isEnabled && rowCount() > 0 && (!hasProgressRow || isInPass || suspects * ROWS_PER_SUSPECT >= rowCount());
+        if (!isEnabled || rowCount() <= 0) {
+            return false;
+        }
+        return !hasProgressRow || isInPass || suspects * ROWS_PER_SUSPECT >= rowCount();
     }
 
     /** Called before a row is added to the expiry index. Resets the sweep if the index is empty, since it then has no stale rows. */
     void beforeAdd() {
-        if (isEnabled && rowCount() == 0 && (!hasProgressRow || isInPass || suspects != 0)) {
+        final boolean isReset = hasProgressRow && !isInPass && suspects == 0;
+        if (isEnabled && rowCount() == 0 && !isReset) {
             isInPass = false;
             suspects = 0;
             store();

@@ -38,7 +38,10 @@ final class IncrementChecker {
         }
 
         boolean covers(final Step other) {
-            return tableId == other.tableId && key.compareTo(other.key) <= 0 && (end.isEmpty() || other.key.compareTo(end) < 0);
+            if (tableId != other.tableId || key.compareTo(other.key) > 0) {
+                return false;
+            }
+            return end.isEmpty() || other.key.compareTo(end) < 0;
         }
     }
 

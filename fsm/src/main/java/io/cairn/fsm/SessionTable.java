@@ -364,11 +364,14 @@ public final class SessionTable {
     private Session leastRecentlyActive() {
         Session least = null;
         for (final Session session : open.values()) {
-            if (least == null || session.lastActiveMs() < least.lastActiveMs()
-                || session.lastActiveMs() == least.lastActiveMs() && session.id() < least.id()) {
+            if (least == null || isLessRecentlyActive(session, least)) {
                 least = session;
             }
         }
         return least;
+    }
+
+    private static boolean isLessRecentlyActive(final Session session, final Session other) {
+        return session.lastActiveMs() == other.lastActiveMs() ? session.id() < other.id() : session.lastActiveMs() < other.lastActiveMs();
     }
 }

@@ -483,7 +483,8 @@ public final class BTree {
     private void changed(final long newSize) {
         root.version++;
         final int rootPageId = root.pageId;
-        if (rootPageId != NULL_PAGE && (newSize != size || rootPageId != cataloguedRoot || cataloguedEpoch != arena.epoch())) {
+        final boolean isStoredSizeStale = newSize != size || rootPageId != cataloguedRoot || cataloguedEpoch != arena.epoch();
+        if (rootPageId != NULL_PAGE && isStoredSizeStale) {
             final long page = arena.address(rootPageId);
             PageStateException.check(arena.isCurrent(page), "a root was changed in an old epoch");
             PageDescriptor.treeSize(page, newSize);

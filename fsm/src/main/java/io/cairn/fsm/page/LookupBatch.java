@@ -81,7 +81,10 @@ public final class LookupBatch {
 
     /** Returns true if further keys would be ignored, because the batch is full or the state is too small to benefit from prefetching. */
     public boolean isFull() {
-        return count == CAPACITY && !isReading || !touching || arena.livePages() < livePagesMin;
+        if (count == CAPACITY && !isReading) {
+            return true;
+        }
+        return !touching || arena.livePages() < livePagesMin;
     }
 
     /**

@@ -95,7 +95,8 @@ public final class RangePatch {
             throw new IllegalArgumentException("a key of " + length + " bytes");
         }
         final int order = order(key, offset, length, position, positionLength);
-        if (isAtEnd || order < 0 || endLength >= 0 && order(key, offset, length, end, endLength) >= 0) {
+        final boolean isOutOfOrder = isAtEnd || order < 0;
+        if (isOutOfOrder || isPastEnd(key, offset, length)) {
             throw new IllegalArgumentException("an entry is out of order, or outside of its range");
         }
         if (order > 0) {
@@ -103,6 +104,10 @@ public final class RangePatch {
         }
         position.putBytes(0, key, offset, length);
         stepBehind(length);
+    }
+
+    private boolean isPastEnd(final DirectBuffer key, final int offset, final int length) {
+        return endLength >= 0 && order(key, offset, length, end, endLength) >= 0;
     }
 
     private void removeUpTo(final DirectBuffer to, final int offset, final int length) {

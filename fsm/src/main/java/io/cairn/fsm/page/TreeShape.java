@@ -84,7 +84,9 @@ final class TreeShape {
             return true;
         }
         final boolean isAppended = index == SlottedPage.count(leaf) && path.isRightmost(path.leafDepth);
-        if (isAppended || path.leafDepth == 0 || !shiftToSibling(true, index, key, value) && !shiftToSibling(false, index, key, value)) {
+        final boolean mayShift = !isAppended && path.leafDepth != 0;
+        final boolean isShifted = mayShift && (shiftToSibling(true, index, key, value) || shiftToSibling(false, index, key, value));
+        if (!isShifted) {
             splitLeaf(leaf, index, key, value);
         }
         return false;
@@ -136,7 +138,13 @@ final class TreeShape {
      */
     boolean isWorthMergingAfterOverwrite(final long leaf) {
         final int usedLength = SlottedPage.usedLength(leaf, arena.pageSize());
-        return usedLength < sparseLength && (usedLength < sparseLength / 2 || !arena.memory().exceedsCache() && isCached(-1) && isCached(1));
+        if (usedLength >= sparseLength) {
+            return false;
+        }
+        if (usedLength < sparseLength / 2) {
+            return true;
+        }
+        return !arena.memory().exceedsCache() && isCached(-1) && isCached(1);
     }
 
     /** Returns true if the leaf's sibling on the given side (-1 for left, 1 for right) is in memory or does not exist. */
@@ -183,8 +191,11 @@ final class TreeShape {
         final long parent = path.pages[depth];
         final long leaf = path.pages[path.leafDepth];
         final int siblingIndex = path.indexes[depth] + (isLeftward ? -1 : 1);
-        if (siblingIndex < 0 || siblingIndex == SlottedPage.count(parent) ||
-            SlottedPage.count(leaf) > SHIFT_READ_ENTRIES_MAX && arena.addressIfCached(SlottedPage.child(parent, siblingIndex)) == 0) {
+        if (siblingIndex < 0 || siblingIndex == SlottedPage.count(parent)) {
+            return false;
+        }
+        final boolean isWorthDiskRead = SlottedPage.count(leaf) <= SHIFT_READ_ENTRIES_MAX;
+        if (!isWorthDiskRead && arena.addressIfCached(SlottedPage.child(parent, siblingIndex)) == 0) {
             return false;
         }
         final int moves = shift.plan(leaf, arena.address(SlottedPage.child(parent, siblingIndex)), isLeftward, index, key, value.inlineLength);

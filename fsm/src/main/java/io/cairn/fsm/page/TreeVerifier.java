@@ -196,7 +196,8 @@ public final class TreeVerifier {
     private void inOrder(final long page, final boolean separator) {
         if (anyKey) {
             final int order = java.util.Arrays.compareUnsigned(key.bytes, 0, key.length, lastKey.bytes, 0, lastKey.length);
-            require(order > 0 || order == 0 && lastKeyIncluded && !separator, PageDescriptor.pageId(page), "keys are not in order");
+            final boolean mayBeEqual = lastKeyIncluded && !separator;
+            require(mayBeEqual ? order >= 0 : order > 0, PageDescriptor.pageId(page), "keys are not in order");
         }
         lastKey.set(key, key.length);
         anyKey = true;
