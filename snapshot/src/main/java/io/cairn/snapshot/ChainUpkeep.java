@@ -51,13 +51,18 @@ final class ChainUpkeep {
         final boolean isCheap = (pace.changedBytes + (isInMemory ? pace.otherBytes : 0)) * 100 >
             (pace.changedBytes + unchangedBytes) * context.incrementPercentMax();
         final boolean hasCleaning = formatVersion >= SnapshotLayout.RECORDS_VERSION;
-        final boolean isAffordable =
-            unchangedBytes <= (hasCleaning ? pace.copyBytesMax : freeBytes(base, changedPages)) && (!isClosing || unchangedBytes <= stepBytes());
+        final long spaceBytes = hasCleaning ? pace.copyBytesMax : freeBytes(base, changedPages);
+        final boolean isAffordable = unchangedBytes <= spaceBytes && (!isClosing || unchangedBytes <= stepBytes());
         if (hasCleaning) {
             return context.chainMax() == 0 || isCheap && isAffordable;
         }
-        return chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX) ||
-            isAffordable && (isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes()));
+        if (chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX)) {
+            return true;
+        }
+        if (!isAffordable) {
+            return false;
+        }
+        return isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes());
     }
 
     /** Chooses how much a snapshot copies from older files in addition to its changed pages. */

@@ -144,8 +144,10 @@ final class SnapshotCatalog {
     /** Returns true if the snapshot's chain may legitimately be incomplete, because it only supplies pages to newer snapshots. */
     boolean isPart(final SnapshotManifest manifest) {
         final SnapshotManifest top = newest();
-        return receivedParts.contains(manifest.name()) ||
-            top != null && top.layout().header().hasRecords() && manifest.name().compareTo(top.name()) < 0;
+        if (receivedParts.contains(manifest.name())) {
+            return true;
+        }
+        return top != null && top.layout().header().hasRecords() && manifest.name().compareTo(top.name()) < 0;
     }
 
     /** Returns the log index of the newest snapshot that does not depend on the named one, or 0 if there is none. */
@@ -166,8 +168,8 @@ final class SnapshotCatalog {
         for (final Entry entry : entries.subMap(base.name(), true, increment.name(), false).descendingMap().values()) {
             final SnapshotManifest below = entry.manifest;
             final boolean isNamed = below.name().equals(base.name()) && entry.checksum == base.manifestChecksum();
-            if ((isNamed || isReplacement(below, base)) && below.pages().epoch() == base.epoch() &&
-                below.pages().pageSize() == increment.pages().pageSize()) {
+            final boolean isCandidate = isNamed || isReplacement(below, base);
+            if (isCandidate && below.pages().epoch() == base.epoch() && below.pages().pageSize() == increment.pages().pageSize()) {
                 return below;
             }
         }

@@ -158,8 +158,11 @@ public final class SnapshotDamage {
     private SnapshotManifest verified(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
         final Findings findings = new Findings(name);
         final SnapshotManifest manifest = SnapshotVerifier.readManifest(context.storageIo(), dir, findings);
-        if (manifest == null || !fits.test(manifest) ||
-            !context.anyCluster() && manifest.clusterId() != context.clusterId() || !manifest.machineName().equals(context.machineName())) {
+        if (manifest == null || !fits.test(manifest)) {
+            return null;
+        }
+        final boolean isFromOtherCluster = !context.anyCluster() && manifest.clusterId() != context.clusterId();
+        if (isFromOtherCluster || !manifest.machineName().equals(context.machineName())) {
             return null;
         }
         new SnapshotVerifier(context.storageIo()).checkFiles(context.dir(), dir, manifest, findings, true);

@@ -571,8 +571,7 @@ public final class SnapshotUpkeep {
         if (newest == null || newest.name().equals(failedTop) || chain.isClosing || isCompactionPaused) {
             return false;
         }
-        if (isIdle && (chain.compactionIndex == 0 || isIdleCompaction && isCompacted()) &&
-            Planner.isWorthCompacting(wasteBytes(), newest.liveStoredBytes(), context.smallStateBytes() / 4)) {
+        if (isIdle && isIdleCompactionDue(newest)) {
             chain.compactionIndex = newest.index();
             isIdleCompaction = true;
         }
@@ -585,6 +584,11 @@ public final class SnapshotUpkeep {
             rewriteFailed(newest, e);
         }
         return true;
+    }
+
+    private boolean isIdleCompactionDue(final SnapshotManifest newest) {
+        final boolean mayStart = chain.compactionIndex == 0 || isIdleCompaction && isCompacted();
+        return mayStart && Planner.isWorthCompacting(wasteBytes(), newest.liveStoredBytes(), context.smallStateBytes() / 4);
     }
 
     private int rewriteSlice(final long nowNs) {

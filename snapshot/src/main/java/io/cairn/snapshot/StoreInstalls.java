@@ -27,7 +27,8 @@ final class StoreInstalls {
         }
         final long newestIndex = shelf.newestIndex();
         final SnapshotManifest base = manifest.isIncremental() ? shelf.catalog.base(manifest) : null;
-        if (topIndex < newestIndex || topIndex == newestIndex && (base == null || base != shelf.catalog.newest())) {
+        final boolean addsNothing = topIndex == newestIndex && (base == null || base != shelf.catalog.newest());
+        if (topIndex < newestIndex || addsNothing) {
             throw new SnapshotException("there is a snapshot of index " + newestIndex + " already, " + manifest.name() + " would add nothing");
         }
         // Quarantine rejected snapshots first, because the incoming one may replace a damaged one with the same name.

@@ -568,7 +568,8 @@ public final class CachedPages implements PageMemory, MissTimes {
     void visit(final int pageId, final boolean isIdleOnly, final LongArrayList unmapped) {
         final long entry = entry(pageId);
         final long state = entry & STATE;
-        if (entry < 0 || state != IDLE && (isIdleOnly || state != CLEAN)) {
+        final boolean mustStay = state != IDLE && (isIdleOnly || state != CLEAN);
+        if (entry < 0 || mustStay) {
             return;
         }
         if (state == CLEAN && (entry & REFERENCED) != 0) {

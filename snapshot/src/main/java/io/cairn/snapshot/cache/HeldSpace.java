@@ -37,7 +37,8 @@ public final class HeldSpace {
             final OpenFile file = files.get(i);
             locatedBytes += file.neededBytes;
             final boolean isDeleted = file.kind == OpenFile.Kind.SCRATCH || isRemoved.test(file.snapshot);
-            isFreeing |= isDeleted && (!hasViews || file.isCopyTarget || file.checkCount < RemovedFiles.CHECKS_BEFORE_COPY);
+            final boolean mayCloseSoon = !hasViews || file.isCopyTarget || file.checkCount < RemovedFiles.CHECKS_BEFORE_COPY;
+            isFreeing |= isDeleted && mayCloseSoon;
         }
         heldBytes = hasViews ? Math.max(0, locatedBytes - liveStoredBytes) : 0;
         isFreeing |= heldBytes > 0 && pages.changeCount() != scannedChanges;

@@ -124,7 +124,8 @@ public final class RemovedFiles {
                 spareBytes += 2 * file.neededBytes - file.lengthBytes;
             }
         }
-        if (copy == null && !hasFailed && (spareBytes < 0 || removed.size() > FILES_MAX)) {
+        final boolean isOverLimit = spareBytes < 0 || removed.size() > FILES_MAX;
+        if (copy == null && !hasFailed && isOverLimit) {
             beginCopy();
         }
     }

@@ -70,7 +70,8 @@ public final class SnapshotNames {
     }
 
     private static boolean isNumber(final String text, final int minDigits) {
-        if (text.length() < minDigits || text.length() > 19 || text.length() > minDigits && text.charAt(0) == '0') {
+        final boolean hasExcessPadding = text.length() > minDigits && text.charAt(0) == '0';
+        if (text.length() < minDigits || text.length() > 19 || hasExcessPadding) {
             return false;
         }
         for (int i = 0; i < text.length(); i++) {

@@ -107,8 +107,9 @@ public final class MachineFiles implements SnapshotSource {
         for (final StoredFile file : files) {
             end += (long)blockCount(file) * Integer.BYTES;
         }
-        final boolean headIsRight = index.getLong(0) == MAGIC && index.getInt(8) == SnapshotLayout.FIRST_VERSION && index.getInt(12) == 0 &&
-            index.getLong(16) == header.index() && index.getLong(24) == header.term() && index.getLong(32) == header.createdMs();
+        final boolean isKnownFormat = index.getLong(0) == MAGIC && index.getInt(8) == SnapshotLayout.FIRST_VERSION && index.getInt(12) == 0;
+        final boolean headIsRight =
+            isKnownFormat && index.getLong(16) == header.index() && index.getLong(24) == header.term() && index.getLong(32) == header.createdMs();
         if (!headIsRight) {
             findings.add(INDEX_NAME, 0, -1, "its header does not agree with the manifest");
         } else if (end > index.lengthBytes() || !index.isZeroFrom((int)end)) {

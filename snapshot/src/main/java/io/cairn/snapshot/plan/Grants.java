@@ -65,7 +65,8 @@ final class Grants {
      * the margin for the entries that it has yet to apply, and falls behind.
      */
     static long logReserveBytes(final Measurements now, final long takenBytes, final long marginBytes, final boolean isReclaiming, final Plan plan) {
-        if (now.isLogApart || !now.isFollowing && now.isFailing && now.freeBytes < Headroom.snapshotBytes(now)) {
+        final boolean needsDeletesFirst = !now.isFollowing && now.isFailing && now.freeBytes < Headroom.snapshotBytes(now);
+        if (now.isLogApart || needsDeletesFirst) {
             return 0;
         }
         if (now.isFollowing) {

@@ -127,8 +127,9 @@ final class Headroom {
         final long lowWater = lowWaterBytes(marginBytes(limits, now.freeBytes + now.usedBytes));
         final long logCapacity = now.logFreeBytes + now.logUsedBytes;
         final long logWanted = 2 * lowWaterBytes(marginBytes(limits, logCapacity)) + Math.min(2 * now.liveStoredBytes, logCapacity / 2);
-        return !now.isLogFull && now.freeBytes - neededBytes(limits, now) > 2 * lowWater + 4 * (now.liveStoredBytes + now.machineBytes) &&
-            (!now.isLogApart || now.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3));
+        final boolean fitsSnapshots = now.freeBytes - neededBytes(limits, now) > 2 * lowWater + 4 * (now.liveStoredBytes + now.machineBytes);
+        final boolean fitsLog = !now.isLogApart || now.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3);
+        return !now.isLogFull && fitsSnapshots && fitsLog;
     }
 
     /** Returns true if there is enough free space for a compaction to finish. */

@@ -80,7 +80,8 @@ public final class Planner {
         final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && now.grownBytes <= capacityLeft + margin / 8;
         plan.growthGrantBytes = mayGrow ? plan.growthGrantBytes : 0;
         final boolean neverFits = neverFits(limits, now, potentialBytes, margin, plan);
-        final boolean isAwaited = !neverFits && !fitsGrant(now, plan) || now.entryBytes > plan.applyGrantBytes;
+        final boolean isCommandWaiting = !neverFits && !fitsGrant(now, plan);
+        final boolean isAwaited = isCommandWaiting || now.entryBytes > plan.applyGrantBytes;
         plan.isShortOfSpace = isAwaited || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
         plan.isHeldByViews = plan.isShortOfSpace && now.heldBytes >= Math.max(margin / 8, now.deadBytes / 2);
         final boolean isLow = headroom < tighterMargin / 4;
@@ -88,21 +89,31 @@ public final class Planner {
         chooseAction(limits, now, tighterMargin, isAwaited, plan);
 
         final boolean isReclaiming = isReclaiming(now, plan);
-        plan.isFull = isAtCapacity || isLow && (now.isFull || !isReclaiming);
-        plan.isExhausted = isLow || now.isLogFull || isAwaited && !isReclaiming;
+        final boolean staysLow = isLow && (now.isFull || !isReclaiming);
+        final boolean isStalled = isAwaited && !isReclaiming;
+        plan.isFull = isAtCapacity || staysLow;
+        plan.isExhausted = isLow || now.isLogFull || isStalled;
         if (plan.isExhausted && !isReclaiming) {
             Grants.overdraw(now, margin, plan);
         }
         final boolean mustWait = now.commandBytes > 0 && (now.isLogFull || !fitsGrant(now, plan));
-        plan.refusesCommand = mustWait && (!isReclaiming || neverFits && isSettled);
+        final boolean isWaitUseless = !isReclaiming || neverFits && isSettled;
+        plan.refusesCommand = mustWait && isWaitUseless;
         plan.reservedBytes = Grants.logReserveBytes(now, takenBytes, margin, isReclaiming, plan);
 
         // With a mandatory fallback, a half-finished cleaning cycle has used space and freed none, so it must continue.
         final boolean isCycleNeeded = Headroom.mustKeepFallback(limits) && headroom < 2 * now.liveStoredBytes + Headroom.lowWaterBytes(tighterMargin);
         plan.continuesCompaction = now.isIdle || plan.isShortOfSpace || isCycleNeeded;
         limitReplay(limits, now, plan);
-        plan.isUnthrottled = now.isClosing || plan.isShortOfSpace ||
-            now.isWriting && (now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now));
+        plan.isUnthrottled = now.isClosing || plan.isShortOfSpace || isRunningSnapshotUrgent(limits, now, plan);
+    }
+
+    /** Returns true if a snapshot is being written, and writers are waiting for it or soon will be. */
+    private static boolean isRunningSnapshotUrgent(final PlanLimits limits, final Measurements now, final Plan plan) {
+        if (!now.isWriting) {
+            return false;
+        }
+        return now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now);
     }
 
     private static boolean fitsGrant(final Measurements now, final Plan plan) {
@@ -117,9 +128,12 @@ public final class Planner {
 
     /** Returns true if work that frees space is running or about to start. Trailing log and spare segments go when a volume becomes short. */
     private static boolean isReclaiming(final Measurements now, final Plan plan) {
+        if (now.isFailing) {
+            return false;
+        }
         final boolean isCleaning = now.writingBytes > 0 || now.isCompacting && plan.cleaningBytesMax > 0;
         final boolean hasBecomeShort = plan.isShortOfSpace && !now.wasShortOfSpace;
-        return !now.isFailing && (now.isWriting || now.isFreeing || isCleaning || hasBecomeShort || plan.action != Plan.Action.NONE);
+        return now.isWriting || now.isFreeing || isCleaning || hasBecomeShort || plan.action != Plan.Action.NONE;
     }
 
     /** @param isAwaited true if a command or an entry waits for space. */
@@ -139,7 +153,8 @@ public final class Planner {
         final Reason snapshot = snapshotReason(limits, now, margin, isAwaited, plan);
         final Reason compaction = compactionReason(limits, now, margin, isAwaited, plan);
         // Start a compaction for space before any snapshot, because snapshots advance a compaction once it is running.
-        if (compaction != Reason.NONE && (snapshot == Reason.NONE || compaction == Reason.SPACE && !now.isCompacting)) {
+        final boolean isCompactionFirst = snapshot == Reason.NONE || compaction == Reason.SPACE && !now.isCompacting;
+        if (compaction != Reason.NONE && isCompactionFirst) {
             plan.action = Plan.Action.COMPACT;
             plan.reason = compaction;
         } else if (snapshot != Reason.NONE) {
@@ -161,7 +176,8 @@ public final class Planner {
         // Every snapshot has a fixed overhead. Without headroom, skip a tiny snapshot if more entries are about to be applied.
         final long contentBytes = now.nextDirtyBytes + now.logBytes + (plan.isHeldByViews ? 0 : now.shrunkBytes);
         final boolean isTooSmall = plan.headroomBytes < 0 && now.hasUnapplied && contentBytes < margin / 8;
-        if (now.isBackingOff || isTooSmall && !now.isCacheDirty && !now.isFailing) {
+        final boolean mayPostpone = isTooSmall && !now.isCacheDirty && !now.isFailing;
+        if (now.isBackingOff || mayPostpone) {
             return Reason.NONE;
         }
         final Reason configured = configuredTrigger(limits, now);
@@ -217,16 +233,19 @@ public final class Planner {
         if (plan.isShortOfSpace) {
             // The more headroom is left, the more a cleaning cycle must free to be worthwhile. An optional fallback is dropped first, because it
             // doubles the cycles needed.
-            final boolean isLastResort = isAwaited || now.isFull && now.isIdle || plan.headroomBytes < margin / 4;
+            final boolean isIdleAndFull = now.isFull && now.isIdle;
+            final boolean isLastResort = isAwaited || isIdleAndFull || plan.headroomBytes < margin / 4;
             final long worthBytes = Math.max(now.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(plan.headroomBytes, now.liveStoredBytes / 2));
             final long wanted = Math.max(margin / 8 + now.overheadBytes, isLastResort ? 0 : worthBytes);
             final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
             final long gainBytes = (hasFallback ? now.wasteBytes : now.deadBytes + Headroom.excessReserveBytes(limits, now)) - now.heldBytes;
-            if ((!hasFallback || !limits.mayDropFallback()) && (now.isCompacting || gainBytes >= wanted)) {
+            final boolean dropsFallbackFirst = hasFallback && limits.mayDropFallback();
+            if (!dropsFallbackFirst && (now.isCompacting || gainBytes >= wanted)) {
                 return Reason.SPACE;
             }
         }
-        final boolean isWorthIt = now.isCompacting || now.lacksFallback && Headroom.fitsFallback(limits, now) ||
+        final boolean wantsFallback = now.lacksFallback && Headroom.fitsFallback(limits, now);
+        final boolean isWorthIt = now.isCompacting || wantsFallback ||
             isWorthCompacting(now.wasteBytes, now.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
         return now.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
     }
