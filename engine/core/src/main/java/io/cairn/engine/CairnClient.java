@@ -447,7 +447,7 @@ public final class CairnClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (!closed && (combinerLock.isMine() || runner != null && Thread.currentThread() == runner.thread())) {
+        if (!closed && isCalledFromDutyCycle()) {
             new Thread(this::close, "cairn-close").start();
             return;
         }
@@ -465,5 +465,9 @@ public final class CairnClient implements AutoCloseable {
             agent.onClose();
         }
         CloseHelper.quietCloseAll(stores, driverDirectory);
+    }
+
+    private boolean isCalledFromDutyCycle() {
+        return combinerLock.isMine() || runner != null && Thread.currentThread() == runner.thread();
     }
 }

@@ -313,7 +313,8 @@ final class ClusterNetwork implements AutoCloseable {
     private static boolean isOfNoCluster(final NodeStorage storage, final int id) {
         final byte[] stored = storage.founding().read();
         final ClusterConfiguration founding = stored == null ? null : ConfigurationCodec.decode(stored);
-        return (founding == null || founding.clusterId() == 0 && founding.membership().incarnation(id) == 0) && !isOfACluster(storage);
+        final boolean hasBegunToJoin = founding != null && (founding.clusterId() != 0 || founding.membership().incarnation(id) != 0);
+        return !hasBegunToJoin && !isOfACluster(storage);
     }
 
     /**

@@ -197,8 +197,12 @@ public final class SavedText extends InputStream {
     private boolean looksLike(final Charset wide) {
         final int zero = StandardCharsets.UTF_16LE.equals(wide) ? 1 : 0;
         for (int i = 0; i < 8; i++) {
-            final boolean isPrintable = i < headLength && (head[i] >= ' ' && head[i] < 0x7F || head[i] == '\t');
-            if (i >= headLength || (i & 1) == zero && head[i] != 0 || (i & 1) != zero && !isPrintable) {
+            if (i >= headLength) {
+                return false;
+            }
+            final boolean isPrintable = head[i] >= ' ' && head[i] < 0x7F || head[i] == '\t';
+            final boolean isExpected = (i & 1) == zero ? head[i] == 0 : isPrintable;
+            if (!isExpected) {
                 return false;
             }
         }

@@ -172,13 +172,29 @@ public final class ThreadChoice {
     /** The number of threads that use the idle strategy of this key. */
     int threads(final ConfigKey idleKey) {
         if (idleKey == IDLE_DRIVER) {
-            return !isMember ? 0 : driver() == DriverMode.DEDICATED ? DEDICATED_DRIVER_THREADS : driver() == DriverMode.SHARED ? 1 : 0;
+            return isMember ? driverThreads() : 0;
         }
-        final boolean hasThread = idleKey == IDLE_SNAPSHOTTER ||
-            idleKey == IDLE_SEQUENCER && mode != ThreadingMode.INVOKER ||
-            idleKey == IDLE_APPLIER && mode == ThreadingMode.DEDICATED ||
-            idleKey == IDLE_SYNCER && !syncsInline();
-        return hasThread ? 1 : 0;
+        return hasOwnThread(idleKey) ? 1 : 0;
+    }
+
+    private int driverThreads() {
+        if (driver() == DriverMode.DEDICATED) {
+            return DEDICATED_DRIVER_THREADS;
+        }
+        return driver() == DriverMode.SHARED ? 1 : 0;
+    }
+
+    private boolean hasOwnThread(final ConfigKey idleKey) {
+        if (idleKey == IDLE_SEQUENCER) {
+            return mode != ThreadingMode.INVOKER;
+        }
+        if (idleKey == IDLE_APPLIER) {
+            return mode == ThreadingMode.DEDICATED;
+        }
+        if (idleKey == IDLE_SYNCER) {
+            return !syncsInline();
+        }
+        return idleKey == IDLE_SNAPSHOTTER;
     }
 
     /** Appends the resolved value of each {@code auto} setting to its origin text. {@code settings} is the map that backs {@code configuration}. */

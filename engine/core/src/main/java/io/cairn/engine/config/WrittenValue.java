@@ -84,7 +84,8 @@ final class WrittenValue {
     private static int comment(final String value) {
         for (int i = 0; i < value.length(); i++) {
             final char c = value.charAt(i);
-            final boolean isMark = c == '#' || c == ';' || i > 0 && (c == '!' || value.startsWith("//", i));
+            final boolean isTrailingMark = i > 0 && (c == '!' || value.startsWith("//", i));
+            final boolean isMark = c == '#' || c == ';' || isTrailingMark;
             if (isMark && (i == 0 || isBlank(value.charAt(i - 1)))) {
                 return i;
             }
@@ -100,7 +101,9 @@ final class WrittenValue {
         }
         for (int i = 0; i < meant.length(); i++) {
             final int c = meant.codePointAt(i);
-            if (c < ' ' || c == 0x7F || c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE) {
+            final boolean isControl = c < ' ' || c == 0x7F;
+            final boolean isUnpairedSurrogate = c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE;
+            if (isControl || isUnpairedSurrogate) {
                 throw new IllegalArgumentException("contains a non-text character (at position " + (i + 1) + "); remove it" +
                     ("\t\n\r\f".indexOf(c) < 0 ? "" : ", or double the backslash if one was meant"));
             }

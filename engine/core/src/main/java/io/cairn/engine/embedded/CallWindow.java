@@ -228,13 +228,20 @@ final class CallWindow implements ReplyHandler {
             isRecovering = true;
             notExecutedCount++;
             notExecuted.addLast(call);
-        } else if (call.kind.isQuery() && status == ReplyStatus.BACK_PRESSURED && ++call.attempts < ATTEMPTS_MAX ||
-            call.kind == Call.Kind.QUERY && status >= 0 && call.notExecutedBefore != notExecutedCount) {
+        } else if (shouldRetryQuery(call, status)) {
             queryRetries.addLast(call);
         } else {
             replies.wrap(buffer, offset, length);
             complete(call, status, index);
         }
+    }
+
+    /** Returns true if the query met back pressure, which counts as an attempt, or may have missed an earlier command that has to be sent again. */
+    private boolean shouldRetryQuery(final Call<?> call, final int status) {
+        if (status == ReplyStatus.BACK_PRESSURED) {
+            return call.kind.isQuery() && ++call.attempts < ATTEMPTS_MAX;
+        }
+        return call.kind == Call.Kind.QUERY && status >= 0 && call.notExecutedBefore != notExecutedCount;
     }
 
     /** Starts using the new session. Returns false if the heap is full; the next command then opens another session, and this one expires. */
@@ -271,8 +278,8 @@ final class CallWindow implements ReplyHandler {
         isRecovering |= index < 0 && commandsInFlight > 0;
         // After an unknown outcome, the next sequence number is unknown too. A gap for a command that was sent alone means that the server lost
         // commands. Both cases need a new session.
-        final boolean isSessionLost = status == ReplyStatus.UNKNOWN || status == ApplyStatus.SESSION_EXPIRED ||
-            status == ApplyStatus.SESSION_GAP && call.attempts >= PIPELINED_ATTEMPTS_MAX;
+        final boolean hasServerLostCommands = status == ApplyStatus.SESSION_GAP && call.attempts >= PIPELINED_ATTEMPTS_MAX;
+        final boolean isSessionLost = status == ReplyStatus.UNKNOWN || status == ApplyStatus.SESSION_EXPIRED || hasServerLostCommands;
         if (isSessionLost && sessionState == SessionState.OPEN) {
             sessionState = SessionState.NONE;
         }

@@ -212,7 +212,11 @@ public final class CallbackExecutor implements AutoCloseable {
             Thread.interrupted();
             task = takeTask(self);
         }
-        if (worker == self && (isClosed && reservations.get() == 0 || parkIdle())) {
+        if (worker != self) {
+            return;
+        }
+        final boolean isFinished = isClosed && reservations.get() == 0;
+        if (isFinished || parkIdle()) {
             synchronized (lock) {
                 worker = null;
                 if (backlog > 0 || reservations.get() > 0) {
@@ -282,13 +286,18 @@ public final class CallbackExecutor implements AutoCloseable {
             if (startedCount != seenCount || backlog == 0) {
                 return false;
             }
-            if (worker == null || isWorkerBusy && (checks >= RUNNABLE_CHECKS_MAX || worker.getState() != Thread.State.RUNNABLE)) {
+            if (worker == null || isWorkerBlocked(checks)) {
                 worker = self;
                 watcher = null;
                 return false;
             }
             return true;
         }
+    }
+
+    /** The caller holds the lock. */
+    private boolean isWorkerBlocked(final int checks) {
+        return isWorkerBusy && (checks >= RUNNABLE_CHECKS_MAX || worker.getState() != Thread.State.RUNNABLE);
     }
 
     /** Parks this thread. Returns true if the full idle timeout passed without a wake-up. */

@@ -558,8 +558,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Returns true if a reply with this status and index means that the session command was not executed, so that its sequence number is reused. */
     public static boolean isPassedOver(final int status, final long index) {
-        return status != ReplyStatus.UNKNOWN &&
-            (index < 0 || status == ApplyStatus.SESSION_GAP || status == ApplyStatus.SESSION_WINDOW_EXCEEDED);
+        final boolean isRefusedBySession = status == ApplyStatus.SESSION_GAP || status == ApplyStatus.SESSION_WINDOW_EXCEEDED;
+        return status != ReplyStatus.UNKNOWN && (index < 0 || isRefusedBySession);
     }
 
     /** Returns the window slot that a request occupies until its reply, from 0 to the window size − 1. */

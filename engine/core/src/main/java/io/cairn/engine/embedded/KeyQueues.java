@@ -140,7 +140,10 @@ final class KeyQueues {
             }
             for (final Key key : keys.keySet()) {
                 final Queue queue = queues.get(key);
-                if (queue != null && queue.holder != this && (queue.holder != null || queue.waiters.first().ticket < ticket)) {
+                if (queue == null || queue.holder == this) {
+                    continue;
+                }
+                if (queue.holder != null || queue.waiters.first().ticket < ticket) {
                     return false;
                 }
             }

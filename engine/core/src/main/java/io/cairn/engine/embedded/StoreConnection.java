@@ -243,7 +243,8 @@ final class StoreConnection {
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
             }
-            if (isCounted && blocked.leave(client.inFlight()) || isInterrupted && call.isBlocking()) {
+            final boolean areOthersWaiting = isCounted && blocked.leave(client.inFlight());
+            if (areOthersWaiting || isInterrupted && call.isBlocking()) {
                 client.wakeEngine();
             }
         }
@@ -264,9 +265,9 @@ final class StoreConnection {
             }
         } else if (isCounted(call) && call.isSent && blocked.tryDefer(client.inFlight())) {
             call.waiter = Thread.currentThread();
-        } else if (call.isBlocking() && (call.isSent || round.get() == IDLE) && client.lend() > 0) {
+        } else if (mayRunEngineOnCaller(call) && client.lend() > 0) {
             return 0;
-        } else if (isRemote || idleCount >= SPINS + YIELDS || areRepliesSlow && call.isSent && !isPollingWorthwhile()) {
+        } else if (shouldPark(call, idleCount)) {
             call.waiter = Thread.currentThread();
             client.wakeEngine();
         } else if (idleCount < SPINS) {
@@ -275,6 +276,17 @@ final class StoreConnection {
             return SPINS + YIELDS;
         }
         return idleCount + 1;
+    }
+
+    private boolean mayRunEngineOnCaller(final Call<?> call) {
+        return call.isBlocking() && (call.isSent || round.get() == IDLE);
+    }
+
+    private boolean shouldPark(final Call<?> call, final int idleCount) {
+        if (isRemote || idleCount >= SPINS + YIELDS) {
+            return true;
+        }
+        return areRepliesSlow && call.isSent && !isPollingWorthwhile();
     }
 
     /** Spinning through an fsync saves a wake-up, but needs a core for each caller, and is not worth the CPU under a light load. */

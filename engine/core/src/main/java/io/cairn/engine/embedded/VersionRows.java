@@ -140,7 +140,10 @@ final class VersionRows implements RowIterator {
 
     @Override
     public boolean hasNext() {
-        return !isClosed && rowsLeft > 0 && (page.hasNext() || rest != null);
+        if (isClosed || rowsLeft <= 0) {
+            return false;
+        }
+        return page.hasNext() || rest != null;
     }
 
     @Override

@@ -45,7 +45,10 @@ final class RocksDbRange {
         if (range.isReverse()) {
             return order(key, range.from()) < 0 || order(key, range.prefix()) < 0;
         }
-        return !range.to().isEmpty() && order(key, range.to()) >= 0 || order(key, range.prefix()) > 0 && !startsWith(key, range.prefix());
+        if (!range.to().isEmpty() && order(key, range.to()) >= 0) {
+            return true;
+        }
+        return order(key, range.prefix()) > 0 && !startsWith(key, range.prefix());
     }
 
     static boolean admits(final DirectBuffer key, final ScanRange range) {

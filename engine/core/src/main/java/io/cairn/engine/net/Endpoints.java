@@ -39,7 +39,8 @@ public final class Endpoints {
     /** Returns the port of HOST:PORT, or -1 if the endpoint is malformed. An IPv6 address without brackets counts as malformed. */
     public static int port(final String endpoint) {
         final String host = host(endpoint);
-        if (host.isEmpty() || host.indexOf(':') >= 0 && !(host.startsWith("[") && host.endsWith("]"))) {
+        final boolean isUnbracketedIpv6 = host.indexOf(':') >= 0 && !(host.startsWith("[") && host.endsWith("]"));
+        if (host.isEmpty() || isUnbracketedIpv6) {
             return -1;
         }
         try {

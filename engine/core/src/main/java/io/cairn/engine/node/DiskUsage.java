@@ -109,8 +109,11 @@ final class DiskUsage {
         }
         final int countBefore = entryCount++;
         statCount++;
-        if (entry.key == null && (entry.depth == 0 && !entry.file.exists() || !identify(entry))) {
-            return;
+        if (entry.key == null) {
+            final boolean isMissingRoot = entry.depth == 0 && !entry.file.exists();
+            if (isMissingRoot || !identify(entry)) {
+                return;
+            }
         }
         final long modifiedMs = entry.file.lastModified();
         if (modifiedMs == 0 && !entry.file.exists()) {

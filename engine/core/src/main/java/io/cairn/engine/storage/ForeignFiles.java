@@ -103,10 +103,16 @@ public final class ForeignFiles {
         }
         final Path counters = countersFile(settings);
         if (settings.backgroundThreads()) {
-            // The signature is written last, into a file of zeros.
-            checkScratch(counters, head -> head.startsWith("CRNCTRS1") || head.startsWith("\0".repeat(Long.BYTES)) ||
-                isStore && dir.equals(counters.getParent()) && !isText(head));
+            checkScratch(counters, head -> isOwnCountersFile(counters, head));
         }
+    }
+
+    private boolean isOwnCountersFile(final Path counters, final String head) {
+        // The signature is written last, into a file of zeros.
+        if (head.startsWith("CRNCTRS1") || head.startsWith("\0".repeat(Long.BYTES))) {
+            return true;
+        }
+        return isStore && dir.equals(counters.getParent()) && !isText(head);
     }
 
     private static void checkEngine(final Path place) {
@@ -153,7 +159,12 @@ public final class ForeignFiles {
     }
 
     private boolean isOwnOrDamaged(final String head, final Predicate<String> isOwn, final String signature) {
-        return isOwn.test(head) || isStore && (signature.startsWith(head) || !isText(head) && head.length() < HEAD_BYTES);
+        if (isOwn.test(head)) {
+            return true;
+        }
+        final boolean isTruncated = signature.startsWith(head);
+        final boolean isShortBinary = !isText(head) && head.length() < HEAD_BYTES;
+        return isStore && (isTruncated || isShortBinary);
     }
 
     /** Checks a file that a crash may leave empty or filled with zeros. */

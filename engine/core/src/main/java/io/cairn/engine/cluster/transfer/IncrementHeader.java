@@ -100,8 +100,9 @@ public record IncrementHeader(
             buffer.getLong(8, LITTLE_ENDIAN), buffer.getLong(16, LITTLE_ENDIAN), buffer.getLong(24, LITTLE_ENDIAN), buffer.getLong(32, LITTLE_ENDIAN),
             buffer.getInt(40, LITTLE_ENDIAN), buffer.getInt(44, LITTLE_ENDIAN), buffer.getLong(48, LITTLE_ENDIAN), buffer.getLong(56, LITTLE_ENDIAN),
             buffer.getInt(64, LITTLE_ENDIAN), new String(machine, StandardCharsets.UTF_8), configuration, tables);
-        check(offset == bytes.length && count >= 0 && header.baseIndex >= 0 && header.index >= header.baseIndex && header.lengthBytes >= 0 &&
-            header.nextTableId > lastId, "the header of an incremental snapshot is invalid");
+        final boolean hasValidLengths = offset == bytes.length && count >= 0 && header.lengthBytes >= 0;
+        final boolean hasValidIndexes = header.baseIndex >= 0 && header.index >= header.baseIndex;
+        check(hasValidLengths && hasValidIndexes && header.nextTableId > lastId, "the header of an incremental snapshot is invalid");
         return header;
     }
 

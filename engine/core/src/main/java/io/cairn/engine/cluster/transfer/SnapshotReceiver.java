@@ -107,7 +107,10 @@ public final class SnapshotReceiver implements AutoCloseable {
      * not count, because it may have aborted and the message been lost. Its partial data is kept.
      */
     public boolean isServed(final long nowNs) {
-        return state == State.INSTALLING || state == State.RECEIVING && (received == offer.limit || nowNs - heardNs <= settings.silenceNs());
+        if (state == State.RECEIVING) {
+            return received == offer.limit || nowNs - heardNs <= settings.silenceNs();
+        }
+        return state == State.INSTALLING;
     }
 
     /** Returns the total bytes of full snapshots received, excluding duplicates. */
@@ -173,8 +176,9 @@ public final class SnapshotReceiver implements AutoCloseable {
 
     /** Returns true if an offer is for the snapshot already being received, possibly from another member. The transfer then resumes. */
     private boolean isSame(final TransferMessage message) {
-        return message.index == offer.index && message.item == offer.item && message.itemCount == offer.itemCount && message.limit == offer.limit &&
-            message.manifestLength == offer.manifestLength && message.manifestCrc == offer.manifestCrc && message.reason == offer.reason;
+        final boolean isSameItem = message.index == offer.index && message.item == offer.item && message.itemCount == offer.itemCount;
+        final boolean isSameManifest = message.manifestLength == offer.manifestLength && message.manifestCrc == offer.manifestCrc;
+        return isSameItem && isSameManifest && message.limit == offer.limit && message.reason == offer.reason;
     }
 
     private boolean isToBePreferred(final TransferMessage message, final long nowNs) {

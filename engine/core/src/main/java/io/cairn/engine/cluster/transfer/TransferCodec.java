@@ -130,16 +130,27 @@ public final class TransferCodec {
     }
 
     private boolean isSensible(final TransferMessage message) {
-        return message.type >= TransferMessage.OFFER && message.type <= TransferMessage.TYPE_MAX && message.reason <= TransferMessage.REASON_MAX &&
-            message.from < Membership.MEMBERS_MAX && message.to < Membership.MEMBERS_MAX && message.from != message.to && message.term >= 0 &&
-            message.index >= 0 && message.position >= 0 && message.limit >= 0 && message.manifestLength >= 0 &&
-            message.itemCount <= ITEMS_MAX && (message.type == TransferMessage.CHUNK) == dataLength > 0 &&
-            (message.type != TransferMessage.OFFER || isOffer(message));
+        final boolean isKnownType = message.type >= TransferMessage.OFFER && message.type <= TransferMessage.TYPE_MAX;
+        if (!isKnownType || message.reason > TransferMessage.REASON_MAX) {
+            return false;
+        }
+        final boolean hasValidMembers = message.from < Membership.MEMBERS_MAX && message.to < Membership.MEMBERS_MAX && message.from != message.to;
+        final boolean hasValidEntry = message.term >= 0 && message.index >= 0;
+        final boolean hasValidSizes = message.position >= 0 && message.limit >= 0 && message.manifestLength >= 0 && message.itemCount <= ITEMS_MAX;
+        if (!hasValidMembers || !hasValidEntry || !hasValidSizes) {
+            return false;
+        }
+        final boolean hasData = dataLength > 0;
+        if (hasData != (message.type == TransferMessage.CHUNK)) {
+            return false;
+        }
+        return message.type != TransferMessage.OFFER || isOffer(message);
     }
 
     private static boolean isOffer(final TransferMessage message) {
-        return message.item < message.itemCount && message.index > 0 && message.transferId != 0 && message.manifestLength > 0 &&
-            message.manifestLength <= MANIFEST_LENGTH_MAX && message.limit >= message.manifestLength;
+        final boolean namesSnapshot = message.item < message.itemCount && message.index > 0 && message.transferId != 0;
+        final boolean hasValidManifestLength = message.manifestLength > 0 && message.manifestLength <= MANIFEST_LENGTH_MAX;
+        return namesSnapshot && hasValidManifestLength && message.limit >= message.manifestLength;
     }
 
     /** Returns the buffer offset of the last decoded message's payload. */

@@ -149,8 +149,9 @@ public final class AuthenticatedStream {
     boolean isAddressed(final DirectBuffer buffer, final int offset) {
         final int from = from(buffer, offset);
         final int length = buffer.getInt(offset + LENGTH_OFFSET);
-        return from < Membership.MEMBERS_MAX && from != selfId && buffer.getByte(offset + TO_OFFSET) == selfId &&
-            buffer.getShort(offset + STREAM_OFFSET) == streamId && length >= 0 && length <= MESSAGE_BYTES_MAX;
+        final boolean isFromPeer = from < Membership.MEMBERS_MAX && from != selfId;
+        final boolean hasValidLength = length >= 0 && length <= MESSAGE_BYTES_MAX;
+        return isFromPeer && buffer.getByte(offset + TO_OFFSET) == selfId && buffer.getShort(offset + STREAM_OFFSET) == streamId && hasValidLength;
     }
 
     /** Returns true if there is a receive key for the message's session. The message must have passed {@link #isAddressed}. */

@@ -52,10 +52,12 @@ final class FrameChecker {
         final int termLength = setup.termLength();
         final int mtuLength = setup.mtuLength();
         final int terms = setup.activeTermId() - setup.initialTermId();
-        return BitUtil.isPowerOfTwo(termLength) && termLength >= LogBufferDescriptor.TERM_MIN_LENGTH &&
-            mtuLength > HEADER_LENGTH && mtuLength % FRAME_ALIGNMENT == 0 &&
-            mtuLength <= Math.min(Configuration.MAX_UDP_PAYLOAD_LENGTH, FrameDescriptor.computeMaxMessageLength(termLength)) &&
-            terms >= 0 && terms < TERMS_MAX && isInTerm(setup.termOffset(), termLength);
+        if (!BitUtil.isPowerOfTwo(termLength) || termLength < LogBufferDescriptor.TERM_MIN_LENGTH) {
+            return false;
+        }
+        final int mtuLengthMax = Math.min(Configuration.MAX_UDP_PAYLOAD_LENGTH, FrameDescriptor.computeMaxMessageLength(termLength));
+        final boolean isMtuValid = mtuLength > HEADER_LENGTH && mtuLength % FRAME_ALIGNMENT == 0 && mtuLength <= mtuLengthMax;
+        return isMtuValid && terms >= 0 && terms < TERMS_MAX && isInTerm(setup.termOffset(), termLength);
     }
 
     private static boolean isInTerm(final int termOffset, final int termLength) {

@@ -186,7 +186,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             return tls.transfers().send(member, publication, prefix, prefixLength, data, dataOffset, dataLength);
         }
         final boolean isPlain = guard == null || guard.sendsPlain(member);
-        if (!isPlain && (!guard.snapshots().isKeyed(member) || publication.availableWindow() <= 0 && !publication.isClosed())) {
+        if (!isPlain && (!guard.snapshots().isKeyed(member) || isBackPressured(publication))) {
             return false;
         }
         final long result = isPlain ?
@@ -196,6 +196,10 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             ends.set(member, ENDED);
         }
         return result > 0;
+    }
+
+    private static boolean isBackPressured(final ExclusivePublication publication) {
+        return publication.availableWindow() <= 0 && !publication.isClosed();
     }
 
     private static long offer(

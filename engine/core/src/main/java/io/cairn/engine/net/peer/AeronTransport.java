@@ -345,8 +345,11 @@ public final class AeronTransport implements Transport {
     /** @param sender the member that the message must be from, or {@link #ANY_MEMBER} to accept any sender. */
     private Action onMessage(final int sender, final DirectBuffer buffer, final int offset, final int length) {
         if (introductionCodec.isIntroduction(buffer, offset, length)) {
-            if (introductionCodec.decode(buffer, offset, length, introduction) && introduction.to == selfId && introduction.from != selfId &&
-                (sender == ANY_MEMBER || sender == introduction.from)) {
+            if (!introductionCodec.decode(buffer, offset, length, introduction)) {
+                return Action.CONTINUE;
+            }
+            final boolean isFromSender = sender == ANY_MEMBER || sender == introduction.from;
+            if (isFromSender && introduction.to == selfId && introduction.from != selfId) {
                 links.onIntroduction(introduction);
                 receiver.onIntroduction(introduction);
             }

@@ -86,8 +86,13 @@ final class HelloCodec {
         }
         final int nameLength = buffer.getShort(offset + nameAt - IntroductionMessageDecoder.endpointHeaderLength(), LITTLE_ENDIAN) & 0xFFFF;
         decoder.wrap(buffer, offset + MessageHeaderDecoder.ENCODED_LENGTH, blockLength, headerDecoder.version());
-        if (nameLength > Endpoints.LENGTH_MAX || nameLength > length - nameAt || decoder.from() >= Membership.MEMBERS_MAX ||
-            decoder.to() >= Membership.MEMBERS_MAX || decoder.standing() < Hello.BLANK || decoder.standing() > Hello.MEMBER) {
+        if (nameLength > Endpoints.LENGTH_MAX || nameLength > length - nameAt) {
+            return false;
+        }
+        if (decoder.from() >= Membership.MEMBERS_MAX || decoder.to() >= Membership.MEMBERS_MAX) {
+            return false;
+        }
+        if (decoder.standing() < Hello.BLANK || decoder.standing() > Hello.MEMBER) {
             return false;
         }
         final String endpoint = name(decoder.from(), buffer, offset + nameAt, nameLength);

@@ -169,8 +169,9 @@ public final class MessageCodec {
     }
 
     private static boolean isSensible(final Message message, final RecordRun records) {
-        if (message.from >= Membership.MEMBERS_MAX || message.to >= Membership.MEMBERS_MAX || message.term < 0 || message.logIndex < 0 ||
-            message.logTerm < 0 || records.count() < 0) {
+        final boolean hasInvalidMember = message.from >= Membership.MEMBERS_MAX || message.to >= Membership.MEMBERS_MAX;
+        final boolean hasNegativeField = message.term < 0 || message.logIndex < 0 || message.logTerm < 0 || records.count() < 0;
+        if (hasInvalidMember || hasNegativeField) {
             return false;
         }
         if (message.type == Message.FETCH_RESPONSE && message.fetchResult == Fetched.PRESENT) {

@@ -202,9 +202,19 @@ final class PeerTls {
 
         @Override
         public FrameSink returnPath(final int member, final String endpoint) {
-            final boolean isLinked = endpoint == null || control.isSharedMemory() && endpoints[member] != null || endpoint.equals(endpoints[member]);
-            final PeerLink link = isLinked ? links.control()[member] : isControl ? guests.linkTo(member, endpoint, nowNs) : null;
+            final PeerLink link = returnLink(member, endpoint);
             return link != null && link.isConnected() ? link : null;
+        }
+
+        private PeerLink returnLink(final int member, final String endpoint) {
+            if (endpoint == null || isLinkedAt(member, endpoint)) {
+                return links.control()[member];
+            }
+            return isControl ? guests.linkTo(member, endpoint, nowNs) : null;
+        }
+
+        private boolean isLinkedAt(final int member, final String endpoint) {
+            return control.isSharedMemory() && endpoints[member] != null || endpoint.equals(endpoints[member]);
         }
 
         @Override

@@ -67,9 +67,13 @@ public final class RecordRun implements EntryTerms {
             }
             final long address = buffer.addressOffset() + at;
             final int aligned = RecordDescriptor.alignedLength(buffer.getInt(at) - RecordDescriptor.HEADER_LENGTH);
-            if (aligned > available || !RecordDescriptor.isHeaderValid(address, segmentState) ||
-                buffer.getLong(at + RecordDescriptor.INDEX_OFFSET) != firstIndex + i ||
-                i > 0 && buffer.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET) != chain) {
+            if (aligned > available || !RecordDescriptor.isHeaderValid(address, segmentState)) {
+                return false;
+            }
+            if (buffer.getLong(at + RecordDescriptor.INDEX_OFFSET) != firstIndex + i) {
+                return false;
+            }
+            if (i > 0 && buffer.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET) != chain) {
                 return false;
             }
             chain = RecordDescriptor.chainAt(address, segmentState);

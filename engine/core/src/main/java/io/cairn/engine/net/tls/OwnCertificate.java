@@ -70,8 +70,13 @@ final class OwnCertificate {
         try {
             final List<String> usages = certificate.getExtendedKeyUsage();
             final boolean maySign = certificate.getKeyUsage() == null || certificate.getKeyUsage()[DIGITAL_SIGNATURE];
-            return maySign &&
-                (usages == null || usages.contains(ANY_USAGE) || usages.contains(CLIENT_AUTH) && (!isMember || usages.contains(SERVER_AUTH)));
+            if (!maySign) {
+                return false;
+            }
+            if (usages == null || usages.contains(ANY_USAGE)) {
+                return true;
+            }
+            return usages.contains(CLIENT_AUTH) && (!isMember || usages.contains(SERVER_AUTH));
         } catch (final CertificateParsingException ex) {
             return false;
         }

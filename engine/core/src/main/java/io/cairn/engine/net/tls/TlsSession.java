@@ -102,7 +102,10 @@ public final class TlsSession {
     }
 
     private int advanceHandshake() {
-        if (handshake.isRunning() || failure() != null || !needsStep && !handshake.isFinished()) {
+        if (handshake.isRunning() || failure() != null) {
+            return 0;
+        }
+        if (!needsStep && !handshake.isFinished()) {
             return 0;
         }
         records.append(waiting, 0, waitingLength);
@@ -211,7 +214,11 @@ public final class TlsSession {
 
     /** Returns true while a handshake step is running, queued, or about to be queued. */
     public boolean isComputing() {
-        return failure() == null && (needsStep && !isOpen || handshake.isRunning());
+        if (failure() != null) {
+            return false;
+        }
+        final boolean isStepDue = needsStep && !isOpen;
+        return isStepDue || handshake.isRunning();
     }
 
     /** Returns true if the sink has accepted all ciphertext. Valid only after the session has opened. */

@@ -132,7 +132,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (options.includesLog()) {
             copyLogBetweenSnapshots(incoming);
         }
-        if (tail != null && (options.includesLog() || hasNewWrites(snapshot, tail)) && !copyLog(snapshot, tail.end())) {
+        final boolean needsTail = tail != null && (options.includesLog() || hasNewWrites(snapshot, tail));
+        if (needsTail && !copyLog(snapshot, tail.end())) {
             throw new UnreadableTailException("the log was compacted or truncated while it was read");
         }
         before.log().sync();
@@ -159,7 +160,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
             return info;
         }
         final LogPoint end = before.snapshots().isEmpty() ? null : before.end();
-        if (end == null || end.index() < info.index() || !incoming.stream().map(LogPoint::of).anyMatch(end::equals) && !isContinued(end)) {
+        final boolean hasLastEntry = end != null && end.index() >= info.index();
+        final boolean isRestoredFromEnd = hasLastEntry && (incoming.stream().map(LogPoint::of).anyMatch(end::equals) || isContinued(end));
+        if (!isRestoredFromEnd) {
             throw new EngineException(dir + " holds backups of history " + History.name(info.historyId()) + ", and the source has history " +
                 History.name(historyId) + " (another cluster or node, or a restored one); name another directory");
         }
@@ -202,7 +205,10 @@ public final class BackupWriter implements SnapshotCopy.Target {
      */
     private boolean hasNewWrites(final LogPoint snapshot, final SegmentLogSource.Tail tail) {
         final LogPoint held = before.log().reach(snapshot, Long.MAX_VALUE);
-        return held.index() < tail.lastWriteIndex() || held.index() > snapshot.index() && !held.equals(tail.end()) && !isContinued(held);
+        if (held.index() < tail.lastWriteIndex()) {
+            return true;
+        }
+        return held.index() > snapshot.index() && !held.equals(tail.end()) && !isContinued(held);
     }
 
     private void copyLogBetweenSnapshots(final List<SnapshotManifest> incoming) {

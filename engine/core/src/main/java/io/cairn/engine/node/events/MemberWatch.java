@@ -53,7 +53,8 @@ final class MemberWatch {
             return;
         }
         final SnapshotManifest restored = storage.state().manifest();
-        if (restored != null && restored.index() > configurationIndex && (known == null || found < 0)) {
+        final boolean isSnapshotNewer = restored != null && restored.index() > configurationIndex;
+        if (isSnapshotNewer && (known == null || found < 0)) {
             adopt(restored.index(), ConfigurationCodec.decode(restored.configuration()));
         }
     }

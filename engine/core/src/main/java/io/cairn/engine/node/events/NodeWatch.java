@@ -60,7 +60,12 @@ public final class NodeWatch {
 
     private boolean isInDoubt() {
         final PipelineCounts counts = pipeline.counts();
-        return ClockNotice.isFar(counts.clockOffsetMs.get()) || members != null &&
-            (counts.leader.get() == RaftCore.NONE || counts.unrepairableEntry.get() != 0 || pipeline.unheard() != 0 || !members.isTakenUp());
+        if (ClockNotice.isFar(counts.clockOffsetMs.get())) {
+            return true;
+        }
+        if (members == null) {
+            return false;
+        }
+        return counts.leader.get() == RaftCore.NONE || counts.unrepairableEntry.get() != 0 || pipeline.unheard() != 0 || !members.isTakenUp();
     }
 }

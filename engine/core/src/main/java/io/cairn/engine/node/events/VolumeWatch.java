@@ -54,7 +54,8 @@ public final class VolumeWatch {
         }
 
         final long count = fullCount;
-        if (!isReportedFull && count != reportedCount && (reportedCount == 0 || nowNs - reportedNs >= INTERVAL_NS)) {
+        final boolean hasBecomeFull = !isReportedFull && count != reportedCount;
+        if (hasBecomeFull && (reportedCount == 0 || nowNs - reportedNs >= INTERVAL_NS)) {
             log.tell(EventTopic.WARNING, Level.WARN, "the volume is full, and writes that add data are refused with NO_SPACE: " +
                 EventText.bytes(freeWhenFullBytes) + " are free, " + EventText.bytes(reservedWhenFullBytes) + " are reserved for snapshots and " +
                 "deletes, and at least " + EventText.bytes(Math.max(1, reservedWhenFullBytes - freeWhenFullBytes)) +

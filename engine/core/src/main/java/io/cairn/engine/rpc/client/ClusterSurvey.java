@@ -89,7 +89,10 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     }
 
     private boolean isDue(final long nowNs) {
-        return isWanted && view.isSurveyDue() && (conflict == null || nowNs - endedNs > CONFLICT_PAUSE_NS);
+        if (!isWanted || !view.isSurveyDue()) {
+            return false;
+        }
+        return conflict == null || nowNs - endedNs > CONFLICT_PAUSE_NS;
     }
 
     /** Returns the error if the last survey found different clusters, otherwise null. Any thread may call this. */
@@ -145,7 +148,8 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         final MemberConnection probe = probes.get(at);
         try {
             final int work = probe.doWork(nowNs);
-            if (!probe.isOpen() && !probe.isClosed() && (waiting.isEmpty() || nowNs - deadlineNs < 0)) {
+            final boolean isConnecting = !probe.isOpen() && !probe.isClosed();
+            if (isConnecting && (waiting.isEmpty() || nowNs - deadlineNs < 0)) {
                 return work;
             }
             onAnswer(probe, nowNs);
@@ -173,10 +177,14 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     }
 
     private boolean isDecided(final long nowNs) {
-        if (view.isFixed() || clusterIds.containsValue(view.clusterId())) {
-            return isAdmitted && (view.isFixed() || isConflict() || nowNs - firstNs > GRACE_NS);
+        if (!isAdmitted) {
+            return false;
         }
-        return isAdmitted && first != null && !isConflict() && nowNs - firstNs > GRACE_NS && probes.stream().allMatch(this::isListed);
+        final boolean isGraceOver = nowNs - firstNs > GRACE_NS;
+        if (view.isFixed() || clusterIds.containsValue(view.clusterId())) {
+            return view.isFixed() || isConflict() || isGraceOver;
+        }
+        return first != null && !isConflict() && isGraceOver && probes.stream().allMatch(this::isListed);
     }
 
     private boolean isConflict() {

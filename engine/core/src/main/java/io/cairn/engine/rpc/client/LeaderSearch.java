@@ -122,8 +122,10 @@ final class LeaderSearch {
     /** Returns true if a read-only link with pending queries should try another member. */
     boolean isMemberSilent() {
         final int shift = Math.min(silentCount, SHIFT_MAX);
-        return readFrom != ReadFrom.LEADER && wasConnected && view.targets().size() > 1 &&
-            (silentNs >> shift > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE) || unansweredNs >> shift > livenessNs);
+        final boolean mayChangeMember = readFrom != ReadFrom.LEADER && wasConnected && view.targets().size() > 1;
+        final boolean isSilent = silentNs >> shift > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE);
+        final boolean isReplyOverdue = unansweredNs >> shift > livenessNs;
+        return mayChangeMember && (isSilent || isReplyOverdue);
     }
 
     /** Records that the link is leaving a member for which {@link #isMemberSilent} returned true. */
@@ -211,6 +213,7 @@ final class LeaderSearch {
     }
 
     boolean wantsStandbys(final long nowNs) {
-        return readFrom == ReadFrom.LEADER && wasConnected && (replyCount >= STANDBY_REPLIES || nowNs - firstConnectedNs >= STANDBY_NS);
+        final boolean isLongLived = replyCount >= STANDBY_REPLIES || nowNs - firstConnectedNs >= STANDBY_NS;
+        return readFrom == ReadFrom.LEADER && wasConnected && isLongLived;
     }
 }

@@ -409,7 +409,8 @@ final class MemberConnection {
     /** @param isTrusted true if the member list and leader in the message may be used. */
     private void onClosed(final boolean isTrusted) {
         closeReason = in.status;
-        if (isTrusted && learn() && (in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING)) {
+        final boolean isRedirect = in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING;
+        if (isTrusted && learn() && isRedirect) {
             view.leader(in.leaderId == in.memberId ? -1 : in.leaderId);
         }
         fail(new String(ConnectionBody.first(in.body), StandardCharsets.UTF_8));

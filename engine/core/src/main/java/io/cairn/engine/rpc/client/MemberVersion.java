@@ -91,7 +91,8 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
                 throw new KeyValueException(ReplyStatus.UNSUPPORTED, "members in invoker mode serve no iterators: read pages, or use scan");
             }
             final boolean isLate = System.nanoTime() - startNs > timeoutNs;
-            if ((wasOver || isLate) && versionId == 0 && otherHistoryId != 0) {
+            final boolean hasGivenUp = wasOver || isLate;
+            if (hasGivenUp && versionId == 0 && otherHistoryId != 0) {
                 isOver = true;
                 throw new HistoryChangedException("this read", historyId, otherHistoryId);
             }
@@ -136,7 +137,8 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             current = new VersionRequest(versionId, kind, 0, false, NOTHING);
             isKeeping = true;
         }
-        if (current == null || isOver || isPaused && nowNs - askedNs < RETRY_NS) {
+        final boolean isBackingOff = isPaused && nowNs - askedNs < RETRY_NS;
+        if (current == null || isOver || isBackingOff) {
             return 0;
         }
         target = target == null ? agent.targets().get(0) : target;

@@ -88,8 +88,13 @@ final class MemberWatches {
     }
 
     private boolean mayShare(final ChangeFeed feed) {
-        return !feed.isAlone && (!feed.filter().isSelective() ||
-            keyedHistoryId != 0 && (feed.historyId() == 0 || feed.historyId() == keyedHistoryId));
+        if (feed.isAlone) {
+            return false;
+        }
+        if (!feed.filter().isSelective()) {
+            return true;
+        }
+        return keyedHistoryId != 0 && (feed.historyId() == 0 || feed.historyId() == keyedHistoryId);
     }
 
     /** Delivers one slice of each pending reply to the watches. Returns the amount of work done. */

@@ -388,6 +388,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             return;
         }
         final boolean isRetry = store.isAttempted(sequence);
+        final boolean isRefused = index < 0 || status == ApplyStatus.SESSION_EXPIRED;
         if (index < 0 && (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED)) {
             redirecting = true;
             store.waits(sequence);
@@ -395,7 +396,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             redirecting = true;
             store.attempted(sequence);
             store.waits(sequence);
-        } else if (isRetry && store.type(sequence) == IngressDescriptor.COMMAND && (index < 0 || status == ApplyStatus.SESSION_EXPIRED)) {
+        } else if (isRetry && store.type(sequence) == IngressDescriptor.COMMAND && isRefused) {
             // The retry was refused, but the earlier attempt may still have taken effect.
             fail(sequence, ReplyStatus.UNKNOWN);
         } else if (isRetry && store.type(sequence) == IngressDescriptor.CLOSE_SESSION && status == ApplyStatus.SESSION_EXPIRED) {

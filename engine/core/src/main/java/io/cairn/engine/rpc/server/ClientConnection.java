@@ -143,7 +143,8 @@ final class ClientConnection {
      * keep out a client with another role or identity.
      */
     boolean holdsPlace() {
-        return (!handshake.isRequired() || handshake.isComplete()) && (tls == null || closeReason == CloseReason.GOODBYE);
+        final boolean isTrusted = !handshake.isRequired() || handshake.isComplete();
+        return isTrusted && (tls == null || closeReason == CloseReason.GOODBYE);
     }
 
     /** Returns the subject of the client's certificate, or null unless TLS has authenticated the client. */
@@ -316,8 +317,9 @@ final class ClientConnection {
 
     /** Enforces timeouts and advances the connection's state. Returns the amount of work done. */
     int doWork(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
-        if (request.image().isClosed() || publisher.isBroken() || nowNs - lastHeardNs > settings.timeoutNs() ||
-            state.compareTo(State.OPEN) < 0 && nowNs - startNs > HANDSHAKE_NS) {
+        final boolean isHandshakeOverdue = state.compareTo(State.OPEN) < 0 && nowNs - startNs > HANDSHAKE_NS;
+        final boolean isTimedOut = nowNs - lastHeardNs > settings.timeoutNs() || isHandshakeOverdue;
+        if (request.image().isClosed() || publisher.isBroken() || isTimedOut) {
             leave();
             return 1;
         }
@@ -422,9 +424,10 @@ final class ClientConnection {
         }
         final boolean isFlushed = replies == null || !replies.hasUnsentReplies();
         final boolean isQuiet = isFlushed && (replies == null || replies.inFlight() == 0);
+        final boolean isDrained = isQuiet || isFlushed && nowNs - sinceNs > REDIRECTING_NS;
         if (stopping && isQuiet && adminAnswers.isEmpty()) {
             close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
-        } else if (isRedirecting && isFlushed && (isQuiet || nowNs - sinceNs > REDIRECTING_NS)) {
+        } else if (isRedirecting && isDrained) {
             final String why = isReader() ? " knows no leader any more" : " does not lead any more";
             close(CloseReason.NOT_LEADER, "member " + settings.memberId() + why, nowNs);
         } else if (toldConfiguration != sink.configuration() && publisher.blockedNs(nowNs) == 0) {
@@ -475,7 +478,8 @@ final class ClientConnection {
         final boolean mayKnow = !handshake.isRequired() || handshake.isComplete();
         final byte[] body = ConnectionBody.encode(text.getBytes(StandardCharsets.UTF_8), mayKnow ? sink.configuration() : null);
         isClosedSent = isClosedSent || sendWithLeader(closed, new UnsafeBuffer(body), sink, nowNs);
-        if (isClosedSent && (tls == null || !handshake.isComplete() || tls.session().isFlushed()) || nowNs - sinceNs > CLOSING_NS) {
+        final boolean isFlushed = isClosedSent && (tls == null || !handshake.isComplete() || tls.session().isFlushed());
+        if (isFlushed || nowNs - sinceNs > CLOSING_NS) {
             leave();
             return 1;
         }

@@ -364,8 +364,9 @@ public final class ClientGateway implements RequestSource {
         if (known != null && known.connectionId() == message.connectionId) {
             return;
         }
-        if (known != null || spent.contains(polled) || message.body.capacity() > Authenticator.MESSAGE_BYTES_MAX || !isResponsePossible() ||
-            !makeRoom() || limits.isTableFull()) {
+        final boolean isStreamUsed = known != null || spent.contains(polled);
+        final boolean isValid = !isStreamUsed && message.body.capacity() <= Authenticator.MESSAGE_BYTES_MAX && isResponsePossible();
+        if (!isValid || !makeRoom() || limits.isTableFull()) {
             onRefused();
             return;
         }

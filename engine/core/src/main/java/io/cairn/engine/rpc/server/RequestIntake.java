@@ -65,8 +65,9 @@ final class RequestIntake {
         final int length = RequestEntry.length(body, at);
         final int crc = RequestEntry.payloadCrc(body, at);
         final int payload = at + RequestEntry.HEADER_LENGTH;
-        if (type < IngressDescriptor.COMMAND || type > IngressDescriptor.KEEP_ALIVE_SESSION ||
-            flags != 0 && flags != flagAllowedFor(type)) {
+        final boolean isKnownType = type >= IngressDescriptor.COMMAND && type <= IngressDescriptor.KEEP_ALIVE_SESSION;
+        final boolean isKnownKind = isKnownType && (flags == 0 || flags == flagAllowedFor(type));
+        if (!isKnownKind) {
             onViolation.accept(client, "a request is of no known kind");
             return true;
         }
@@ -90,17 +91,26 @@ final class RequestIntake {
             return true;
         }
         final int takenFlags = client.isLocal() ? IngressDescriptor.FLAG_LOCAL : flags;
-        // Wait for the leader's first commit. A new cluster logs its feature level right after it, and session ids and sync entries depend on that
-        // entry.
-        final boolean needsCommit = type == IngressDescriptor.QUERY && !client.isReader() ||
-            (type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.KEEP_ALIVE_SESSION) &&
-            sink.configuration().featureLevel() == FeatureLevel.BASE;
-        if (needsCommit && !sink.servesReads() ||
-            !offer(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
+        if (needsFirstCommit(client, type) && !sink.servesReads()) {
+            return false;
+        }
+        if (!offer(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
             return false;
         }
         client.onTaken();
         return true;
+    }
+
+    /**
+     * Returns true if the request must wait until the leader has committed an entry in its term. A new cluster logs its feature level right after
+     * that commit, and session ids and sync entries depend on the level.
+     */
+    private boolean needsFirstCommit(final ClientConnection client, final int type) {
+        if (type == IngressDescriptor.QUERY) {
+            return !client.isReader();
+        }
+        final boolean dependsOnLevel = type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.KEEP_ALIVE_SESSION;
+        return dependsOnLevel && sink.configuration().featureLevel() == FeatureLevel.BASE;
     }
 
     private static int flagAllowedFor(final int type) {
