@@ -1,17 +1,21 @@
 package io.cairn.engine.damage;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineInternals;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.fixture.ReleaseFixture;
 import io.cairn.wal.RecordSummary;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.WalVerifier;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,11 +29,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -42,6 +49,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class MemberDamageTest {
     private static final int VICTIM = 2;
     private static final int SPARE = 3;
+    private static final int PAGE_FILE_HEADER_BYTES = 4096;
+    private static final int PAGE_RECORD_BYTES_MIN = 32;
     private static final MappedStorageIo STORAGE = new MappedStorageIo();
     private static final int[] HEADER_FIELDS = {
         RecordDescriptor.LENGTH_OFFSET, RecordDescriptor.TYPE_OFFSET, RecordDescriptor.INDEX_OFFSET, RecordDescriptor.TERM_OFFSET,
@@ -51,10 +60,11 @@ final class MemberDamageTest {
     @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
+    private final SimulatedStorageIo soleDisk = new SimulatedStorageIo(1);
     private HandDrivenCluster cluster;
 
-    @BeforeEach
-    void found() {
+    /** Launches three members whose logs span several segments and hold every type of record. */
+    private void launchCluster() {
         cluster = new HandDrivenCluster(dir, 3, 4);
         for (int id = 0; id < 3; id++) {
             cluster.launch(id);
@@ -80,6 +90,7 @@ final class MemberDamageTest {
     @AfterEach
     void close() {
         cluster.close();
+        soleDisk.close();
     }
 
     private Path log() {
@@ -185,6 +196,7 @@ final class MemberDamageTest {
     /** Whoever takes it refuses it, and the leader alone can find out why. */
     @Test
     void shouldBringUpANewMemberWhenAnEntryRotsUnderTheLeaderThatRuns() {
+        launchCluster();
         cluster.lead(VICTIM);
         cluster.put(3);
         cluster.awaitEqualStates();
@@ -231,6 +243,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldRepairEveryFieldOfEveryKindOfRecord() {
+        launchCluster();
         stop(false);
         final List<RecordSummary> records = records();
         cluster.launch(VICTIM);
@@ -258,6 +271,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldRepairAllEntriesOfOneKindAtOnce() {
+        launchCluster();
         stop(false);
         final List<RecordSummary> records = records();
         cluster.launch(VICTIM);
@@ -274,6 +288,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldRepairEveryPartOfASegmentAndSegmentsThatAreLost() {
+        launchCluster();
         final int headerPage = SegmentDescriptor.PAGE_LENGTH;
         for (final boolean isKilled : new boolean[] {false, true}) {
             final List<Path> now = segments();
@@ -336,6 +351,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldGoOnWithOneWholeCopyOfAPromise() {
+        launchCluster();
         for (final boolean isKilled : new boolean[] {false, true}) {
             for (int page = 0; page < 8; page++) {
                 final long at = (long)SegmentDescriptor.PAGE_LENGTH * page + 24;
@@ -349,6 +365,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldRefuseToStartWhereItDoesNotKnowWhatItPromisedAndComeBackBlank() {
+        launchCluster();
         refuses("both copies of the first slot of the promise", () -> {
             flip(log().resolve("stable"), 24);
             flip(log().resolve("stable"), 24 + 2 * 4096);
@@ -369,6 +386,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldLearnItsClusterAgainWhereItWasTakenUpBlank() {
+        launchCluster();
         refuses("every segment is lost", () -> segments().forEach(file -> assertTrue(file.toFile().delete())));
         stop(false);
         final List<RecordSummary> configurations = records().stream().filter(record -> record.type() == RecordDescriptor.CONFIGURATION).toList();
@@ -385,6 +403,7 @@ final class MemberDamageTest {
     @Test
     @Tag("full")
     void shouldRefuseToStartWhereTheLogEndsBeforeItBegins() {
+        launchCluster();
         cluster.takeSnapshot(VICTIM);
         stop(false);
         final List<RecordSummary> records = records();
@@ -429,5 +448,76 @@ final class MemberDamageTest {
         } catch (final Throwable ex) {
             throw new AssertionError(what + ": " + ex.getMessage(), ex);
         }
+    }
+
+    /** A member that knows of no other member cannot get a snapshot from one, so it stops where a single node does. */
+    @Test
+    @Tag("full")
+    void shouldStopAndNameFileAndPageWhenItIsTheSoleMember() {
+        launchSoleMember();
+        final List<Path> files = fillAndDamagePages();
+        final StorageEngine engine = cluster.member(0);
+
+        assertThrows(RuntimeException.class, () -> EngineAccess.digest(engine));
+        assertThrows(EngineException.class, () -> cluster.driveFor(10_000));
+
+        assertNotNull(engine.failure());
+        final String message = engine.failure().getMessage();
+        assertTrue(files.stream().anyMatch(file -> message.matches("page \\d+ in \\Q" + file + "\\E is damaged .*restore a backup")), message);
+        assertEquals(files, files.stream().filter(soleDisk::exists).toList());
+    }
+
+    @Test
+    @Tag("full")
+    void shouldRefuseToStartWithoutAnIntactSnapshotWhenItIsTheSoleMember() {
+        launchSoleMember();
+        fillAndDamagePages();
+        assertSoleMemberRefusesToStart();
+    }
+
+    @Test
+    @Tag("full")
+    void shouldNotElectItselfWhenTheOtherMembersAreKnownOnlyToTheDamagedSnapshot() {
+        launchSoleMember();
+        cluster.disk(1, new SimulatedStorageIo(2));
+        cluster.launch(1);
+        cluster.put(1);
+        cluster.driveFor(2_000);
+        cluster.change(MemberChange.ADD, 1);
+        fillAndDamagePages();
+        assertSoleMemberRefusesToStart();
+    }
+
+    private void launchSoleMember() {
+        cluster = new HandDrivenCluster(Path.of("/data"), 1, 2)
+            .set("snapshot.fallback", "false").set("log.trailing.entries", "0").set("state.cache.size", "64k");
+        cluster.disk(0, soleDisk);
+        cluster.launch(0);
+    }
+
+    /** @return the page files, which hold the only copy of the state. */
+    private List<Path> fillAndDamagePages() {
+        final byte[] value = new byte[900];
+        for (int i = 0; i < 150; i++) {
+            new SplittableRandom(i).nextBytes(value);
+            cluster.put(ReleaseFixture.bytes("key/" + i), value);
+        }
+        final CompletableFuture<?> compacted = cluster.member(0).compact();
+        cluster.driveUntil("the log is compacted", compacted::isDone);
+        compacted.join();
+        assertTrue(cluster.member(0).firstIndex() > 100);
+        final List<Path> files = soleDisk.files().stream().filter(file -> file.endsWith("pages.dat")).toList();
+        for (final Path file : files) {
+            for (int at = PAGE_FILE_HEADER_BYTES; at < soleDisk.sizeOf(file); at += PAGE_RECORD_BYTES_MIN) {
+                soleDisk.damage(file, at, (byte)(soleDisk.byteAt(file, at) ^ 1));
+            }
+        }
+        return files;
+    }
+
+    private void assertSoleMemberRefusesToStart() {
+        cluster.stop(0);
+        final String message = assertThrows(EngineException.class, () -> cluster.launch(0)).getMessage();
+        assertTrue(message.matches("the log starts at entry .* entries between are missing; .*pages\\.dat.*empty directory instead"), message);
     }
 }
