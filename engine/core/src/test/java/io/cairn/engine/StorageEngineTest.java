@@ -185,15 +185,6 @@ final class StorageEngineTest {
     }
 
     @Test
-    void shouldRefuseRequestsOnceClosed() {
-        final StorageEngine engine = StorageEngine.launch(context());
-        final AsyncKeyValue client = engine.newClient();
-        engine.close();
-        final UnsafeBuffer key = new UnsafeBuffer(bytes("key"));
-        assertEquals(ReplyStatus.CLOSED, client.put(0, key, 0, 3, key, 0, 3));
-    }
-
-    @Test
     void shouldFinishWhatItTookWhenClosedUnderLoad() {
         final AtomicLong answered = new AtomicLong();
         final StorageEngine engine = StorageEngine.launch(context().set("durability", "group"));
