@@ -31,6 +31,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** The {@link Cairn} facade: opening and closing, temporary stores, delegation to the store, and Micrometer metrics. */
 final class CairnTest {
     private static final byte[] KEY = {1};
 

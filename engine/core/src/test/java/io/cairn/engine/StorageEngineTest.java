@@ -34,6 +34,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** The basic operations of a single node: reads and writes in every mode, restarts, snapshots, sessions, change streams and read views. */
 final class StorageEngineTest {
     @TempDir
     private Path dir;

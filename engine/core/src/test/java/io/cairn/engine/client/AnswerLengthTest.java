@@ -28,7 +28,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * What a client asks for may be longer than a message between it and its member: it has all of it, or hears why not, and the member serves on.
+ * Replies that are longer than one message between client and member. The client gets the complete reply or an error that gives the reason, and the
+ * member keeps serving.
  */
 @Timeout(240)
 @Tag("full")

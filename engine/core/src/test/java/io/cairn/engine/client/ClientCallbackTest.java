@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
-/** The threads of a remote client. */
+/** A callback of a remote client may make a blocking call, and closing the client ends its threads. */
 @Tag("full")
 @Timeout(120)
 final class ClientCallbackTest {

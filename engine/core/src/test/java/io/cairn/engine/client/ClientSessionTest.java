@@ -29,9 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * What a client in a session may rely on when some of its commands are refused, when its session is gone, and when the engine is.
- */
+/** The guarantees of a session when commands are refused, when the session has expired, and when the engine is closed. */
 final class ClientSessionTest {
     private static final int KEY_TOO_LONG = 32_769;
 

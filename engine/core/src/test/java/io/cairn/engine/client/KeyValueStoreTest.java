@@ -28,9 +28,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * Everything the key-value machine can do, through the facade of an engine that one thread drives; time is the test's.
- */
+/** Every operation of the key-value store, on an engine that one thread drives with a virtual clock. */
 final class KeyValueStoreTest {
     private static final byte[] OPEN = new byte[0];
 

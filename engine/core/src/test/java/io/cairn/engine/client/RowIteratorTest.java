@@ -26,7 +26,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Rows of one moment, over as many pages as it takes, while others write. */
+/** An iterator returns a consistent view across many pages of results while others write. */
 @Timeout(180)
 class RowIteratorTest {
     private static final int ROWS = 5_000;

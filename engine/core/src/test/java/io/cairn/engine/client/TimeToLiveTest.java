@@ -23,9 +23,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * How long a key lives, and when a snapshot is due, on a node whose clocks are the test's: one for the wall, one that only goes on.
- */
+/** When keys expire and timed snapshots are due, on a node whose wall clock and monotonic clock the test controls. */
 final class TimeToLiveTest {
     private static final long HOUR_MS = 3_600_000L;
     private static final long DAY_MS = 24 * HOUR_MS;

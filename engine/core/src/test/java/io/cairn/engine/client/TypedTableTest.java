@@ -25,6 +25,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** Typed tables, embedded and through a remote client. */
 final class TypedTableTest {
     private static final KeyCodec<Pair<String, Long>> BY_CUSTOMER = KeyCodec.pair(KeyCodec.STRING, KeyCodec.LONG);
 

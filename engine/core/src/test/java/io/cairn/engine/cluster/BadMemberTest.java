@@ -14,7 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** What a person may get wrong when a member is started: refused in one line, before a file is touched. */
+/** A member with a wrong configuration is refused before it touches its data directory. */
 final class BadMemberTest {
     @TempDir
     Path dir;

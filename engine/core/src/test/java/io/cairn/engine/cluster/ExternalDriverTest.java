@@ -16,7 +16,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-/** Members whose media driver is outside of them, and ends. */
+/** Members whose external media driver stops or is restarted. */
 @Timeout(240)
 @Tag("full")
 final class ExternalDriverTest {

@@ -25,7 +25,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-/** Members and clients that know each other by names, and a name server of this test's own. */
+/** Members and clients that address each other by host name, with a lookup that the test controls. */
 @Timeout(240)
 @Tag("full")
 final class HostNamesTest {

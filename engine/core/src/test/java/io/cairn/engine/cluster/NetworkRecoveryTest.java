@@ -30,7 +30,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** What carries the messages of members and clients ends below them, or somebody interrupts the thread that runs it. Over UDP on the loopback. */
+/**
+ * Members and clients recover when their media driver stops or loses its files, or when the thread that runs it is interrupted. Over UDP on the
+ * loopback.
+ */
 @Timeout(240)
 @Tag("full")
 final class NetworkRecoveryTest {

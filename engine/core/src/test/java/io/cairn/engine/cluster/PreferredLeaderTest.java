@@ -9,9 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 
-/**
- * Who leads where an operator has a preference.
- */
+/** The preferred leader leads while it is available, and again when it returns. */
 @Timeout(120)
 @Tag("full")
 final class PreferredLeaderTest {

@@ -21,7 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Failing disks and an operator's slips, on whole engines. */
+/** Clusters with failing disks, unclean stops, and membership changes that are unsafe or blocked. */
 final class SickMemberClusterTest {
     @TempDir(factory = MemoryDirectory.class)
     Path dir;

@@ -37,8 +37,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Bytes of the logs of a minority are flipped, in every kind of record and every part of a segment, while the members are down: each is found,
- * repaired from the others, and nothing acknowledged is lost. Where a majority's copies of one entry are gone, the members refuse to go on.
+ * Flips bytes in every type of record and every part of a segment in the logs of a stopped minority. The members detect the damage and repair it from
+ * their peers without losing an acknowledged write. If a majority has lost the same entry, they refuse to continue.
  */
 @Timeout(360)
 final class DamageRepairTest {

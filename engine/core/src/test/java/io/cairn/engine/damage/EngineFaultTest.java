@@ -34,7 +34,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * The whole engine over a simulated disk that is full, fails to force, or rots: what goes on, what stops, and what is said.
+ * An engine on a simulated disk that is full, fails an fsync or corrupts data: which operations continue, when the engine stops, and what it reports.
  */
 final class EngineFaultTest {
     private static final Path DATA = Path.of("/data");

@@ -19,7 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A state beyond its cache recovers from the snapshot of one cleaning cycle ago and the log. */
+/** A state that is larger than its cache recovers from the fallback snapshot and the log when the newest chain is damaged. */
 @Tag("full")
 final class FallbackReplayTest {
     private static final int KEYS = 1000;

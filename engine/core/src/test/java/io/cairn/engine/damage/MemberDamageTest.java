@@ -41,9 +41,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Every kind of thing that a member has on disk is damaged, one after the other, in real files: in a directory that was closed in order, and in one
- * whose process was killed. What may have been acknowledged is found, named with file, offset and index, and repaired from the others; where a member
- * no longer knows what it promised it refuses to start and says what to do, and what it says works. The states are equal in the end, each time.
+ * Damages each part of a member's log directory in turn, after a clean close and after a kill. Damage to entries that may have been acknowledged is
+ * reported with file, offset and index, and repaired from the peers. A member that has lost its hard state refuses to start and names a remedy, which
+ * the test follows. The members' states must be equal afterwards.
+ *
+ * <p>The last tests damage the snapshots of a member that has no peer to repair them from.
  */
 @Timeout(300)
 final class MemberDamageTest {

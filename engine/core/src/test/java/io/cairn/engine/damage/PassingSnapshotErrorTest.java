@@ -25,7 +25,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A single node whose log no longer reaches back to its first entry serves all its data once an error of its snapshot disk has passed. */
+/** A single node with a compacted log serves all its data again after a transient error of its snapshot disk. */
 final class PassingSnapshotErrorTest {
     private static final Path SNAPSHOTS = Path.of("/data/snapshots");
     private static final int KEYS = 300;

@@ -27,9 +27,9 @@ import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /**
- * Bytes of a log rot under a running member: in segments that it has written itself and in those that it found at its start, in every field of a
- * record. Whoever reads them finds it: the member that reads its log over, and the leader that sends them to a follower. What is found is named with
- * file and index, and repaired from the others while the cluster goes on.
+ * Corrupts every field of a record in the log of a running member, in segments written before and after its start. The scrub detects it, and so does
+ * a leader that reads the entry for a follower. The damage is reported with file and index, and repaired from the peers while the cluster keeps
+ * serving.
  */
 @Timeout(300)
 final class RunningDamageTest {

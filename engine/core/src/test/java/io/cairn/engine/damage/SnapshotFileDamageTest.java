@@ -31,9 +31,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Every file of a member's snapshots is damaged in every region, one after the other, in real files: while the member is down, while it runs and
- * reads them over, and while it sends them to another. Each is found and named with snapshot, file and offset; the member goes on from an older
- * snapshot and its log, or, where the log behind that is gone, from a snapshot of another member, and keeps its log. The states are equal each time.
+ * Damages each region of each snapshot file of a member: while it is stopped, while it scrubs its snapshots, and while it sends them to a peer. The
+ * damage is reported with snapshot, file and offset. The member recovers from an older snapshot and its log or, if that log is compacted, from a
+ * peer's snapshot, and keeps its log. The members' states must be equal afterwards.
  */
 @Timeout(300)
 @Tag("full")

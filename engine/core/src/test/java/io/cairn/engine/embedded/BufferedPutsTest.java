@@ -31,7 +31,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Reads on the caller's thread see the puts that are not in their tree yet. */
+/** Reads on the caller's thread see puts that are still buffered and not yet in the B-tree. */
 @Timeout(120)
 final class BufferedPutsTest {
     private static final int KEYS = 24;

@@ -21,9 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * Threads that wait for answers do the engine's work; what none of them waits for is done all the same.
- */
+/** In {@code callers} mode the threads that wait for replies do the engine's work. Work that no thread waits for must still be done. */
 @Timeout(60)
 final class CallersTest {
     private static final int COUNT = 500;

@@ -56,7 +56,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Closing, failing, and asking afterwards: nobody waits for ever, nothing runs on over memory that is gone, the directory is free again.
+ * Closing an engine, or its failure, while it is in use. Every call returns, no call uses freed memory, acknowledged writes are kept, and the data
+ * directory is unlocked.
  */
 final class EngineCloseTest {
     private static final Path DATA = Path.of("/data");

@@ -52,10 +52,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A program that calls every public method of everything that an application can get from an engine or a client: while it is open, after it was
- * closed, and while another thread closes it. What the methods return is walked too, so that a new method, or a new kind of object, is called
- * without being named here. Each call must come back, with an answer or an exception; a future must complete. Where one touches memory that is gone
- * this process dies, so it is one of its own.
+ * The child JVM of {@link GoneMemoryTest}. Calls every public method of every object that an application can get from an engine or a client: while it
+ * is open, after it is closed, and while another thread closes it. Returned objects are found by reflection, so new methods and types are included
+ * automatically.
+ *
+ * <p>Each call must return or throw, and each future must complete. A call that uses freed memory crashes the JVM, which is why this runs in its own.
  */
 final class EveryMethod {
     private static final long PATIENCE_S = 30;

@@ -17,8 +17,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Whatever an application still holds when an engine or a client is closed answers or throws: {@link EveryMethod} in a process of its own, since
- * a method that touches memory that is gone ends its process.
+ * Objects that an application still holds after closing an engine or client must return or throw, and never use freed memory. Runs
+ * {@link EveryMethod} in a child JVM, because such a use crashes the process.
  */
 @Tag("full")
 final class GoneMemoryTest {

@@ -21,9 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * An application interrupts its threads, the one that drives the engine too: that is a message to the application and no failure of a disk.
- */
+/** The application interrupts its threads, including the one that drives the engine. The engine must not treat that as a disk failure. */
 @Timeout(120)
 final class InterruptedCallerTest {
     private static final int COUNT = 2_000;

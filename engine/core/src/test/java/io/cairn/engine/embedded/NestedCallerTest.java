@@ -16,10 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * An application whose calls nest until its stack overflows harms itself and nobody else: neither the engine, whose work its threads may do, nor the
- * store that it shares with others.
- */
+/** A caller whose stack overflows must not harm the engine, whose work it may be doing, or the other threads that share its store. */
 @Timeout(60)
 @Tag("full")
 final class NestedCallerTest {

@@ -49,6 +49,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** {@code Cairn.openReadOnly} reads a data directory without changing it, and refuses one that it cannot read completely. */
 @Timeout(120)
 final class ReadOnlyStoreTest {
     @TempDir

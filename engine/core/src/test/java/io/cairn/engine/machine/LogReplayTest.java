@@ -33,9 +33,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * Logs of real nodes, replayed.
- */
+/** Offline replay of the logs that real nodes wrote. */
 final class LogReplayTest {
     @TempDir
     private Path dir;

@@ -40,9 +40,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * Machines that bring their own state, through the whole engine: a user's small one on the heap, and the embedded database.
- */
+/** Custom state machines that keep their own state: a small one on the heap, and RocksDB. */
 final class StateMachineTest {
     @TempDir
     private Path dir;

@@ -26,9 +26,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 /**
- * The gate of the house: in steady state no agent, and no client, allocates a single byte for puts and gets, not even the Sequencer that goes on to
- * the next segment of the log (each round is longer than a small one). Once for each segment, the Syncer gives it its final name, which takes a few
- * objects of the file system, and under group the Sequencer's first write to its file takes one: where segments roll, these are not measured.
+ * In steady state no agent and no client allocates for puts and gets, not even when the Sequencer moves to the next log segment.
+ *
+ * <p>Two allocations per segment are not measured: the Syncer's when it renames the segment, and under {@code group} the Sequencer's at its first
+ * write to the file.
  */
 @Tag("full")
 final class AllocationGateTest {

@@ -24,13 +24,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /**
- * In steady state neither the leader's nor a follower's Sequencer and Applier allocate a single byte for puts and gets of a client, whatever the
- * compiler makes of their objects: a round is counted by the operations in it, and the least of some rounds must be nothing.
+ * In steady state the Sequencer and Applier of leader and followers allocate nothing for a client's puts and gets, including the MACs of their
+ * messages.
  *
- * <p>That includes the seals of their messages, where the cluster has a secret.
- *
- * <p>What goes by the clock is not a matter of commands: once in a second members introduce themselves to each other. A round is a few milliseconds.
- * One in which a command failed, because a machine that is busy elsewhere let a leader go, does not count.
+ * <p>Members allocate once a second to introduce themselves to each other, so the test measures several rounds of a few milliseconds and requires
+ * that one of them allocates nothing. A round in which a command failed because of a leader change does not count.
  */
 @Timeout(240)
 @Tag("full")

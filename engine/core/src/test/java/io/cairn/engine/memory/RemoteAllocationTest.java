@@ -25,11 +25,10 @@ import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /**
- * In steady state neither a member's Sequencer and Applier nor the thread of a client of another process allocates a single byte for puts and gets.
+ * In steady state a member's Sequencer and Applier and the thread of a remote client allocate nothing for puts and gets.
  *
- * <p>Over UDP the media drivers of both have threads of their own here. Elsewhere, on few cores, they run on the client's and the Sequencer's
- * thread, and their pollers walk lists of transports with iterators: the compiler decides whether these reach the heap (32 bytes in each cycle
- * where it does not see through them), and decides differently from one process to the next.
+ * <p>Over UDP both media drivers get their own threads here. Aeron's pollers create iterators (32 bytes per cycle), and whether the JIT compiler
+ * eliminates them varies between processes.
  */
 @Timeout(240)
 @Tag("full")

@@ -28,9 +28,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * The whole engine, driven by hand on one thread over a simulated disk, killed or without power at arbitrary operations: what was acknowledged
- * is there afterwards, as far as the durability level promises, and what was asked for within a session took effect exactly once, however often
- * it was asked again.
+ * Kills a hand-driven engine, or cuts its power, at arbitrary operations of a simulated disk. Acknowledged writes survive as far as the durability
+ * level guarantees, and a command in a session takes effect exactly once however often it is retried.
  */
 @Tag("full")
 final class EngineCrashTest {

@@ -21,9 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * A data directory whose log is not where the engine looks for it: refused where it was in use, and only there.
- */
+/** A data directory whose log is not at the configured path is refused if it was in use before, and opened if it is new. */
 final class MissingLogTest {
     private static final Path DATA = Path.of("/data");
     private static final Path LOG = Path.of("/log-disk/wal");

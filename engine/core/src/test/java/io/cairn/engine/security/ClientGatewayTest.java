@@ -30,9 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * A member does not trust its clients: who does not keep to the rules loses its own connection, and the member serves everyone else.
- */
+/** A client that violates the protocol or a limit loses its own connection, and the member keeps serving the others. */
 @Timeout(240)
 @Tag("full")
 final class ClientGatewayTest {

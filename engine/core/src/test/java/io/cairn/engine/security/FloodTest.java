@@ -32,8 +32,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Clients that take all that they can get: requests, sessions, connections. What is too much is refused by name, nothing grows beyond what was set,
- * and a client that asks for one thing after the other goes on being answered.
+ * Clients flood a member with requests, sessions and connections. The excess is refused with a specific status, the configured limits hold, and a
+ * client that sends one request at a time is still served.
  */
 @Tag("soak")
 @Timeout(240)

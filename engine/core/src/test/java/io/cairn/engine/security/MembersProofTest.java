@@ -38,8 +38,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Clusters over UDP whose members prove themselves: they do all that others do, exchange their secret while they run, and come from a version that
- * knows no proofs without ever losing their majority.
+ * Clusters over UDP whose members authenticate each other. They elect, replicate and transfer snapshots, rotate their secret under load, and upgrade
+ * from a release without authentication while keeping a majority.
  */
 @Timeout(400)
 @Tag("full")

@@ -25,9 +25,7 @@ import java.util.stream.IntStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
-/**
- * Three members with a secret, and a record of all that they and their clients sent to them.
- */
+/** Three members with a secret, behind a {@link RecordingRelay} that records what they receive from each other and from clients. */
 final class OverheardCluster implements AutoCloseable {
     static final int MEMBERS = 3;
 

@@ -22,9 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Speaks to a member over shared memory, well or badly, message by message.
- */
+/** A client that sends individual messages, valid or malformed, to a member over shared memory. */
 final class RawClient implements AutoCloseable {
     private static final int LENGTH_MAX = 1 << 16;
 

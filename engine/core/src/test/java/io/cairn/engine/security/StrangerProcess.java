@@ -26,7 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 import static io.aeron.protocol.DataHeaderFlyweight.HEADER_LENGTH;
 
 /**
- * The stranger of {@link StrangerProcessTest}: goes round the ports of the test's members on the loopback, from two addresses, and ends by itself.
+ * The unauthenticated peer of {@link StrangerProcessTest}. Sends to the ports of the test's members on the loopback, from two addresses, and exits by
+ * itself.
  */
 final class StrangerProcess {
     private static final long LIFE_NS = TimeUnit.MINUTES.toNanos(3);

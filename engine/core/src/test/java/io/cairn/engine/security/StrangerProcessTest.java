@@ -23,8 +23,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * A process without the secret on all ten ports of all members, with what members and clients said before: it changes nothing, stops nobody, keeps
- * nobody out, and gets little memory. {@code -Dcairn.test.stranger.datagrams=40000} lets it go on until its places have changed hands.
+ * A process without the secret replays recorded traffic to all ten ports of every member. It must not change the state, stop a member, lock out a
+ * client or cost much memory. With {@code -Dcairn.test.stranger.datagrams=40000} it runs until the slots that it occupies have been reassigned.
  */
 @Timeout(400)
 @Tag("full")

@@ -50,11 +50,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * A cluster whose ports are reached by somebody without its secret: who has a media driver of the same kind, the product's own encoders, and
- * everything that members said to each other since they started. It changes nothing and stops nobody, and clients come in beside it.
+ * An unauthenticated peer reaches a cluster's ports. It has a media driver, Cairn's encoders and a recording of all traffic between the members. It
+ * must not change the state, stop a member or lock out clients.
  *
- * <p>One member has a media driver outside, so it has no gate and shows no passes, as an older program. The stranger is on its host, and so gets
- * streams at all ports of the others as well: here the seals and the gateway are all that stands in its way.
+ * <p>One member uses an external media driver, so like an older release it has no gate and sends no admission tokens. The peer is on that member's
+ * host and is therefore admitted at all ports of the others, where only the MACs and the gateway reject it.
  */
 @Timeout(400)
 @Tag("full")

@@ -29,7 +29,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * The disk of a leader fills up: another leads, clients are sent there, and the member goes on by itself once there is room.
+ * Nodes whose disk suddenly has no free space. A full leader gives up its leadership, a full node can still start, and each continues once there is
+ * space. {@link FullVolumeTest} covers volumes that fill with their own data.
  */
 final class FullDiskTest {
     private static final Path DATA = Path.of("/data");

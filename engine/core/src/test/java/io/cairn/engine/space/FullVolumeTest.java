@@ -25,7 +25,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A volume of fixed size that holds both log and snapshots always has a way out. */
+/** A volume of fixed size that holds both log and snapshots fills up. Deletes are still accepted, and writes resume after them. */
 final class FullVolumeTest {
     private static final long VOLUME_BYTES = (2L << 30) / VolumeRig.SCALE;
     private static final int KEYS_PER_VOLUME = (int)(VOLUME_BYTES / VolumeRig.VALUE_BYTES);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Each start is a term, and a segment holds 64 terms however little they log. */
+/** Restarts that only read must not grow the data directory, although each begins a term and a segment holds only 64 terms. */
 @Tag("full")
 final class ManyStartsTest {
     @Test

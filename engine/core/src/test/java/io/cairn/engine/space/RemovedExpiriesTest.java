@@ -17,6 +17,7 @@ import java.time.Duration;
 import static io.cairn.engine.fixture.StoreRig.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+/** Dropping a table or deleting a range also frees the expiry rows of its keys. */
 @Tag("full")
 @Timeout(120)
 final class RemovedExpiriesTest {

@@ -37,9 +37,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * {@code state.memory.max}: only a full state refuses, and no node stops over it.
- */
+/** {@code state.memory.max}: writes are refused only when the state is really full, and a full state never stops the node. */
 @Timeout(120)
 final class StateRoomTest {
     private static final int VALUE_LENGTH = 1_000;

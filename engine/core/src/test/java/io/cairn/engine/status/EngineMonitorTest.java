@@ -14,6 +14,7 @@ import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** The engine's monitor waits for events without a timer, leaves no thread after the close, and publishes the cluster id. */
 final class EngineMonitorTest {
     @TempDir
     private Path dir;

@@ -36,9 +36,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * What nodes say of themselves: each event once, in order, under the name of who it happened to, and nobody waits for the logger.
- */
+/** The events that a node logs. Each appears once, in order and under its member's name, and a blocked logger does not block the engine. */
 @Timeout(240)
 final class EventsTest {
     private static final long PATIENCE_S = 60;

@@ -22,7 +22,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A body that writes past its transaction never runs again. */
+/** A transaction whose body writes directly to the store, instead of through the transaction, is never retried. */
 @Timeout(120)
 final class OutsideWriteTest {
     private static final byte[] A = bytes("a");

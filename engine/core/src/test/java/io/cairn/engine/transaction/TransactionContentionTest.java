@@ -29,6 +29,7 @@ import static io.cairn.engine.fixture.StoreRig.number;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** Transactions that compete for the same keys all commit, without deadlock or starvation. */
 @Tag("full")
 @Timeout(300)
 final class TransactionContentionTest {

@@ -27,6 +27,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+/** Transactions and batches preserve and set the expiry times of keys. */
 @Timeout(120)
 final class TransactionExpiryTest {
     private static final byte[] KEY = bytes("key");

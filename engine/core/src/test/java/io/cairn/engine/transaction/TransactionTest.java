@@ -34,6 +34,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** Transactions read their own writes, are serializable, and are retried only after a conflict. */
 @Timeout(120)
 final class TransactionTest {
     @TempDir

@@ -16,7 +16,10 @@ import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** An older member would answer BAD_COMMAND to the newer kinds of batch and to long keys, and diverge. Nor can it read page format 2. */
+/**
+ * Newer kinds of batch, long keys and page format 2 are not used until every member supports them. An older member would answer such a command with
+ * {@code BAD_COMMAND} and diverge, and it cannot read that format.
+ */
 @Timeout(60)
 final class BatchFeatureLevelTest {
     private static final byte[] KEY = {1};

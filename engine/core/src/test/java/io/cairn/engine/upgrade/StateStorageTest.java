@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** A data directory opens although an older release left a scratch file in it. */
 final class StateStorageTest {
     private static final byte[] KEY = {1};
 

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-/** A cluster is founded while its members run: whatever they store from then on belongs to it. */
+/** A cluster is bootstrapped while its members already run. Everything that they store from then on must carry its id. */
 final class FoundingTest {
     private static final int MEMBERS = 3;
     private static final int CYCLES_MAX = 100_000;

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+/** The member that bootstrapped a cluster, which has grown since, loses its disk and finds the cluster again through authentication. */
 @Tag("full")
 final class GrownClusterTest {
     @TempDir

@@ -18,8 +18,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * What the page on operations says that one can do with a cluster, each with a log of several segments that reaches back to its first entry, and with
- * one that begins behind a snapshot.
+ * The cluster procedures of docs/operations.md. Each runs with a complete log of several segments, and with a log that was compacted after a
+ * snapshot.
  */
 final class OperationsTest {
     private static final int ENTRIES = 500;

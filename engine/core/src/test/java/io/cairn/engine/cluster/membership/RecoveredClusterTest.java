@@ -28,7 +28,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * A majority is lost, one member goes on alone as a cluster of its own, and grows again: its log names the old cluster first and the new one last.
+ * After the loss of a majority, one member is recovered as a new cluster and grows again. Its log then holds the id of the old cluster, followed by
+ * that of the new one.
  */
 final class RecoveredClusterTest {
     private static final int MEMBERS = 3;

@@ -52,7 +52,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Members that were away for longer than the log reaches back: three of them with real threads, logs, snapshots and drivers, in one process.
+ * Snapshot transfer to a member that needs entries which the leader has compacted. Three members with real threads, files and drivers, in one
+ * process.
  */
 @Timeout(180)
 @Tag("full")

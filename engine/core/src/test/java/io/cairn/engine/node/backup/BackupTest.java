@@ -37,7 +37,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A node is copied while it works, and what is restored goes on from there. */
+/** Backups of running nodes and members, and starting from the restored data. */
 final class BackupTest {
     private static final int KEYS = 2_000;
 

@@ -30,6 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/** The change stream of an embedded engine: order, resuming, compacted entries, failing handlers and closing. */
 final class ChangeStreamTest {
     private static final ChangeStream.Handler IGNORE = (index, term, timestampMs, command, offset, length) -> { };
 

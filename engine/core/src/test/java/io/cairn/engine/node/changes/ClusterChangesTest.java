@@ -29,7 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** What a client of another process sees of the log. */
+/** The change stream of a remote client. */
 @Timeout(180)
 @Tag("full")
 class ClusterChangesTest {
