@@ -27,17 +27,35 @@ final class Elections {
 
     private final RaftState state;
     private final Outbox outbox;
+    /** The state of the generator of election timeouts. It depends only on the seed and the number of timeouts drawn. */
     private long random;
+    /** When the election timer expires. Not used while this member leads. */
     private long deadlineNs;
+    /** When this member last cast a vote, for itself or another. */
     private long votedNs;
+    /** The term with which this process started. Constant after {@link #start}. */
     private long startTerm;
+    /** True if the current election sends RequestVote only after this member's own vote is persisted. */
     private boolean isAskingLater;
+    /** True if a leadership transfer started the current election. */
     private boolean forced;
+    /** When the last AppendEntries message from a leader arrived, not counting redeliveries. */
     private long leaderHeardNs;
+    /**
+     * Bit mask of the members that granted the current PreVote round or election. It includes this member's own vote in an election only once that is
+     * persisted. Each round starts with this mask and the next two empty.
+     */
     private long granted;
+    /** The subset of {@link #granted} whose logs are unverified. */
     private long unsure;
+    /** Bit mask of the members that cannot vote, and whose logs are no more up to date than this one. */
     private long abstained;
+    /** True if the current round is a PreVote round. Meaningful only for a candidate. */
     private boolean preVoting;
+    /**
+     * True if this member has no vote, but must campaign because a candidate that needs every voter has an older log. Cleared when it starts an
+     * election or hears from a leader.
+     */
     private boolean isDrafted;
 
     Elections(final RaftState state, final Outbox outbox) {

@@ -11,29 +11,40 @@ final class Follower {
     private final RaftState state;
     private final Outbox outbox;
     /**
-     * The highest index known to match the current leader's log. Starts at the commit index, because every leader has all committed entries (§3.6.3).
+     * The highest index known to match the current leader's log; never above {@link RaftState#lastIndex}. Each term starts it at the commit index,
+     * because every leader has all committed entries (§3.6.3).
      */
     private long matchedIndex;
+    /** The highest commit index in this term's messages that passed the consistency check. Only entries up to {@link #matchedIndex} commit by it. */
     private long leaderCommit;
     /** The highest commit index that the present leader has announced, whether or not this log matches. */
     private long announcedCommit;
     /** The highest index that matches the leader's log once the entries of the current AppendEntries message are appended. */
     private long offeredIndex;
+    /** The first entry to append. Valid after {@link Outcome#APPEND}, and then equal to the last index + 1. */
     private long appendFrom;
+    /** The first entry to remove, which is above the commit index. Valid while {@link #truncating}. */
     private long truncateFrom;
+    /** True from {@link Outcome#TRUNCATE} until the owner reports the truncation. No message is accepted meanwhile. */
     private boolean truncating;
+    /** The highest ReadIndex round received from the leader of this term. */
     private long heardRound;
+    /**
+     * The index in the last acknowledgement sent in this term. {@link #toldRound} is the round in the last response, and never above
+     * {@link #heardRound}.
+     */
     private long toldIndex;
     private long toldRound;
     /**
-     * True if the current AppendEntries message cannot be matched past a damaged entry. {@code blockedToldNs} is the last time that such a message
+     * True if the current AppendEntries message cannot be matched past a damaged entry. {@link #blockedToldNs} is the last time that such a message
      * was acknowledged.
      */
     private boolean blocked;
     private long blockedToldNs;
-    /** With {@code waitingRound}, identifies the AppendEntries message that is waiting for space in the log. Negative if no message is waiting. */
+    /** With {@link #waitingRound}, identifies the AppendEntries message that is waiting for space in the log. Negative if no message is waiting. */
     private long waitingIndex = RaftState.NONE;
     private long waitingRound;
+    /** No acknowledgement names a higher index. The owner sets it to slow the leader down, and a new term does not reset it. */
     private long acknowledgedIndexMax = Long.MAX_VALUE;
 
     Follower(final RaftState state, final Outbox outbox) {

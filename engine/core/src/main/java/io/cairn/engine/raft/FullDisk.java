@@ -18,8 +18,10 @@ final class FullDisk {
     private final Elections elections;
     private final Leader leader;
     private final Roles roles;
+    /** True once a backoff has been started, so that {@link #restUntilNs}, its end, is valid. Never cleared. */
     private boolean isResting;
     private long restUntilNs;
+    /** How often the next backoff is doubled: the backoffs since the last successful append, at most {@link #DOUBLINGS_MAX}. */
     private int doublings;
 
     FullDisk(final RaftState state, final Elections elections, final Leader leader, final Roles roles) {

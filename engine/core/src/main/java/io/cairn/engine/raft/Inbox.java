@@ -16,6 +16,7 @@ final class Inbox {
     private final Roles roles;
     private final Repair repair;
     private final LogVerification verification;
+    /** The number of messages rejected since the start, because they came from another incarnation or had invalid fields. */
     private long refusedCount;
 
     Inbox(

@@ -15,23 +15,33 @@ final class Leader {
     private final RaftState state;
     private final Outbox outbox;
     private final Reads reads;
+    /** The replication progress by member id. Like all mutable state here, it is meaningful only while this member leads. */
     private final PeerProgress[] peers = new PeerProgress[Membership.MEMBERS_MAX];
-    /** The match index of each member, by member id. The leader's own slot holds its durable index. */
+    /** The match index of each member, by member id. The leader's own slot equals {@link RaftState#heldIndex}. */
     private final long[] match = new long[Membership.MEMBERS_MAX];
     /** The time of the last AppendEntries response from each member, by member id. */
     private final long[] heardNs = new long[Membership.MEMBERS_MAX];
     private final Promotions promotions;
 
+    /**
+     * The lowest index that may commit by counting replicas: that of this term's no-op entry, or {@code Long.MAX_VALUE} until it is appended. Only
+     * {@link #readAlone} sets it to an entry of an earlier term.
+     */
     private long termStartIndex;
+    /** True from the election until the term's first entry is appended. Never true unless this member leads. */
     private boolean noOpDue;
+    /** When the next heartbeats are due. */
     private long heartbeatAtNs;
+    /** The target of the leadership transfer in progress, or {@link RaftState#NONE}. The transfer is abandoned at {@link #transferUntilNs}. */
     private int transferee = RaftState.NONE;
     private long transferUntilNs;
+    /** The membership that was accepted but is not in the log yet, or null. There is at most one. */
     private Membership requested;
-    /** True if {@code requested} withdraws the latest configuration entry, and so does not wait for it to commit. */
+    /** True if {@link #requested} withdraws the latest configuration entry, and so does not wait for it to commit. */
     private boolean isWithdrawal;
     /** The membership before the latest configuration entry, if that entry may be withdrawn until it commits; otherwise null. */
     private Membership previous;
+    /** No transfer to a preferred leader starts before this time. */
     private long preferAtNs;
     /** Bit mask of the members whose latest acknowledgement in this term reported a full volume. */
     private long fullPeers;

@@ -16,6 +16,7 @@ public final class LogEvents {
     private final Roles roles;
     private final Repair repair;
     private final FullDisk fullDisk;
+    /** The log's generation after the latest truncation or snapshot installation. Only an fsync of this generation counts. */
     private int generation;
 
     LogEvents(

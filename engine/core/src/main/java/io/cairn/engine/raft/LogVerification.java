@@ -21,9 +21,12 @@ final class LogVerification {
     private final Outbox outbox;
     private final Follower follower;
     private final Leader leader;
+    /** The term with which this process started. Like {@link #nonce}, which identifies this start, it is constant after {@link #begin}. */
     private long startTerm;
     private long nonce;
+    /** The lowest last index that the leader of {@link #startTerm} has reported since the start, or {@link #UNKNOWN}. */
     private long neededIndex = UNKNOWN;
+    /** When the next request is due. */
     private long askAtNs;
 
     LogVerification(final RaftState state, final Outbox outbox, final Follower follower, final Leader leader) {

@@ -11,21 +11,26 @@ final class Outbox {
     private final RaftState state;
     private final Slot[] slots = new Slot[Membership.MEMBERS_MAX];
 
-    /** The pending messages for one peer. {@code due} has one bit per message type. */
+    /** The pending messages for one peer. */
     private static final class Slot {
+        /** One bit for each type of message that is pending. The other fields are valid only while the bit of their message is set. */
         int due;
         long preVoteTerm;
+        /** True if a leadership transfer started the election. */
         boolean voteForced;
         long preVoteResponseTerm;
         boolean preVoteGranted;
         boolean voteGranted;
         /** The term of the peer's last PreVote request if this member abstains from it, or else 0. */
         long preVoteAbstainedTerm;
+        /** The same for the peer's last RequestVote. */
         long voteAbstainedTerm;
+        /** With {@link #isVoteUnsure}, the value of {@link Message#isUnsure} in the response, fixed when the request was answered. */
         boolean isPreVoteUnsure;
         boolean isVoteUnsure;
         long verifyNonce;
         long verifyResponseNonce;
+        /** With {@link #hintTerm}, the entry to probe next after the rejection of the message that follows {@link #refusedIndex}. */
         long hintIndex;
         long hintTerm;
         long refusedIndex;

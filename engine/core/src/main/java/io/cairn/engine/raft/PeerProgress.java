@@ -22,34 +22,50 @@ public final class PeerProgress {
     /** The number of catch-up rounds after which the rate limit stops doubling. By then it is effectively unlimited. */
     private static final int ROUNDS_PACED = 20;
 
+    /** {@link #PROBE}, {@link #REPLICATE} or {@link #SNAPSHOT}. */
     int state;
-    /** The highest index known to be replicated on the peer, by the peer's durability level. */
+    /** The highest index known to be replicated on the peer, by the peer's durability level. Only {@link #reset} lowers it. */
     long match;
-    /** The index of the next entry to send to the peer. */
+    /** The index of the next entry to send to the peer. Always above {@link #match}. */
     long next;
     /** The highest commit index sent to the peer. */
     long commitSent;
     /** True if a commit index update has waited until the next clock tick, and must now be sent even without entries. */
     boolean commitDue;
+    /** True until the next AppendEntries message is sent, which is then due even without entries. */
     boolean heartbeatDue;
+    /** True if a probe with entries is unanswered. No more entries are sent until it is answered or the next heartbeat is due. */
     boolean probeSent;
+    /**
+     * True while a snapshot is being sent. {@link #snapshotIndex} is its last index, or 0 before the transfer; both apply only in {@link #SNAPSHOT}.
+     */
     boolean snapshotSending;
     long snapshotIndex;
-    /** The leader's last index at the start of the current catch-up round (§4.2.1). The round ends when the peer's match index reaches it. */
+    /**
+     * The leader's last index at {@link #roundStartNs}, the start of the current catch-up round (§4.2.1). The round ends when {@link #match} reaches
+     * it.
+     */
     long roundTarget;
     long roundStartNs;
+    /** True if the peer finished its last catch-up round within the minimum election timeout, and the current one is not overdue. */
     boolean caughtUp;
     /** When the peer first acknowledged the latest configuration entry. Meaningful only if its match index has reached that entry. */
     long configurationStoredNs;
     /** True if the peer's latest acknowledgement reported that it should not become leader. */
     boolean isUnfit;
+    /** The number of completed catch-up rounds, at most {@link #ROUNDS_PACED}. */
     int rounds;
     /** A throttled peer is sent no entries before this time. */
     long pausedUntilNs;
 
+    /** A ring with the last index of each in-flight message, in ascending order. {@link #sentBytes} has the lengths of the same messages. */
     private final long[] sentIndex;
     private final long[] sentBytes;
     private final long bytesMax;
+    /**
+     * The ring holds {@link #count} messages from this slot on, and {@link #bytes} is the sum of their lengths. It is empty except in
+     * {@link #REPLICATE}.
+     */
     private int head;
     private int count;
     private long bytes;

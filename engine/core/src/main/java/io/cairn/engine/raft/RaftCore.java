@@ -36,7 +36,9 @@ public final class RaftCore {
     private final SickMember sickness;
     private final Inbox inbox;
     private final LogEvents logEvents;
+    /** The limit for the entries of the last AppendEntries message from {@link #fill}. Meaningless after any other message. */
     private long sendableIndex;
+    /** When a follower next resends an unanswered ReadIndex request. */
     private long retryAtNs;
 
     /** Creates the core for the member {@code selfId}, which must be from 0 to {@link Membership#MEMBERS_MAX} − 1. */

@@ -15,16 +15,26 @@ final class RaftState {
     /** The monotonic time of the latest {@link RaftCore#onTime} call. */
     long nowNs;
 
-    /** With {@code vote}, the hard state. It must be persisted before any message that depends on it is sent. */
+    /**
+     * The current term, which never decreases. With {@link #vote} it is the hard state, which is persisted before any message that depends on it is
+     * sent.
+     */
     long term;
+    /** The member voted for in {@link #term}, or {@link #NONE}. Once cast, it does not change within the term. */
     int vote = NONE;
+    /** True from a change of {@link #term} or {@link #vote} until the owner reports that both are persisted. */
     boolean promisePending;
+    /** Set by {@link RaftCore#retire}, and never cleared. */
     boolean isShuttingDown;
 
     Role role = Role.FOLLOWER;
+    /**
+     * The leader of {@link #term}, or {@link #NONE} if it is unknown, as it always is to a candidate. Equals {@link #selfId} exactly if {@link #role}
+     * is leader.
+     */
     int leaderId = NONE;
     /**
-     * False while this member may have lost hard state or acknowledged entries. It then does not vote, and campaigns only if drafted
+     * False while this member may have lost hard state or acknowledged entries. It then does not vote, and campaigns only if no other log can win
      * ({@link Elections}).
      */
     boolean mayVote = true;
@@ -41,21 +51,36 @@ final class RaftState {
     boolean needsAllVoters;
     /** True if this member is sick or has recovered only recently; see {@link SickMember}. */
     boolean isRecentlySick;
+    /** True while this member has no space for commands that may grow the state. Only its acknowledgements use it. */
     boolean isVolumeFull;
 
-    /**
-     * The end of the log. {@code lastTermStart} is the first index of the last term, and {@code heldIndex} the highest index up to which the log is
-     * intact and durable, by this member's durability level.
-     */
+    /** The last index of the log, or of the snapshot if the log is empty. Only a truncation or a snapshot installation lowers it. */
     long lastIndex;
+    /** The term of the entry at {@link #lastIndex}, or {@link RaftLog#UNKNOWN} if damage has erased it. */
     long lastTerm;
+    /**
+     * The entries from this index to {@link #lastIndex} have {@link #lastTerm}. If the log is damaged or compacted, the term may have started
+     * earlier.
+     */
     long lastTermStart;
+    /**
+     * The durable index: the log is intact and durable up to it, by this member's durability level. Never above {@link #lastIndex}. A truncation, a
+     * snapshot installation or newly found damage can lower it.
+     */
     long heldIndex;
+    /**
+     * The highest index known to be committed. Never above {@link #lastIndex}, but it may be above {@link #heldIndex}. It decreases only if a
+     * snapshot that repairs the log leaves the log shorter.
+     */
     long commitIndex;
 
+    /** The latest configuration in the log, committed or not. {@link #configurationIndex} is the index of its entry. */
     Membership membership;
     long configurationIndex;
-    /** The index of the configuration entry that removed this member from the voters. The member may still campaign until that entry is committed. */
+    /**
+     * The index of the configuration entry that last removed this member from the voters; after a restart, of the latest configuration entry. The
+     * member may still campaign until that entry is committed.
+     */
     long voteTakenIndex;
 
     RaftState(final int selfId, final RaftSettings settings, final RaftLog log) {

@@ -13,21 +13,30 @@ final class Reads {
 
     private final RaftState state;
     private final Outbox outbox;
+    /** The highest round that each member has echoed to this leader, by member id. Never above {@link #round}. */
     private final long[] heard = new long[Membership.MEMBERS_MAX];
+    /** The highest unanswered ticket of each follower, or 0. */
     private final long[] remoteWanted = new long[Membership.MEMBERS_MAX];
+    /** The ticket of each follower that the open round will confirm, or 0. */
     private final long[] remoteInRound = new long[Membership.MEMBERS_MAX];
 
     /** A per-start offset added to tickets in messages, so that a response to a request from before a restart confirms no read. */
     private long ticketBase;
+    /** The last ticket issued. Neither {@link #confirmed} nor {@link #aborted} exceeds it, and none of the three ever decreases. */
     private long issued;
     private long confirmed;
+    /** The read index for the tickets up to {@link #confirmed}. It never decreases. */
     private long confirmedIndex;
     private long aborted;
 
+    /** The number of the latest ReadIndex round. It never decreases, even across terms. */
     private long round;
+    /** True while {@link #round} waits for a quorum. */
     private boolean roundOpen;
+    /** The commit index when {@link #round} started. {@link #roundTicket} is the value of {@link #issued} at that time. */
     private long roundIndex;
     private long roundTicket;
+    /** True if a read has arrived at the leader since the last round started, so that another round is needed. */
     private boolean wanted;
 
     Reads(final RaftState state, final Outbox outbox) {

@@ -40,29 +40,37 @@ public final class Repair {
     private final Follower follower;
     private final Leader leader;
 
-    /** The index of the entry being repaired, or 0. The bit masks that follow hold the members' responses about it in {@code answersTerm}. */
+    /** The first damaged index when {@link #pursue} last ran, or 0 if there was none. */
     private long index;
+    /** The term of the responses in the next three bit masks. They are emptied when the term or {@link #index} changes. */
     private long answersTerm;
+    /** The members that reported in this term that they do not have the entry. */
     private long absent;
+    /** The members that reported in this term that they cannot tell whether they ever acknowledged the entry. */
     private long undecided;
+    /** The members whose response neither supplied the entry nor counts towards discarding it. */
     private long other;
+    /** The member that was asked last, at {@link #askedAtNs}, or {@link #NONE}. */
     private int asked = NONE;
     private long askedAtNs;
+    /** Once all members have answered, they are not asked again before this time. */
     private long restUntilNs;
+    /** The member to which a request is due but not sent yet: {@link #asked} or {@link #NONE}. */
     private int fetchDue = NONE;
+    /** The nonce of the latest request. It increases by one for each, and wraps around after {@link Message#NONCE_MAX}. */
     private long nonce;
     /** The nonce of the first request for this entry in this term. A response to that request or any later one counts, however late it arrives. */
     private long firstNonce;
+    /** The member that last reported that it has compacted the entry, or {@link #NONE}. */
     private int compactedAt = NONE;
-    /** Bit mask of the members asked for this entry in this term. {@code everybodyTried} is true once all were asked and had time to respond. */
+    /** Bit mask of the members asked for this entry in this term. {@link #everybodyTried} is true once all were asked and had time to respond. */
     private long tried;
     private boolean everybodyTried;
-    /**
-     * The time at which the repair of this entry started. Unlike {@code everybodyTried}, this and {@code everybodyAsked} are not reset by a new term.
-     */
+    /** When the repair of this entry started. A new term does not reset it. */
     private long wantedSinceNs;
+    /** True if {@link #everybodyTried} has been true for this entry in any term. */
     private boolean everybodyAsked;
-    /** The member whose records the owner is writing to the log, or NONE. {@code sourceTerm} is the term of that member's response. */
+    /** The member whose records the owner is writing to the log, or {@link #NONE}. {@link #sourceTerm} is the term of that member's response. */
     private int source = NONE;
     private long sourceTerm;
 
@@ -353,7 +361,10 @@ public final class Repair {
         return state.isLeader() && !leader.isNoOpDue() && source == NONE && compactedAt != NONE && everybodyTried;
     }
 
-    /** Returns true if all peers have answered and none could supply the entry or settle its fate. A leader with an intact log may do better. */
+    /**
+     * Returns true if all peers have answered, none could supply the entry, and at least one could not say whether it has it. A leader with an intact
+     * log may be able to resolve the entry.
+     */
     private boolean isEverybodyUnsure() {
         final long others = state.membership.members() & ~(1L << state.selfId);
         return source == NONE && compactedAt == NONE && (others & ~(absent | undecided | other)) == 0 && other != 0;

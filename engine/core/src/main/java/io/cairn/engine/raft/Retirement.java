@@ -14,7 +14,9 @@ final class Retirement {
     private final RaftState state;
     private final Leader leader;
     private final Roles roles;
+    /** When the shutdown began. Valid while {@link RaftState#isShuttingDown}. */
     private long beginNs;
+    /** True once the only attempt to transfer leadership has been made. Never cleared. */
     private boolean hasTriedTransfer;
 
     Retirement(final RaftState state, final Leader leader, final Roles roles) {

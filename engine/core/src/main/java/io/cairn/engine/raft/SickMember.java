@@ -19,12 +19,16 @@ final class SickMember {
     private final RaftState state;
     private final Leader leader;
     private final Roles roles;
+    /** The latest health reported. {@link #lastSickNs} is the last time that it was not good. */
     private Health health = Health.GOOD;
     private long lastSickNs;
+    /** A sick leader starts no transfer before this time, except for the first one on a full volume. */
     private long transferAtNs;
     /** The term of the last leadership transfer attempted since this member became sick, or 0 if there was none. */
     private long triedTerm;
+    /** How often the wait after the next transfer is doubled, at most {@link #DOUBLINGS_MAX}. Reset once the member is fit to lead again. */
     private int doublings;
+    /** The election timeouts skipped since this member last knew a leader, at most {@link #TIMEOUTS_SKIPPED}. */
     private int skipped;
 
     SickMember(final RaftState state, final Leader leader, final Roles roles) {
