@@ -13,7 +13,9 @@ import java.util.concurrent.locks.LockSupport;
 public final class AppendAlarm {
     private static final long OFF = Long.MAX_VALUE;
 
+    /** The thread to unpark. It is written before {@link #index}, so it is not null while the alarm is set. */
     private volatile Thread waiter;
+    /** The index whose publication unparks {@link #waiter}, or {@link #OFF}. */
     private volatile long index = OFF;
 
     AppendAlarm() {

@@ -2,6 +2,7 @@ package io.cairn.wal;
 
 /** Runs a series of cleanup steps and continues after a step fails, so that one failure does not leak a lock or a mapping. */
 final class Closing implements AutoCloseable {
+    /** The first failure, or null. Later ones are attached to it as suppressed exceptions. */
     private RuntimeException first;
 
     /** Runs one cleanup step. If it throws, the exception is saved for {@link #close()}. */

@@ -9,6 +9,7 @@ import java.util.Arrays;
  * pins. All four accesses are volatile, so at least one thread sees the other's write, and memory is never unmapped under a reader.
  */
 final class CursorRegistry {
+    /** The open cursors. The array is replaced under the monitor and never modified, so readers need no lock. */
     private volatile LogCursor[] cursors = new LogCursor[0];
 
     synchronized void add(final LogCursor cursor) {

@@ -7,7 +7,9 @@ package io.cairn.wal;
 final class Evidence {
     private final long cutLimit;
     private final long covered;
+    /** The highest index known to have been fsynced. It never decreases. */
     private long floor;
+    /** The highest index for which an fsync had started, or -1. Never above {@link #cutLimit}. */
     private long marked = -1;
 
     /**

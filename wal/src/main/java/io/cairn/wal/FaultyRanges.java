@@ -13,8 +13,11 @@ final class FaultyRanges {
 
     private static final FaultyRange[] EMPTY = {};
 
+    /** Sorted by first index. A published array is never modified. */
     private volatile FaultyRange[] ranges = EMPTY;
+    /** The first index of the first range, or {@link #NONE}. Written after {@link #ranges}. */
     private volatile long first = NONE;
+    /** The indexes of the repaired configuration entries that their segments' indexes may lack. Copy-on-write. */
     private volatile long[] repairedConfigurations = {};
 
     /** Returns false if the index is below all faulty ranges. This check is cheap enough to run for every entry that is read. */

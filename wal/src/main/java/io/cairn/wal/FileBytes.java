@@ -36,12 +36,17 @@ final class FileBytes {
     private final boolean isRetrying;
     private final BooleanSupplier isOtherFileReadable;
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
+    /** The memory that {@link #buffer} wraps, or null before the first read. It only grows. */
     private ByteBuffer memory;
+    /** The pages of {@link #file} that were found unreadable since {@link #open}. They read as 0xFF. */
     private BitSet unreadable = new BitSet();
+    /** The file being read, of which the first {@link #length} bytes may be accessed. */
     private StorageFile file;
     private int length;
+    /** {@link #buffer} holds the file's bytes from this page-aligned offset to {@link #until}, exclusive. */
     private int from;
     private int until;
+    /** The longest range known to hold only zeros runs from here to {@link #zerosUntil}, exclusive. */
     private int zerosFrom;
     private int zerosUntil;
 

@@ -40,25 +40,37 @@ final class LogAppender {
      */
     private final UnsafeBuffer header = new UnsafeBuffer(BufferUtil.allocateDirectAligned(64, 64));
     private final long headerAddress = header.addressOffset();
+    /**
+     * The records from {@link #stagedFrom} to {@link #offset}, which are not written to the file yet. Null if records are stored through the mapping.
+     */
     private final UnsafeBuffer stage;
 
+    /** The log's truncation generation. Only {@link #standAt} changes it. */
     private long generation;
+    /** The last segment of the log. The next six fields are derived from it, and change only with it. */
     private Segment tail;
     private long tailAddress;
     private int tailLimit;
+    /** Commands may pass this offset, up to {@link #tailLimit}, only while a prepared segment is ready. */
     private int commandLimit;
     private boolean lacksEndMarks;
     private int crcState;
     private LogIndex logIndex;
+    /** Where the next record starts in {@link #tail}. A multiple of eight, at most {@link #tailLimit}. */
     private int offset;
+    /** The offset in {@link #tail} of the first record in {@link #stage}, if there is such a buffer. Never above {@link #offset}. */
     private int stagedFrom;
+    /** The index of the next entry. {@link #lastTerm} and {@link #chain} belong to the entry before it, whether or not that is published. */
     private long nextIndex;
     private long lastTerm;
     private int chain;
+    /** A recent value of the durable index, and never above it. Each record stores its distance from this index as evidence for recovery. */
     private long knownDurable;
+    /** A copy of {@link #tail} for other threads. */
     private volatile Segment touchSegment;
     /** Set by the Sequencer before an early roll, and cleared by the Syncer once it has sealed the segment. */
     private volatile boolean isSealDue;
+    /** Set by the Sequencer once the early roll has succeeded, and cleared by the Syncer just before {@link #isSealDue}. */
     private volatile boolean hasRolledEarly;
 
     LogAppender(final WalContext context, final SegmentAllocator allocator, final LogPositions positions, final LogHealth health) {

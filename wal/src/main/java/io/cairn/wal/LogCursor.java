@@ -40,30 +40,44 @@ public final class LogCursor implements AutoCloseable {
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private final ReadAhead readAhead;
     private final FileBytes bytes;
+    /** The segment that must stay mapped, or null. Written before {@link #segment}, and read by the threads that retire segments. */
     private volatile Segment pinned;
+    /** The index of the current entry, or of the one being moved to. Valid while a segment is pinned. Truncation reads it. */
     private long standsAt;
 
+    /** The pinned segment, or null. {@link #address} and {@link #limit} are copies of its fields. */
     private Segment segment;
     private long address;
     private int limit;
+    /** True if {@link #segment} was loaded from disk, so that each record header is verified. */
     private boolean cold;
+    /** True if pages of {@link #segment} may have to be read from disk, so that each is checked with {@code pread} first. */
     private boolean isFromDisk;
+    /** The mapping is safe to access from the cursor's position up to this offset. */
     private int readableUntil;
+    /** Describes the unreadable pages that this cursor found in {@link #segment}, or null. */
     private String unread;
     /** The last read error that may be transient, and therefore does not prove that the segment is damaged. */
     private StorageException readFailure;
+    /** The chain checksum that the next record must continue. Valid only if {@link #isChainKnown}. */
     private int prevChain;
     private boolean isChainKnown;
+    /** The appended position when it was last read, and {@link #appendedIndex} is its index. The cursor never moves beyond it. */
     private long appendedPosition;
     private long appendedIndex;
+    /** The entry that {@link #next} moves to. While a segment is pinned and holds it, its record starts at {@link #nextOffset}. */
     private long nextIndex;
     private int nextOffset;
+    /** The offset of the current record, or -1 after the segment was unpinned. */
     private int offset = -1;
+    /** With {@link #runLength} and {@link #runCount}, the run that {@link #nextRun} found last. Valid until the cursor moves. */
     private int runOffset;
     private int runLength;
     private int runCount;
+    /** The entry that {@link #peek} found last, which ends at {@link #peekedEnd}. Ignored if it is below {@link #nextIndex}. */
     private long peekedIndex;
     private int peekedEnd;
+    /** True if the last {@link #seek}, or a move since, asked for a compacted entry. */
     private boolean compacted;
     private boolean closed;
 

@@ -43,12 +43,20 @@ final class LogForcer {
     private final LogMetadata metadata;
     private final LogPositions positions;
     private final Span span = new Span(Operation.FSYNC);
+    /** The segment that holds {@link #offset}. All records of earlier segments are durable. */
     private Segment segment;
+    /** The offset in {@link #segment} at which the entry after {@link #index} starts. */
     private int offset;
+    /**
+     * The last entry that has been fsynced, or that the fsync in progress covers. It is published as the durable index only after that fsync.
+     * {@link #lastTerm} and {@link #lastChain} belong to it.
+     */
     private long index;
     private long lastTerm;
     private int lastChain;
+    /** The log's truncation generation. Only {@link #standAt} changes it. */
     private long generation;
+    /** False during recovery, and constant afterwards. */
     private boolean usesEndMarks;
     /** The segment in which end marks have been announced since the log was last opened or truncated, or null. */
     private Segment announced;

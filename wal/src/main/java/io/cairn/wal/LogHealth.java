@@ -7,6 +7,7 @@ package io.cairn.wal;
  * log is reopened and has read its files again.
  */
 final class LogHealth {
+    /** Once set, it is never cleared. */
     private volatile boolean failed;
 
     boolean isFailed() {

@@ -16,19 +16,28 @@ final class LogIndex {
     private static final int CAPACITY_INITIAL = 4;
     private static final int NEARLY_EMPTY_SHARE = 8;
 
+    /** The segment's first index. Constant once a record has been added. */
     private long baseIndex;
     private final int stride;
     private final int sparseMax;
+    /**
+     * {@link #sparseCount} pairs of an index, relative to {@link #baseIndex}, and its offset, in ascending order. Null once the segment is sealed.
+     */
     private volatile int[] sparse;
     private volatile int sparseCount;
+    /** The address of the mapped footer, or 0 until the segment is sealed. Written before {@link #sparse} becomes null. */
     private volatile long footerAddress;
+    /** The first index in this segment of each of the {@link #termCount} terms in {@link #terms}, in ascending order. */
     private long[] termIndexes = new long[CAPACITY_INITIAL];
     private long[] terms = new long[CAPACITY_INITIAL];
     private volatile int termCount;
+    /** The indexes of the {@link #configurationCount} configuration entries, in ascending order. {@link #configurationOffsets} locates them. */
     private long[] configurationIndexes = new long[CAPACITY_INITIAL];
     private int[] configurationOffsets = new int[CAPACITY_INITIAL];
     private volatile int configurationCount;
+    /** The first record at or after this offset is added to {@link #sparse}. */
     private int nextSparseOffset = SegmentDescriptor.RECORDS_OFFSET;
+    /** The last of {@link #terms}, or -1 if there is none. */
     private long lastTerm = -1;
 
     LogIndex(final int segmentBytes) {
@@ -48,7 +57,7 @@ final class LogIndex {
             (type != RecordDescriptor.CONFIGURATION || configurationCount < SegmentDescriptor.CONFIGURATIONS_MAX);
     }
 
-    /** Returns true if the segment is full of terms but nearly empty of records, as many short runs leave it. */
+    /** Returns true if the footer has no room for another term although the segment holds few records, as after many restarts. */
     boolean isFilledByTerms() {
         return termCount == SegmentDescriptor.TERMS_MAX && sparseCount <= sparseMax / NEARLY_EMPTY_SHARE;
     }

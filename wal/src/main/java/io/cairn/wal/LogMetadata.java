@@ -47,7 +47,9 @@ final class LogMetadata {
     private static final int SEGMENT_ID_BLOCK = 4096;
 
     private final StableFile file;
+    /** The fields as they were last stored, except while a method is updating them or after a store has failed. */
     private final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
+    /** No file has had this id or a higher one. Never above the stored {@code segmentIdLimit}. */
     private long nextSegmentId;
 
     LogMetadata(final StableFile file) {

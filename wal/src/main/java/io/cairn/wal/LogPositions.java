@@ -16,6 +16,7 @@ final class LogPositions extends LogPositionsRhsPadding {
     private static final VarHandle APPENDED;
     private static final VarHandle DURABLE;
 
+    /** The first index after the latest reset, or 0. Written before the positions of that reset. */
     private volatile long discardedBelow;
 
     static {
@@ -78,6 +79,7 @@ class LogPositionsLhsPadding {
 }
 
 class LogPositionsAppended extends LogPositionsLhsPadding {
+    /** The last published entry. Within a generation it never decreases. */
     long appended;
 }
 
@@ -89,6 +91,10 @@ class LogPositionsMidPadding extends LogPositionsAppended {
 }
 
 class LogPositionsDurable extends LogPositionsMidPadding {
+    /**
+     * The last fsynced entry. Once the log is open, it never decreases within a generation, and never exceeds {@link LogPositionsAppended#appended}
+     * of the same generation.
+     */
     long durable;
 }
 

@@ -34,6 +34,7 @@ public final class LogReader implements AutoCloseable {
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;
+    /** The highest index known to be fsynced, from the metadata and the records read so far. It never decreases. */
     private long floor;
     private final boolean isClosedInOrder;
     private final long releasedBelow;
@@ -42,12 +43,16 @@ public final class LogReader implements AutoCloseable {
     private final long activeBase;
     private final Path activeSegment;
     private final List<Path> segments = new ArrayList<>();
+    /** The first this many of {@link #segments} have their final names. The rest are spares that were already in use. */
     private int namedCount;
+    /** The position in {@link #segments} of the segment to open after that of {@link #reader}, which is null if none is open. */
     private int nextSegment;
     private SegmentReader reader;
+    /** The last intact entry read, or the one before the first. {@link #term} and {@link #chain} belong to it. */
     private long index;
     private long term;
     private int chain;
+    /** Null until the end of the log is reached. Then empty for a regular end, or else a description of the problem. */
     private String end;
 
     /**

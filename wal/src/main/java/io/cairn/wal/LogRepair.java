@@ -54,7 +54,9 @@ public final class LogRepair {
     private final LogPositions positions;
     private final LogHealth health;
     private final FaultyRanges faulty;
+    /** The entry that waits to be checked, or {@link #NO_SUSPECT}. Any thread may overwrite it, and only the Syncer clears it. */
     private volatile long suspect = NO_SUSPECT;
+    /** The first new range of the last check that found one, or null. Syncer only. */
     private FaultyRange newlyFound;
 
     LogRepair(

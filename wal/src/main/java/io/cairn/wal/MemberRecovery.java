@@ -33,7 +33,9 @@ final class MemberRecovery {
     private final FaultyRanges faulty;
     private final RecoveredLog log;
     private final Evidence evidence;
+    /** The faulty ranges that will stay in the log, in index order. */
     private final List<FaultyRange> found = new ArrayList<>();
+    /** True if the header or file length of the last segment is damaged. */
     private boolean isTailBroken;
 
     MemberRecovery(

@@ -11,7 +11,9 @@ final class PreTouch {
     private final WalContext context;
     private final CursorRegistry cursors;
     private final boolean isEnabled;
+    /** Null until recovery is complete, and constant afterwards. */
     private LogAppender appender;
+    /** The segment whose pages were made writable up to {@link #touchedUntil}, and prefetched up to {@link #prefetchedUntil}. */
     private Segment touched;
     private int touchedUntil;
     private int prefetchedUntil;

@@ -16,8 +16,8 @@ final class PreparationPace {
     private static final long REST_MAX_NS = 5_000_000L;
     private static final long REST_AHEAD_NS = 20_000_000L;
     /**
-     * The maximum number of pauses between two slices. Each slice delays a commit, so 50 slices per second would set the p99 of a single writer,
-     * which fills only about ten.
+     * The maximum number of pauses between two slices. Each slice delays one commit. With a single pause, 50 slices per second would determine the
+     * p99 latency of a single writer, which needs only about ten per second.
      */
     private static final int RESTS_AHEAD_MAX = 5;
 
@@ -27,11 +27,16 @@ final class PreparationPace {
     private final Queue<Segment> ready;
     private final BooleanSupplier hasSpaceToFree;
     private final IntSupplier freeDeleted;
+    /** When work on the current slice began, moved forward by the time spent freeing deleted files. */
     private long sliceStartNs;
+    /** The bytes written since {@link #endSlice} last asked for an fsync. */
     private long unsyncedBytes;
+    /** The bytes written so far of the segment in preparation, whose length is {@link #segmentBytes}. */
     private long preparedBytes;
     private int segmentBytes;
+    /** The space that the appender had left when the preparation of this segment began. */
     private long roomAtBeginBytes;
+    /** Set when the log is closing, and never cleared. */
     private volatile boolean isHurried;
 
     /**

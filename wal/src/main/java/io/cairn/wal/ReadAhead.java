@@ -35,6 +35,7 @@ final class ReadAhead {
     private int touchedFrom;
     /** Reads pages with {@code pread} before they are touched through the mapping, to detect unreadable sectors. Allocator thread only. */
     private final FileBytes bytes = FileBytes.withoutRetries(PIECE_LENGTH);
+    /** The id of the segment that {@link #bytes} has open. Allocator thread only. */
     private long bytesId;
     /** The sum of the touched bytes, stored so that the JIT compiler cannot eliminate the reads. */
     private long sum;

@@ -19,21 +19,33 @@ final class RecordWalk {
     private static final long CHAIN_MASK = 0xFFFF_FFFFL;
 
     private final FileBytes bytes;
+    /** With {@link #limit} and {@link #lastIndexMax}, an argument of {@link #begin}, and constant until the next call. */
     private int crcState;
     private int limit;
     private long lastIndexMax;
+    /**
+     * The current record or gap runs from here to {@link #end}, which never decreases. {@link #length} is the record's unpadded length, or 0 for a
+     * gap.
+     */
     private int offset;
     private int end;
     private int length;
     private boolean isGap;
+    /** What is wrong with the current record or gap. Null for an intact record, and never null for a gap. */
     private String problem;
+    /** The current record or gap holds the entries from this index to {@link #index}. For a record the two are equal. */
     private long first;
     private long index;
+    /** The term of the last record with a valid header. It never decreases. */
     private long term;
+    /** The chain checksum of the entry at {@link #index}, or {@link FaultyRange#UNKNOWN}. */
     private long chain;
+    /** With {@link #chainBefore}, describes the entry before {@link #first}. Either may be {@link FaultyRange#UNKNOWN}. */
     private long termBefore;
     private long chainBefore;
+    /** The term of the current record, or of the first record after the current gap. */
     private long termBehind;
+    /** The highest durable index that a record read so far proves, or -1. */
     private long floor;
 
     RecordWalk(final FileBytes bytes) {

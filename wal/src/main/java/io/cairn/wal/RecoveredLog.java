@@ -12,20 +12,25 @@ import java.util.Map;
 final class RecoveredLog {
     /** The file names of the named segments, in index order. */
     final List<String> active = new ArrayList<>();
+    /** The file names of the spares that have not been recycled yet. */
     final List<String> spares = new ArrayList<>();
     /** The segments that have been linked into the log so far, in index order. */
     final List<SegmentScan> chain = new ArrayList<>();
     /** The segments of a damaged log that have no valid footer, and that member recovery has scanned and fsynced. */
     final List<Segment> repairable = new ArrayList<>();
     final FileBytes bytes;
+    /** The evidence of the current recovery pass. Each pass starts with a new one. */
     Evidence evidence;
+    /** The log's first index. Between the steps of recovery it equals the one in the metadata. */
     long firstIndex;
+    /** The last entry of the log as recovered so far. */
     LogEnd end = new LogEnd(0, 0, 0, 0);
 
     private final WalContext context;
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
     private final SegmentDirectory directory;
+    /** The open segments by file name, including all of {@link #chain}. */
     private final Map<String, SegmentScan> opened = new HashMap<>();
     private final String[] problem = new String[1];
 

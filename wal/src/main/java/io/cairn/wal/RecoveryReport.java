@@ -7,6 +7,7 @@ import java.util.List;
 /** Describes what recovery found and did when a log was opened. It does not change after the open. */
 public final class RecoveryReport {
     private final List<WalFinding> findings = new ArrayList<>();
+    /** Like all fields here, written only while the log is being opened. The accessors give their meanings. */
     private boolean formatted;
     private boolean unclean;
     private boolean otherBoot;

@@ -44,28 +44,49 @@ final class Segment {
     private final int limit;
     private final long id;
     private final int crcState;
+    /** The file's current path, or null once a truncation or reset has deleted it. */
     private Path path;
+    /** The format version in the header. */
     private int version = SegmentDescriptor.VERSION_WITHOUT_END_MARKS;
+    /** The index of the first entry, or {@link SegmentDescriptor#NOT_BEGUN} for a spare. Set once. */
     private long baseIndex = SegmentDescriptor.NOT_BEGUN;
+    /**
+     * With {@link #prevChain}, describes the entry before {@link #baseIndex}. Both are valid only if {@link #prevKnown}, which only a damaged header
+     * clears.
+     */
     private long prevTerm;
     private int prevChain;
     private boolean prevKnown = true;
+    /** True from the opening of a segment with a damaged header until {@link #rebuildHeader}. */
     private boolean headerDamaged;
+    /** True if {@link #index} was built while records were damaged, so that it may lack term starts and configuration entries. */
     private boolean indexIncomplete;
     private volatile LogIndex index;
+    /** True once the file has its final name, which it gets only after all earlier entries are durable. Never cleared. */
     private boolean activated;
+    /** True while the segment has a valid footer, which is written only after all its records are durable. Only a truncation clears it. */
     private boolean sealed;
+    /** True if the segment was loaded from its footer, so that recovery has not verified its records. */
     private boolean cold;
+    /** True once a prefetch has been requested. Cursors may race to set it, which only repeats the request. */
     private boolean warmed;
+    /** The sequence number of the last mark written, or 0 if there is none. Syncer only. */
     private long markSequence;
+    /** Added to an offset in this segment, gives the bytes appended up to there since the log was opened. */
     private volatile long bytesBefore;
+    /**
+     * The first usable record, at {@link #firstRecordOffset}, if recovery skipped damage before it. Otherwise {@link SegmentDescriptor#NOT_BEGUN}.
+     */
     private long firstRecordIndex = SegmentDescriptor.NOT_BEGUN;
     private int firstRecordOffset = SegmentDescriptor.RECORDS_OFFSET;
+    /** The offset at which the published records end, if this segment has been appended to since the log was opened. */
     private int publishedEnd = SegmentDescriptor.RECORDS_OFFSET;
 
     /** The index of the last entry once the segment has ended, and {@code Long.MAX_VALUE} before that. The write to {@code next} publishes it. */
     private long lastIndex = Long.MAX_VALUE;
+    /** The following segment, or null for the last one. */
     private volatile Segment next;
+    /** True once the segment has left the log, after which no cursor enters it. Never cleared. */
     private volatile boolean retired;
 
     /** The pages that the disk could not read, or null if there are none. Accessing one through the mapping crashes the process. Copy-on-write. */

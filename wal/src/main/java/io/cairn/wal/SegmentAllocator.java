@@ -29,7 +29,7 @@ public final class SegmentAllocator implements Agent {
      * release a recyclable segment, so that a stalled reader cannot block them forever.
      */
     static final int FULL_CYCLES = 256;
-    /** This many spare and prepared segments may be kept on any volume. More need a load that will use them, and ample free space. */
+    /** This many spare and prepared segments may always be kept. More are kept only if the write rate needs them and free space is ample. */
     private static final int SPARES_ON_ANY_VOLUME = 8;
     private static final long MEASURE_FULL_MS = 20;
     private static final long MEASURE_MS = 1_000;
@@ -47,8 +47,11 @@ public final class SegmentAllocator implements Agent {
     private final LogHealth health;
     /** The prepared segments. The appender takes them from the head, and the allocator takes oversized ones back. */
     private final Queue<Segment> ready = new ConcurrentLinkedQueue<>();
+    /** The segments that have left the log, on their way from the Syncer to {@link #waiting}. */
     private final ManyToOneConcurrentArrayQueue<Segment> retired = new ManyToOneConcurrentArrayQueue<>(RETIRED_CAPACITY);
+    /** The retired segments that a cursor may still have pinned, and that therefore stay mapped. */
     private final Deque<Segment> waiting = new ArrayDeque<>();
+    /** The files that can be recycled. No cursor has one pinned. */
     private final Deque<SpareFile> pool = new ArrayDeque<>();
     private final AtomicLong diskBytes = new AtomicLong();
     private final SegmentSizing sizing;
@@ -58,30 +61,42 @@ public final class SegmentAllocator implements Agent {
     private final PreTouch preTouch;
     private final PreparationPace pace;
     private final SegmentFactory factory;
+    /** With {@link #logBytes}, set once by {@link #follow} when recovery is complete. */
     private LogAppender appender;
     private LongSupplier logBytes = () -> 0;
+    /** The last published index at the previous call of {@link #parkNs}. */
     private long parkedAtIndex;
+    /** The wall clock at the start of this duty cycle. {@link #measuredMs} is its value when the free space was last queried. */
     private long nowMs;
     private long measuredMs;
     /** An upper bound on the length of the prepared segments. */
     private int readyLengthMax;
+    /** True from a failure or refusal to create a file until there is space again. Meanwhile segments are only recycled. */
     private boolean diskFull;
     /** True from an open that found no file descriptor until the next retry. Meanwhile the disk counts as full, and the pool is not used. */
     private boolean lacksDescriptors;
+    /** The attempts to prepare a segment since a full disk was last checked. Below {@link #FULL_CYCLES}. */
     private int fullCycles;
+    /** The consecutive duty cycles in which the disk was full and only pinned segments were left to recycle. */
     private int pinnedCycles;
+    /** The duty cycles for which a shrink has waited for cursors to unpin segments, at most {@link #FULL_CYCLES}. */
     private int waitingCycles;
     private boolean closed;
+    /** This field and the next three hold the values last passed to {@link #leaveFree}, {@link #spareMemory}, {@link #trim} and {@link #shrink}. */
     private volatile long reservedBytes;
     private volatile boolean isSparingMemory;
     private volatile boolean isTrimming;
     private volatile boolean isShrinking;
+    /** The number of shrinks started. {@link #shrinksSeen} trails it until the allocator has cleared {@link #isTrimmed} for the latest one. */
     private volatile int shrinksRequested;
     private volatile int shrinksSeen;
     /** The active segment if it is oversized and should be rolled early, otherwise null. */
     private volatile Segment oversizedTail;
+    /** True if the last duty cycle was asked to free space and left nothing to free. */
     private volatile boolean isTrimmed;
+    /** True if no segment is prepared and none can be prepared, so that an append that needs one fails instead of waiting. */
     private volatile boolean exhausted;
+    /** A copy of {@link #lacksDescriptors} for other threads, as of the last duty cycle. */
     private volatile boolean isOutOfDescriptors;
 
     SegmentAllocator(
@@ -289,7 +304,10 @@ public final class SegmentAllocator implements Agent {
         return 0;
     }
 
-    /** A snapshot releases the log of a whole cycle at once, and a steady load needs just as many segments until the next one. */
+    /**
+     * Returns true if a compacted segment should be kept for recycling. The pool may be large, because compaction after a snapshot frees many
+     * segments at once, and a steady load needs as many again before the next snapshot.
+     */
     private boolean fitsInPool(final int length) {
         final int count = pool.size() + ready.size();
         return count < context.recycledMax() && (count < SPARES_ON_ANY_VOLUME || isLargePoolUseful() && sizing.suits(length));
@@ -303,7 +321,10 @@ public final class SegmentAllocator implements Agent {
         return factory.canCreateUntouched() && (isSparingMemory || !sizing.isFast());
     }
 
-    /** Shrinks a large pool that has lost its use or its room. Unlike {@link #trimOne}, this does not wait until the allocator is ahead. */
+    /**
+     * Deletes the spare files beyond {@link #SPARES_ON_ANY_VOLUME} if a large pool is no longer useful or free space is short. Unlike
+     * {@link #trimOne}, this does not wait until enough segments are prepared.
+     */
     private int deleteSurplus() {
         int count = 0;
         while (pool.size() > SPARES_ON_ANY_VOLUME && !isLargePoolUseful()) {

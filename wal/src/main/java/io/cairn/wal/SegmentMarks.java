@@ -5,12 +5,19 @@ import org.agrona.UnsafeApi;
 
 /** The contents of a segment's mark page. Each mark identifies the last entry of an fsync that had started. */
 final class SegmentMarks {
+    /**
+     * The highest index in a valid mark of the current generation, or -1. {@link #term}, {@link #chain} and {@link #end} are valid only if there is
+     * one.
+     */
     private long index;
     private long term;
     private long chain;
     private int end;
+    /** The highest sequence number of a valid mark of any generation, or 0. */
     private long sequence;
+    /** The highest index in a mark that announces end marks, or -1. Never above {@link #index}. */
     private long announcedIndex;
+    /** True if the mark page is unreadable. */
     private boolean lost;
 
     /**

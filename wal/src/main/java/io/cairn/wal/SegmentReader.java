@@ -26,19 +26,27 @@ final class SegmentReader implements AutoCloseable {
     private final int crcState;
     private final String problem;
     private final UnsafeBuffer payload = new UnsafeBuffer(0, 0);
+    /** This field and the next four are copied from the header by the constructor, if the header is valid. */
     private long baseIndex = -1;
     private long prevTerm;
     private int prevChain;
     private long generation;
     private long createdMs;
+    /** The offset of the current record, or -1 before the first. {@link #recordProblem} is null if that record is intact. */
     private int offset;
+    /**
+     * The index after the last intact record read. {@link #expectedChain} and {@link #lastTerm} belong to that record, or else come from the header.
+     */
     private long expectedIndex;
     private int expectedChain;
     private long lastTerm;
+    /** True once no further record with a valid header exists. */
     private boolean isAtEnd;
+    /** The offset at which the last of the {@link #goodCount} intact records read so far ends. */
     private int goodEnd;
     private long goodCount;
     private String recordProblem;
+    /** A second reader for {@link #indexAt}, which leaves the buffer of the first untouched. Null until it is needed. */
     private FileBytes sparse;
 
     SegmentReader(final StorageIo storageIo, final Path path) {

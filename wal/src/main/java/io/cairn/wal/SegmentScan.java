@@ -19,12 +19,18 @@ final class SegmentScan {
     private final FileBytes bytes;
     private final SegmentMarks marks = new SegmentMarks();
     private final List<FaultyRange> ranges = new ArrayList<>();
+    /** The index that the last scan built, or null if the records have not been scanned. */
     private LogIndex index;
+    /** The last entry found, including entries after damage. Null until the records are scanned or the footer is loaded. */
     private LogEnd end;
+    /** The highest index that the footer or a record proves to be durable. */
     private long floor;
+    /** Why no record follows {@link #end}. {@link #intactReason} says the same of {@link #intactEnd}. */
     private String reason = RecordWalk.MISSING;
     private String intactReason = RecordWalk.MISSING;
+    /** The offset after the intact prefix and its end mark. */
     private int unusedFrom;
+    /** True if non-zero bytes follow {@link #end} and its end mark. {@link #isDirtyAfterIntactEnd} is true if any follow {@link #unusedFrom}. */
     private boolean isDirtyAfterEnd;
     private boolean isDirtyAfterIntactEnd;
 

@@ -23,12 +23,17 @@ final class SegmentSizing {
     private final WalContext context;
     private final int lengthMin;
     private final int lengthMax;
+    /** The time of the last update, when the running total of appended bytes was {@link #appendedBytes}. */
     private long lastMs;
     private long appendedBytes;
+    /** The appended bytes, decayed with the time constant {@link #RECENT_MS}. */
     private double recentBytes;
+    /** The peak of {@link #recentBytes}, decayed with the time constant {@link #PEAK_MS}. At most twice the longest segment. */
     private double peakBytes;
+    /** The size of the log at the last {@link #measure}. {@link #usableBytes} is the free space at the last one that succeeded. */
     private long logBytes;
     private long usableBytes = Long.MAX_VALUE;
+    /** With {@link #isTrimming}, an argument of the last {@link #update}. */
     private long reservedBytes;
     private boolean isTrimming;
 
@@ -109,7 +114,7 @@ final class SegmentSizing {
         return exceedsLoad(length) || length > lengthMin && length > 2 * (roomBytes() / ROOM_SHARE);
     }
 
-    /** Returns true if the volume has room for a log of this size several times over, so that its spares take space from nobody. */
+    /** Returns true if the free space is at least {@link #SLACK} times the size of the log's files, so that spare files do not crowd out others. */
     boolean hasRoomForSpares(final long logDiskBytes) {
         return roomBytes() / SLACK >= logDiskBytes;
     }

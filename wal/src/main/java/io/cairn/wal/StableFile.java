@@ -49,6 +49,7 @@ final class StableFile implements AutoCloseable {
     private final StorageFile file;
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(PAGE_LENGTH, BitUtil.CACHE_LINE_LENGTH));
     private final FileBytes bytes = new FileBytes(PAGE_LENGTH);
+    /** The sequence number of the newest durable version of each record. The next version goes to the other slot. */
     private final long[] sequences = new long[RECORD_COUNT];
     private final LogHealth health;
 

@@ -21,7 +21,9 @@ public final class StableStore {
 
     private final StableFile file;
     private final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
+    /** The stored term, which never decreases. Like {@link #vote}, it changes only after the fsync. */
     private volatile long term;
+    /** The stored vote. Within a term it changes at most once, from {@link #NO_VOTE} to a member. */
     private volatile int vote;
 
     StableStore(final StableFile file) {

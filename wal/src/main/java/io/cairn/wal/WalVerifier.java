@@ -29,10 +29,13 @@ public final class WalVerifier {
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.PAGE_LENGTH, 64));
     private final UnsafeBuffer metadata = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.PAGE_LENGTH, 64));
     private final FileBytes stable = new FileBytes(StableFile.PAGE_LENGTH);
+    /** The sequence number of the copy in {@link #metadata}, which is the newest valid one so far, or -1 if there is none. */
     private long metadataSequence = -1;
+    /** The number of intact records so far. {@link #firstIndex} and {@link #lastIndex} are -1 until a segment in use has been verified. */
     private long recordCount;
     private long firstIndex = -1;
     private long lastIndex = -1;
+    /** The index at which the next segment must start, continuing {@link #chain} and {@link #term}. Negative at first, and after a damaged header. */
     private long nextIndex = -1;
     private int chain;
     private long term;

@@ -39,6 +39,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private final Path dir;
     private final DirectoryLock lock;
     private final long clusterId;
+    /** Constant once the log is open, and then never 0. */
     private long incarnation;
     private final RecoveryReport report = new RecoveryReport();
     private final LogPositions positions = new LogPositions();
@@ -53,7 +54,12 @@ public final class WriteAheadLog implements AutoCloseable {
     private final LogForcer forcer;
     private final LogTruncation truncation;
     private final LogRepair repair;
+    /** The oldest segment, from which {@link Segment#next()} links all others. Not null once the log is open. Only the Syncer changes it. */
     private volatile Segment first;
+    /**
+     * The lowest readable index, written before {@link #first}. It is above that segment's base index if recovery skipped damage that a snapshot
+     * covers.
+     */
     private volatile long firstIndex;
     private boolean closed;
 
