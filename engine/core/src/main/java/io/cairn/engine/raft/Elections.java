@@ -90,6 +90,11 @@ final class Elections {
         return mixed ^ mixed >>> 31;
     }
 
+    /** Returns the bit mask of the members that have granted the current PreVote round or election. */
+    long grantedVotes() {
+        return granted;
+    }
+
     long deadlineNs() {
         return deadlineNs;
     }
@@ -156,7 +161,7 @@ final class Elections {
         state.leaderId = RaftState.NONE;
         isAskingLater = isPastUnknown();
         state.enterTerm(nextTerm());
-        state.vote = state.selfId;
+        state.castVote(state.selfId);
         votedNs = state.nowNs;
         preVoting = false;
         forced = handedOver;
@@ -297,9 +302,8 @@ final class Elections {
             (state.vote == RaftState.NONE || state.vote == message.from) &&
             state.isUpToDate(message.logIndex, message.logTerm);
         if (grants && state.vote == RaftState.NONE) {
-            state.vote = message.from;
+            state.castVote(message.from);
             votedNs = state.nowNs;
-            state.promisePending = true;
             restartTimer();
         }
         outbox.voteResponse(message.from, grants, abstention(message));

@@ -244,12 +244,17 @@ final class Follower {
     private void advanceCommit() {
         final long committed = Math.min(leaderCommit, matchedIndex);
         if (committed > state.commitIndex) {
+            RaftState.check(committed <= state.lastIndex, "a follower commits an entry that is not in its log");
             state.commitIndex = committed;
         }
     }
 
     long acknowledgedIndex() {
         return Math.min(state.heldIndex, matchedIndex);
+    }
+
+    long matchedIndex() {
+        return matchedIndex;
     }
 
     long announcedCommit() {

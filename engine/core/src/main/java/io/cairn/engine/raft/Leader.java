@@ -155,6 +155,7 @@ final class Leader {
     private boolean advanceCommit() {
         final long held = Math.min(state.quorum.reached(state.membership, match), state.lastIndex);
         if (held > state.commitIndex && held >= termStartIndex) {
+            Invariants.checkLeaderCommit(state, match, held);
             state.commitIndex = held;
             return true;
         }

@@ -62,6 +62,7 @@ public final class LogEvents {
     public void onEntriesAppended(final long index, final long term, final long start) {
         RaftState.check(!state.isLeader(), "a leader must not append entries of another member");
         RaftState.check(index > state.lastIndex && term >= state.lastTerm, "entries were appended beyond the end of the log");
+        Invariants.checkDurableIndex(state);
         if (term != state.lastTerm) {
             RaftState.check(start > state.lastIndex && start <= index, "a term cannot begin there");
             state.lastTermStart = start;

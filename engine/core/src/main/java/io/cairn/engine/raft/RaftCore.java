@@ -82,6 +82,8 @@ public final class RaftCore {
         state.term = storedTerm;
         repair.endLost(state.endLost);
         state.vote = storedVote;
+        state.persistedTerm = storedTerm;
+        state.persistedVote = storedVote;
         state.endsAt(logIndex, logTerm);
         state.heldIndex = Math.min(logIndex, state.log.faultyFrom(0) - 1);
         state.commitIndex = commitFloor;
@@ -216,6 +218,8 @@ public final class RaftCore {
             return;
         }
         state.promisePending = false;
+        state.persistedTerm = storedTerm;
+        state.persistedVote = storedVote;
         elections.onStored();
         if (state.role == Role.CANDIDATE && state.vote == state.selfId && elections.onOwnVoteStored()) {
             roles.becomeLeader();
@@ -238,6 +242,14 @@ public final class RaftCore {
      * entries as it can send at once, from {@code logIndex + 1} up to {@link #sendableIndex()}.
      */
     public boolean fill(final int peer, final Message out) {
+        final boolean isDue = fillNext(peer, out);
+        if (isDue) {
+            Invariants.checkOutgoing(state, follower.matchedIndex(), out);
+        }
+        return isDue;
+    }
+
+    private boolean fillNext(final int peer, final Message out) {
         out.blank();
         if (outbox.fill(peer, follower.indexToTell(), follower.heardRound(), out) || repair.fill(peer, out)) {
             return true;

@@ -24,6 +24,9 @@ final class RaftState {
     int vote = NONE;
     /** True from a change of {@link #term} or {@link #vote} until the owner reports that both are persisted. */
     boolean promisePending;
+    /** With {@link #persistedVote}, the hard state that the owner last reported as persisted. Only {@link Invariants} reads the two. */
+    long persistedTerm;
+    int persistedVote = NONE;
     /** Set by {@link RaftCore#retire}, and never cleared. */
     boolean isShuttingDown;
 
@@ -134,6 +137,7 @@ final class RaftState {
     }
 
     void appended(final long index, final long termOfIt) {
+        Invariants.checkDurableIndex(this);
         if (termOfIt != lastTerm) {
             check(termOfIt > lastTerm, "a term went back in the log");
             lastTerm = termOfIt;
@@ -168,6 +172,13 @@ final class RaftState {
         check(newTerm > term, "a term is entered only once");
         term = newTerm;
         vote = NONE;
+        promisePending = true;
+    }
+
+    /** Casts this term's vote, and marks the hard state as needing to be persisted. */
+    void castVote(final int candidate) {
+        Invariants.checkVoteUnused(this);
+        vote = candidate;
         promisePending = true;
     }
 

@@ -25,6 +25,7 @@ final class Roles {
     }
 
     void becomeLeader() {
+        Invariants.checkElected(state, elections.grantedVotes());
         outbox.clear();
         reads.abort();
         state.role = Role.LEADER;
