@@ -136,6 +136,7 @@ final class LogAppender {
             if (status < 0) {
                 return status;
             }
+            health.check(alignedLength <= tailLimit - offset, "a record would overwrite the footer of its segment");
         }
         final int at = offset;
         if (usesEndMarks && at == stagedFrom) {

@@ -159,6 +159,8 @@ final class LogForcer {
                         forceRecords(segment, offset);
                         seal(segment);
                     }
+                    health.check(next.isActivated() || index >= next.baseIndex() - 1,
+                        "a segment would be named before all earlier entries are durable");
                     segment = next;
                     offset = SegmentDescriptor.RECORDS_OFFSET;
                 } else {
@@ -169,7 +171,7 @@ final class LogForcer {
                     mark(segment);
                     forceRecords(segment, offset);
                 }
-                positions.durable(LogPositions.position(generation, index));
+                publishDurable();
                 if (span.end()) {
                     span.commit(index < firstIndex ? "end of a segment" :
                         "entries " + firstIndex + " to " + index + (isSealing ? ", end of a segment" : ""));
@@ -190,6 +192,15 @@ final class LogForcer {
             throw failure;
         }
         return (int)Math.min(Integer.MAX_VALUE, index - before);
+    }
+
+    /** Publishes {@link #index} as the durable index, after which entries up to it may be acknowledged. */
+    private void publishDurable() {
+        final long durable = LogPositions.position(generation, index);
+        final long appended = positions.appended();
+        health.check(LogPositions.generation(durable) == LogPositions.generation(appended), "an fsync covers entries of another generation");
+        health.check(index <= LogPositions.index(appended), "the durable index is above the last appended index");
+        positions.durable(durable);
     }
 
     /** Advances to the entry {@code last}, to find the end offset, term and chain checksum that the mark needs. */

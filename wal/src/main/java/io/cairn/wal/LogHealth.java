@@ -17,4 +17,15 @@ final class LogHealth {
     void fail() {
         failed = true;
     }
+
+    /**
+     * Fails the log and throws {@link IllegalStateException} unless an invariant holds. The failed log records no clean close and makes nothing more
+     * durable. This is for programming errors only: damage and misuse of the API are reported as {@link WalException}.
+     */
+    void check(final boolean condition, final String what) {
+        if (!condition) {
+            fail();
+            throw new IllegalStateException("wal invariant broken: " + what + "; the log is closed for writing until it is opened again");
+        }
+    }
 }

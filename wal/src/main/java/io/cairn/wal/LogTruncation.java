@@ -66,6 +66,7 @@ final class LogTruncation {
             cut = next;
         }
         final SegmentScan kept = scanUpTo(cut, from - 1);
+        health.check(from - 1 <= LogPositions.index(positions.durable()), "a truncation would record entries as durable before their fsync");
         try {
             metadata.cutting(from);
             positions.appendedVolatile(LogPositions.position(metadata.generation(), from - 1));
@@ -169,6 +170,8 @@ final class LogTruncation {
             count++;
         }
         if (newFirst != first) {
+            health.check(newFirst.baseIndex() <= below, "a compaction would remove an entry that must be kept");
+            health.check(newFirst.baseIndex() - 1 <= LogPositions.index(positions.durable()), "a compaction would pass the durable index");
             metadata.released(newFirst.baseIndex());
         }
         return newFirst;

@@ -641,6 +641,7 @@ public final class WriteAheadLog implements AutoCloseable {
             appender.publish();
             forcer.force(false);
             sealShortened(0);
+            health.check(lastIndex() <= index(positions.durable()), "a clean close would record entries as durable before their fsync");
             metadata.closed(lastIndex());
         }
     }
