@@ -81,9 +81,12 @@ public final class ClusterConfiguration {
 
     @Override
     public boolean equals(final Object other) {
-        return other instanceof ClusterConfiguration that && clusterId == that.clusterId && membership.equals(that.membership) &&
+        return other instanceof ClusterConfiguration that &&
+            clusterId == that.clusterId &&
+            membership.equals(that.membership) &&
             Arrays.equals(endpoints, that.endpoints) &&
-            featureLevel == that.featureLevel && historyId() == that.historyId();
+            featureLevel == that.featureLevel &&
+            historyId() == that.historyId();
     }
 
     @Override

@@ -107,8 +107,13 @@ final class Elections {
      * Returns true if this member may campaign. It must know the latest configuration, or the votes of removed members could elect a second leader.
      */
     boolean mayStand() {
-        return !state.promisePending && !state.isLeader() && (state.knowsItsPromises() || isDrafted) && state.isElectable() &&
-            state.log.isConfigurationKnown() && !state.isRetiring();
+        if (state.promisePending || state.isLeader()) {
+            return false;
+        }
+        if (!state.knowsItsPromises() && !isDrafted) {
+            return false;
+        }
+        return state.isElectable() && state.log.isConfigurationKnown() && !state.isRetiring();
     }
 
     void onLeaderHeard() {
@@ -123,8 +128,10 @@ final class Elections {
      * then ignored (§4.2.3).
      */
     private boolean isLeaderHeard() {
-        return state.isLeader() ||
-            state.leaderId != RaftState.NONE && state.nowNs - leaderHeardNs < state.settings.electionTimeoutMinNs();
+        if (state.isLeader()) {
+            return true;
+        }
+        return state.leaderId != RaftState.NONE && state.nowNs - leaderHeardNs < state.settings.electionTimeoutMinNs();
     }
 
     private boolean isAlone() {
@@ -267,8 +274,11 @@ final class Elections {
      * received the configuration yet can still vote if the candidate's configuration lists its incarnation.
      */
     private boolean isCountedOnBy(final Message message) {
-        return state.knowsItsPromises() ||
-            !state.endLost && state.settings.incarnation() != 0 && state.settings.incarnation() == message.voterIncarnation;
+        if (state.knowsItsPromises()) {
+            return true;
+        }
+        final boolean isListedByCandidate = state.settings.incarnation() != 0 && state.settings.incarnation() == message.voterIncarnation;
+        return !state.endLost && isListedByCandidate;
     }
 
     void onPreVote(final Message message) {
@@ -298,7 +308,8 @@ final class Elections {
 
     /** Answers a RequestVote for the current term or an older one. */
     void onVote(final Message message) {
-        final boolean grants = message.term == state.term && isCountedOnBy(message) &&
+        final boolean isVoterInTerm = message.term == state.term && isCountedOnBy(message);
+        final boolean grants = isVoterInTerm &&
             (state.vote == RaftState.NONE || state.vote == message.from) &&
             state.isUpToDate(message.logIndex, message.logTerm);
         if (grants && state.vote == RaftState.NONE) {

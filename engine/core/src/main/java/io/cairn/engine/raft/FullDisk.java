@@ -59,7 +59,10 @@ final class FullDisk {
         restUntilNs = state.nowNs + (REST * state.settings.electionTimeoutMaxNs() << doublings);
         doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
         final int successor = leader.successor();
-        return successor != RaftState.NONE && leader.transfer(successor) == Proposal.ACCEPTED || leadNoMore();
+        if (successor != RaftState.NONE && leader.transfer(successor) == Proposal.ACCEPTED) {
+            return true;
+        }
+        return leadNoMore();
     }
 
     /** Resets the backoff after a successful append. */

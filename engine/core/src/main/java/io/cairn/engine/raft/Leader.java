@@ -272,11 +272,13 @@ final class Leader {
      */
     long fillAppend(final int id, final Message out) {
         final boolean repairs = noOpDue && !state.isIntact();
-        if (state.promisePending || noOpDue && !repairs && !isTermCommitted() || !state.membership.isMember(id) || id == state.selfId) {
+        final boolean isWaitingForNoOp = noOpDue && !repairs && !isTermCommitted();
+        final boolean isPeer = state.membership.isMember(id) && id != state.selfId;
+        if (state.promisePending || isWaitingForNoOp || !isPeer) {
             return -1;
         }
         final PeerProgress peer = peers[id];
-        final boolean blind = repairs || peer.next > 1 && state.log.fault(peer.next - 1) != RaftLog.INTACT;
+        final boolean blind = repairs || isPreviousDamaged(peer);
         if (!blind && peer.state != PeerProgress.SNAPSHOT && previousTerm(peer) == RaftLog.UNKNOWN) {
             peer.needSnapshot();
         }
@@ -339,6 +341,11 @@ final class Leader {
     /** Lowers the leader's own match index after damage was found in its log. Only the intact prefix counts towards commit. */
     void onHeldLess() {
         match[state.selfId] = state.heldIndex;
+    }
+
+    /** Returns true if the entry before the peer's next one is damaged, so that no consistency check can name it. */
+    private boolean isPreviousDamaged(final PeerProgress peer) {
+        return peer.next > 1 && state.log.fault(peer.next - 1) != RaftLog.INTACT;
     }
 
     private long previousTerm(final PeerProgress peer) {

@@ -139,10 +139,11 @@ public final class LogEvents {
      */
     public void onSnapshotInstalled(final long snapshotIndex, final long lastIndex, final long lastTerm, final int logGeneration) {
         RaftState.check(lastIndex >= snapshotIndex, "the log ends before the snapshot that was installed");
-        RaftState.check(
-            snapshotIndex >= state.commitIndex || repair.index() > 0 && repair.index() <= snapshotIndex,
-            "a snapshot behind what is committed was installed");
-        if (state.isLeader() && leader.isNoOpDue() || state.role == Role.CANDIDATE && lastIndex < state.lastIndex) {
+        final boolean coversDamage = repair.index() > 0 && repair.index() <= snapshotIndex;
+        RaftState.check(snapshotIndex >= state.commitIndex || coversDamage, "a snapshot behind what is committed was installed");
+        final boolean isRepairingLeader = state.isLeader() && leader.isNoOpDue();
+        final boolean isCandidateWithShorterLog = state.role == Role.CANDIDATE && lastIndex < state.lastIndex;
+        if (isRepairingLeader || isCandidateWithShorterLog) {
             // A repairing leader steps down because its damaged entries may have been discarded with the old log. A candidate steps down because it
             // requested votes for a longer log than it has now.
             roles.stepDown();

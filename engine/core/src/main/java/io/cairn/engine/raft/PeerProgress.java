@@ -181,7 +181,9 @@ public final class PeerProgress {
             head = head + 1 & sentIndex.length - 1;
             count--;
         }
-        if (state == PROBE && match >= next - 1 || state == SNAPSHOT && snapshotIndex != 0 && match >= snapshotIndex) {
+        final boolean isProbeAnswered = state == PROBE && match >= next - 1;
+        final boolean isSnapshotInstalled = state == SNAPSHOT && snapshotIndex != 0 && match >= snapshotIndex;
+        if (isProbeAnswered || isSnapshotInstalled) {
             replicate();
         }
         next = Math.max(next, match + 1);
@@ -192,7 +194,11 @@ public final class PeerProgress {
      * VERIFY instead.
      */
     boolean isFresh(final long refusedIndex) {
-        return refusedIndex > match && (state == REPLICATE || state == PROBE && refusedIndex == next - 1);
+        if (refusedIndex <= match) {
+            return false;
+        }
+        final boolean isOfCurrentProbe = state == PROBE && refusedIndex == next - 1;
+        return state == REPLICATE || isOfCurrentProbe;
     }
 
     /**

@@ -298,7 +298,8 @@ public final class RaftCore {
      * @return a positive ticket, or {@link #NONE} if no leader is known or able to confirm reads yet.
      */
     public long beginRead() {
-        if (state.leaderId == NONE || state.promisePending || state.isLeader() && !leader.isTermCommitted()) {
+        final boolean isWaitingForFirstCommit = state.isLeader() && !leader.isTermCommitted();
+        if (state.leaderId == NONE || state.promisePending || isWaitingForFirstCommit) {
             return NONE;
         }
         final long ticket = reads.take();

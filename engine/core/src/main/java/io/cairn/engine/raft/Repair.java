@@ -102,7 +102,8 @@ public final class Repair {
         if (first != index || answersTerm != state.term) {
             begin(first);
         }
-        if (source != NONE || asked != NONE && state.nowNs - askedAtNs < state.settings.heartbeatNs()) {
+        final boolean isAwaitingResponse = asked != NONE && state.nowNs - askedAtNs < state.settings.heartbeatNs();
+        if (source != NONE || isAwaitingResponse) {
             return;
         }
         ask();
@@ -238,7 +239,8 @@ public final class Repair {
         if (term == 0 && anchor == wanted && ownChain != RaftLog.UNKNOWN && ownChain != chain) {
             return Fetched.DO_NOT_HAVE;
         }
-        out.isVerified = term > 0 || ownChain == chain && ownChain != RaftLog.UNKNOWN || wanted <= state.commitIndex;
+        final boolean isSameChain = ownChain == chain && ownChain != RaftLog.UNKNOWN;
+        out.isVerified = term > 0 || isSameChain || wanted <= state.commitIndex;
         return out.isVerified ? Fetched.PRESENT : Fetched.UNSURE;
     }
 
