@@ -235,8 +235,11 @@ final class LogAppender {
      * format version lacks end marks, which costs a second write per commit, and a new segment is ready.
      */
     private boolean endsEarly(final int type, final long term) {
-        return logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term) ||
-            lacksEndMarks && offset > SegmentDescriptor.RECORDS_OFFSET && allocator.readyCount() > 0;
+        final boolean isFooterFull = logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term);
+        if (isFooterFull) {
+            return true;
+        }
+        return lacksEndMarks && offset > SegmentDescriptor.RECORDS_OFFSET && allocator.readyCount() > 0;
     }
 
     private long makeRoom(final int type, final long term, final int alignedLength) {

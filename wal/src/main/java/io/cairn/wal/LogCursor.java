@@ -180,11 +180,13 @@ public final class LogCursor implements AutoCloseable {
     /** Returns true if a readable record with the given index starts at {@code nextOffset}. */
     private boolean isRecord(final long index) {
         final long at = address + nextOffset;
-        return isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) &&
+        final boolean isRecordReadable = isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) &&
             RecordDescriptor.isLengthPossible(UnsafeApi.getInt(at), limit - nextOffset) &&
-            isReadable(nextOffset, UnsafeApi.getInt(at)) &&
-            UnsafeApi.getLong(at + RecordDescriptor.INDEX_OFFSET) == index &&
-            (!cold || isHeaderGood(at));
+            isReadable(nextOffset, UnsafeApi.getInt(at));
+        if (!isRecordReadable || UnsafeApi.getLong(at + RecordDescriptor.INDEX_OFFSET) != index) {
+            return false;
+        }
+        return !cold || isHeaderGood(at);
     }
 
     /** Returns true if a range of the mapping is safe to access. The range must not start before the point where the cursor entered the segment. */
@@ -311,8 +313,10 @@ public final class LogCursor implements AutoCloseable {
 
     private boolean isHeaderGood(final long at) {
         final int crcState = segment.crcState();
-        if (!RecordDescriptor.isHeaderValid(at, crcState) ||
-            isChainKnown && UnsafeApi.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET) != prevChain) {
+        if (!RecordDescriptor.isHeaderValid(at, crcState)) {
+            return false;
+        }
+        if (isChainKnown && UnsafeApi.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET) != prevChain) {
             return false;
         }
         prevChain = RecordDescriptor.chainAt(at, crcState);

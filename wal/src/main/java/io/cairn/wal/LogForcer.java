@@ -133,7 +133,7 @@ final class LogForcer {
             return 0;
         }
         try {
-            while (index < target || includesEmpty && segment.next() != null && segment.lastIndex() <= target) {
+            while (index < target || includesEmpty && hasSegmentEndedBy(target)) {
                 // Read the link before the last index. A roll can interleave like this: (1) the Sequencer sets the segment's last index; (2) this
                 // thread sees that index, and that it is published; (3) the Sequencer links the next segment. Sealing and advancing between (2) and
                 // (3) would advance to a null segment.
@@ -192,6 +192,10 @@ final class LogForcer {
             throw failure;
         }
         return (int)Math.min(Integer.MAX_VALUE, index - before);
+    }
+
+    private boolean hasSegmentEndedBy(final long target) {
+        return segment.next() != null && segment.lastIndex() <= target;
     }
 
     /** Publishes {@link #index} as the durable index, after which entries up to it may be acknowledged. */

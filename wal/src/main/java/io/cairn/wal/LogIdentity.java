@@ -93,9 +93,11 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
                 throw new WalException(WalException.Kind.CORRUPT, path + ": " + bytes.problem(0, FILE_LENGTH), "restore the file from a copy");
             }
         }
-        if (length < FILE_LENGTH || page.getLong(0) != MAGIC && !SegmentDescriptor.isSectorValid(page.addressOffset())) {
+        final boolean isUnrecognised = page.getLong(0) != MAGIC && !SegmentDescriptor.isSectorValid(page.addressOffset());
+        if (length < FILE_LENGTH || isUnrecognised) {
+            final boolean isTruncated = length < FILE_LENGTH && length > 0;
             throw new WalException(
-                length < FILE_LENGTH && length > 0 || page.getLong(0) == MAGIC ? WalException.Kind.CORRUPT : WalException.Kind.FOREIGN,
+                isTruncated || page.getLong(0) == MAGIC ? WalException.Kind.CORRUPT : WalException.Kind.FOREIGN,
                 path + ": is not the identity of a Cairn log (" + length +
                     " bytes, unknown first bytes)",
                 "choose an empty directory, or restore the file from a copy");

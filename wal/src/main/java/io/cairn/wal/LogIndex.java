@@ -53,8 +53,10 @@ final class LogIndex {
 
     /** Returns false if this record would exceed the footer's capacity for term starts or configuration entries. */
     boolean hasRoom(final int type, final long term) {
-        return (term == lastTerm || termCount < SegmentDescriptor.TERMS_MAX) &&
-            (type != RecordDescriptor.CONFIGURATION || configurationCount < SegmentDescriptor.CONFIGURATIONS_MAX);
+        if (term != lastTerm && termCount >= SegmentDescriptor.TERMS_MAX) {
+            return false;
+        }
+        return type != RecordDescriptor.CONFIGURATION || configurationCount < SegmentDescriptor.CONFIGURATIONS_MAX;
     }
 
     /** Returns true if the footer has no room for another term although the segment holds few records, as after many restarts. */

@@ -61,10 +61,14 @@ final class LogMetadata {
 
     /** Rejects invalid fields even if the checksum matches. */
     private static void check(final UnsafeBuffer record, final StableFile file) {
-        boolean isPossible = isIndex(record.getLong(FIRST_INDEX_OFFSET), 1) && isIndex(record.getLong(FLOOR_OFFSET), 0) &&
-            isIndex(record.getLong(CUT_INDEX_OFFSET), NONE) && isIndex(record.getLong(RESET_INDEX_OFFSET), NONE) &&
-            isIndex(record.getLong(ACTIVE_BASE_OFFSET), NONE) && isIndex(record.getLong(ACTIVE_SEGMENT_ID_OFFSET), 0) &&
-            isIndex(record.getLong(SEGMENT_ID_LIMIT_OFFSET), 1) && isIndex(record.getLong(GENERATION_OFFSET), 0);
+        boolean isPossible = isIndex(record.getLong(FIRST_INDEX_OFFSET), 1) &&
+            isIndex(record.getLong(FLOOR_OFFSET), 0) &&
+            isIndex(record.getLong(CUT_INDEX_OFFSET), NONE) &&
+            isIndex(record.getLong(RESET_INDEX_OFFSET), NONE) &&
+            isIndex(record.getLong(ACTIVE_BASE_OFFSET), NONE) &&
+            isIndex(record.getLong(ACTIVE_SEGMENT_ID_OFFSET), 0) &&
+            isIndex(record.getLong(SEGMENT_ID_LIMIT_OFFSET), 1) &&
+            isIndex(record.getLong(GENERATION_OFFSET), 0);
         for (int i = 0; i < UNDECIDED_MAX; i++) {
             isPossible &= isIndex(record.getLong(undecidedAt(i)), 0) && isIndex(record.getLong(undecidedAt(i) + 8), 0);
         }

@@ -178,9 +178,7 @@ public final class LogRepair {
         }
         record.boundsCheck(offset, length);
         final long from = record.addressOffset() + offset;
-        if (record.byteArray() != null || length < RecordDescriptor.HEADER_LENGTH || UnsafeApi.getInt(from) > length ||
-            UnsafeApi.getInt(from) < RecordDescriptor.HEADER_LENGTH ||
-            UnsafeApi.getLong(from + RecordDescriptor.INDEX_OFFSET) != index || !RecordDescriptor.isPayloadValid(from)) {
+        if (record.byteArray() != null || !isIntactRecord(from, length, index)) {
             return DAMAGED;
         }
         final int recordLength = UnsafeApi.getInt(from);
@@ -188,9 +186,10 @@ public final class LogRepair {
         final long term = UnsafeApi.getLong(from + RecordDescriptor.TERM_OFFSET);
         final int prevChain = UnsafeApi.getInt(from + RecordDescriptor.PREV_CHAIN_OFFSET);
         final long chain = RecordDescriptor.chain(prevChain, from) & 0xFFFF_FFFFL;
-        if (range.prevChain() != FaultyRange.UNKNOWN && prevChain != (int)range.prevChain() || term < range.prevTerm() ||
-            index == range.last() && range.lastChain() != FaultyRange.UNKNOWN && chain != range.lastChain() ||
-            range.term() != FaultyRange.UNKNOWN && term != range.term()) {
+        final boolean breaksChainBefore = range.prevChain() != FaultyRange.UNKNOWN && prevChain != (int)range.prevChain();
+        final boolean breaksChainAfter = index == range.last() && range.lastChain() != FaultyRange.UNKNOWN && chain != range.lastChain();
+        final boolean hasOtherTerm = range.term() != FaultyRange.UNKNOWN && term != range.term();
+        if (breaksChainBefore || breaksChainAfter || term < range.prevTerm() || hasOtherTerm) {
             return MISMATCH;
         }
         try {
@@ -201,6 +200,18 @@ public final class LogRepair {
                 WalException.Kind.IO,
                 failure.getMessage() + "; entry " + index + " could not be repaired and the log is closed for writing: open it again", failure);
         }
+    }
+
+    /** Returns true if the {@code length} bytes at an address start with an entire record that has the given index and an intact payload. */
+    private static boolean isIntactRecord(final long address, final int length, final long index) {
+        if (length < RecordDescriptor.HEADER_LENGTH) {
+            return false;
+        }
+        final int recordLength = UnsafeApi.getInt(address);
+        if (recordLength > length || recordLength < RecordDescriptor.HEADER_LENGTH) {
+            return false;
+        }
+        return UnsafeApi.getLong(address + RecordDescriptor.INDEX_OFFSET) == index && RecordDescriptor.isPayloadValid(address);
     }
 
     private int put(

@@ -130,7 +130,9 @@ final class LogTruncation {
     /** Scans the segment up to the last entry that stays, which must be intact. Earlier damage is tolerated only in a cluster member's log. */
     private SegmentScan scanUpTo(final Segment cut, final long last) {
         final SegmentScan scan = SegmentScan.of(cut, metadata.generation(), last);
-        if (scan.end().index() != last || faulty.find(last) != null || !scan.ranges().isEmpty() && context.singleMember()) {
+        final boolean isLastDamaged = scan.end().index() != last || faulty.find(last) != null;
+        final boolean hasUnrepairableDamage = !scan.ranges().isEmpty() && context.singleMember();
+        if (isLastDamaged || hasUnrepairableDamage) {
             throw new WalException(
                 WalException.Kind.CORRUPT,
                 damageBelowCut(cut, scan) + "; nothing was removed",
@@ -161,10 +163,12 @@ final class LogTruncation {
         for (Segment segment = first; segment.next() != null && segment.next().baseIndex() <= bound; segment = segment.next()) {
             held += segment.length();
         }
-        for (Segment next = newFirst.next();
-            next != null && next.baseIndex() <= bound && held - newFirst.length() >= trailingBytes &&
-                isReleasable(newFirst) && next.isActivated() && count < countMax;
-            next = newFirst.next()) {
+        for (Segment next = newFirst.next(); next != null && next.baseIndex() <= bound; next = newFirst.next()) {
+            final boolean leavesTrailingBytes = held - newFirst.length() >= trailingBytes;
+            final boolean mayRemove = leavesTrailingBytes && isReleasable(newFirst) && next.isActivated();
+            if (!mayRemove || count >= countMax) {
+                break;
+            }
             held -= newFirst.length();
             newFirst = next;
             count++;

@@ -256,9 +256,11 @@ final class MemberRecovery {
     private boolean continuesCovered(final Segment segment) {
         final long first = log.bytes.open(segment.file(), segment.length())
             .at(SegmentDescriptor.RECORDS_OFFSET, RecordDescriptor.HEADER_LENGTH);
-        return segment.baseIndex() == context.coveredIndex() + 1 && context.coveredTerm() != FaultyRange.UNKNOWN &&
-            (!RecordDescriptor.isHeaderValid(first, segment.crcState()) ||
-                UnsafeApi.getInt(first + RecordDescriptor.PREV_CHAIN_OFFSET) == (int)context.coveredChain());
+        if (segment.baseIndex() != context.coveredIndex() + 1 || context.coveredTerm() == FaultyRange.UNKNOWN) {
+            return false;
+        }
+        return !RecordDescriptor.isHeaderValid(first, segment.crcState()) ||
+            UnsafeApi.getInt(first + RecordDescriptor.PREV_CHAIN_OFFSET) == (int)context.coveredChain();
     }
 
     /**
@@ -287,7 +289,9 @@ final class MemberRecovery {
         if (beyond != null) {
             log.end = LogEnd.before(beyond);
         }
-        if (lastFound != null && lastFound.segment() == tail && mark == promised && mark >= lastFound.first() && mark < lastFound.last()) {
+        final boolean hasRangeInTail = lastFound != null && lastFound.segment() == tail;
+        final boolean isMarkInsideRange = hasRangeInTail && mark >= lastFound.first() && mark < lastFound.last();
+        if (isMarkInsideRange && mark == promised) {
             found.set(found.size() - 1, clipped(lastFound, mark));
             endsAtMark();
         } else if (log.end.index() < promised && mark == promised && metadata.cutIndex() == LogMetadata.NONE) {
@@ -295,14 +299,28 @@ final class MemberRecovery {
             endsAtMark();
         } else if (log.end.index() < promised) {
             loseEnd(promised, scan.reason());
-        } else if (scan.marks().index() < 0 && !metadata.isClean() &&
-            (isTailBroken || scan.marks().isLost() && (beyond != null || scan.isDirtyAfterEnd()))) {
+        } else if (mayHaveLostMarks(scan, beyond != null)) {
             loseEnd(promised, "header and marks of the last segment are lost");
         }
         if (scan.marks().announcesEndMarks(metadata.floor()) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset())) {
             loseEnd(promised, "a single node wrote this log, and it does not end at an end mark");
         }
+    }
+
+    /**
+     * Returns true if, after an unclean stop, the last segment has no valid mark and damage may have destroyed one. It is then unknown which of its
+     * entries were acknowledged.
+     */
+    private boolean mayHaveLostMarks(final SegmentScan scan, final boolean hasTornRange) {
+        if (scan.marks().index() >= 0 || metadata.isClean()) {
+            return false;
+        }
+        if (isTailBroken) {
+            return true;
+        }
+        final boolean hasBytesAfterEnd = hasTornRange || scan.isDirtyAfterEnd();
+        return scan.marks().isLost() && hasBytesAfterEnd;
     }
 
     private FaultyRange clipped(final FaultyRange range, final long last) {

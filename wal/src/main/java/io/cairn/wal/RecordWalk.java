@@ -157,9 +157,9 @@ final class RecordWalk {
         for (; at + RecordDescriptor.HEADER_LENGTH <= limit; at = nextNonZeroWord(at + RecordDescriptor.ALIGNMENT)) {
             final long header = bytes.at(at, RecordDescriptor.HEADER_LENGTH);
             final long found = UnsafeApi.getLong(header + RecordDescriptor.INDEX_OFFSET);
-            if (found > index + 1 &&
-                found <= lastIndexMax &&
-                found - index - 1 <= (at - offset) / RecordDescriptor.HEADER_LENGTH &&
+            final boolean isIndexPossible =
+                found > index + 1 && found <= lastIndexMax && found - index - 1 <= (at - offset) / RecordDescriptor.HEADER_LENGTH;
+            if (isIndexPossible &&
                 RecordDescriptor.isLengthPossible(UnsafeApi.getInt(header), limit - at) &&
                 RecordDescriptor.isHeaderValid(header, crcState) &&
                 UnsafeApi.getLong(header + RecordDescriptor.TERM_OFFSET) >= term) {

@@ -532,10 +532,16 @@ final class Segment {
         return start;
     }
 
+    private boolean isHeaderReadable(final int offset, final FileBytes bytes) {
+        if (offset > limit - RecordDescriptor.HEADER_LENGTH || isUnreadable(offset)) {
+            return false;
+        }
+        return bytes == null || bytes.isReadable(offset, RecordDescriptor.HEADER_LENGTH);
+    }
+
     private int walk(final int from, final long wanted, final FileBytes bytes) {
         int offset = from;
-        while (offset <= limit - RecordDescriptor.HEADER_LENGTH && !isUnreadable(offset) &&
-            (bytes == null || bytes.isReadable(offset, RecordDescriptor.HEADER_LENGTH))) {
+        while (isHeaderReadable(offset, bytes)) {
             final int recordLength = UnsafeApi.getInt(address + offset);
             if (!RecordDescriptor.isLengthPossible(recordLength, limit - offset)) {
                 return -1;

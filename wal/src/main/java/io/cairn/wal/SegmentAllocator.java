@@ -165,9 +165,8 @@ public final class SegmentAllocator implements Agent {
         work += freeDeleted();
         oversizedTail = findOversizedTail();
         waitingCycles = isShrinking && !waiting.isEmpty() ? Math.min(FULL_CYCLES, waitingCycles + 1) : 0;
-        isTrimmed = isGivingBack() && oversizedTail == null && !appender.isSealDue() && retired.isEmpty() && pool.isEmpty() &&
-            !sizing.isOversized(readyLengthMax) && !removal.isFreeing() && !isWaitingForReaders();
-        final boolean isNothingLeft = diskFull && ready.isEmpty() && (pool.isEmpty() || lacksDescriptors) && retired.isEmpty();
+        isTrimmed = isGivingBack() && hasFreedAll();
+        final boolean isNothingLeft = diskFull && ready.isEmpty() && !mayRecycle() && retired.isEmpty();
         pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
         isOutOfDescriptors = lacksDescriptors;
         exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
@@ -193,6 +192,19 @@ public final class SegmentAllocator implements Agent {
         return isTrimming || isShrinking;
     }
 
+    /** Returns true if no segment is oversized, and no file is left to delete or being deleted. */
+    private boolean hasFreedAll() {
+        final boolean isEarlyRollPending = oversizedTail != null || appender.isSealDue();
+        if (isEarlyRollPending || !retired.isEmpty() || !pool.isEmpty()) {
+            return false;
+        }
+        return !sizing.isOversized(readyLengthMax) && !removal.isFreeing() && !isWaitingForReaders();
+    }
+
+    private boolean mayRecycle() {
+        return !pool.isEmpty() && !lacksDescriptors;
+    }
+
     private boolean isWaitingForReaders() {
         return waitingCycles > 0 && waitingCycles < FULL_CYCLES;
     }
@@ -204,8 +216,14 @@ public final class SegmentAllocator implements Agent {
     private Segment findOversizedTail() {
         final Segment tail = appender.touchSegment();
         final Segment next = ready.peek();
-        final boolean isDue = isGivingBack() && sizing.exceedsLoad(tail.length()) && next != null && !sizing.isOversized(next.length()) &&
-            tail.publishedEnd() > SegmentDescriptor.RECORDS_OFFSET && sizing.roomBytes() >= tail.limit() - tail.publishedEnd();
+        if (!isGivingBack() || !sizing.exceedsLoad(tail.length())) {
+            return null;
+        }
+        if (next == null || sizing.isOversized(next.length())) {
+            return null;
+        }
+        final boolean hasRecords = tail.publishedEnd() > SegmentDescriptor.RECORDS_OFFSET;
+        final boolean isDue = hasRecords && sizing.roomBytes() >= tail.limit() - tail.publishedEnd();
         return isDue ? tail : null;
     }
 
@@ -224,13 +242,20 @@ public final class SegmentAllocator implements Agent {
         final long index = appender.publishedIndex();
         final boolean isLoaded = preTouch.isEnabled() && index - parkedAtIndex > 1;
         parkedAtIndex = index;
-        if (isLoaded || diskFull || ready.size() < context.segmentsAhead() || removal.isFreeing() || isShrinking && !isTrimmed) {
+        if (isLoaded || hasPendingWork()) {
             return PARK_BUSY_NS;
         }
         if (!alarm.set(preTouch.isEnabled() ? index + WAKING_ENTRIES : LogPositions.INDEX_MASK)) {
             return PARK_BUSY_NS;
         }
         return waiting.isEmpty() ? PARK_IDLE_NS : PARK_PINNED_NS;
+    }
+
+    private boolean hasPendingWork() {
+        if (diskFull || ready.size() < context.segmentsAhead() || removal.isFreeing()) {
+            return true;
+        }
+        return isShrinking && !isTrimmed;
     }
 
     /**
@@ -310,7 +335,13 @@ public final class SegmentAllocator implements Agent {
      */
     private boolean fitsInPool(final int length) {
         final int count = pool.size() + ready.size();
-        return count < context.recycledMax() && (count < SPARES_ON_ANY_VOLUME || isLargePoolUseful() && sizing.suits(length));
+        if (count >= context.recycledMax()) {
+            return false;
+        }
+        if (count < SPARES_ON_ANY_VOLUME) {
+            return true;
+        }
+        return isLargePoolUseful() && sizing.suits(length);
     }
 
     private boolean isLargePoolUseful() {
@@ -554,7 +585,7 @@ public final class SegmentAllocator implements Agent {
 
     private int prepareOne(final boolean ignoresReservation) {
         final boolean mayCreate = !diskFull || hasRoomAgain();
-        if (!mayCreate && (pool.isEmpty() || lacksDescriptors)) {
+        if (!mayCreate && !mayRecycle()) {
             return 0;
         }
         measure();

@@ -42,10 +42,12 @@ final class SegmentDirectory {
     boolean isOfAnother(final String name) {
         try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
             final long address = headerOf(file);
-            return SegmentDescriptor.isHeaderValid(address) &&
-                (UnsafeApi.getLong(address + SegmentDescriptor.SEGMENT_ID_OFFSET) != SegmentNames.segmentId(name) ||
-                    UnsafeApi.getLong(address + SegmentDescriptor.BASE_INDEX_OFFSET) != SegmentNames.baseIndex(name) ||
-                    UnsafeApi.getLong(address + SegmentDescriptor.CLUSTER_ID_OFFSET) != clusterId);
+            if (!SegmentDescriptor.isHeaderValid(address)) {
+                return false;
+            }
+            return UnsafeApi.getLong(address + SegmentDescriptor.SEGMENT_ID_OFFSET) != SegmentNames.segmentId(name) ||
+                UnsafeApi.getLong(address + SegmentDescriptor.BASE_INDEX_OFFSET) != SegmentNames.baseIndex(name) ||
+                UnsafeApi.getLong(address + SegmentDescriptor.CLUSTER_ID_OFFSET) != clusterId;
         }
     }
 

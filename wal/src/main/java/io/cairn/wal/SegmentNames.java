@@ -39,8 +39,11 @@ final class SegmentNames {
     }
 
     static boolean isSpare(final String name) {
-        return name.startsWith(SPARE_PREFIX) && (name.endsWith(SUFFIX) || name.endsWith(TEMPORARY_SUFFIX)) &&
-            name.length() == SPARE_PREFIX.length() + DIGITS + SUFFIX.length() && isNumber(name, SPARE_PREFIX.length());
+        final boolean hasSuffix = name.endsWith(SUFFIX) || name.endsWith(TEMPORARY_SUFFIX);
+        return name.startsWith(SPARE_PREFIX) &&
+            hasSuffix &&
+            name.length() == SPARE_PREFIX.length() + DIGITS + SUFFIX.length() &&
+            isNumber(name, SPARE_PREFIX.length());
     }
 
     static boolean isTemporary(final String name) {

@@ -141,7 +141,11 @@ final class SegmentSizing {
             return false;
         }
         final boolean isLoaded = peakBytes >= (recyclesOnlyWhenFast ? lengthMax : lengthMin) / 2.0;
-        return isFixed() || roomBytes() < (long)ROOM_SHARE * lengthMin || isLoaded && length >= nextLength();
+        final boolean isSpaceShort = roomBytes() < (long)ROOM_SHARE * lengthMin;
+        if (isFixed() || isSpaceShort) {
+            return true;
+        }
+        return isLoaded && length >= nextLength();
     }
 
     private boolean isFixed() {

@@ -62,7 +62,8 @@ public final class StableStore {
      *     {@link WalException.Kind#IO} if the write or fsync fails. The node must then not act on the new term or vote.
      */
     public void store(final long newTerm, final int newVote) {
-        if (newTerm < term || newTerm == term && vote != NO_VOTE && newVote != vote) {
+        final boolean changesVote = newTerm == term && vote != NO_VOTE && newVote != vote;
+        if (newTerm < term || changesVote) {
             throw new WalException(
                 WalException.Kind.USAGE,
                 "the hard state (term " + term + ", vote " + vote + ") cannot go back to (term " + newTerm + ", vote " + newVote + ")");

@@ -203,8 +203,11 @@ final class WalRecovery {
     }
 
     private boolean continuesLog(final Segment segment) {
-        return segment.baseIndex() == log.end.index() + 1 &&
-            (log.chain.isEmpty() || segment.prevChain() == (int)log.end.chain() && segment.prevTerm() == log.end.term());
+        if (segment.baseIndex() != log.end.index() + 1) {
+            return false;
+        }
+        final boolean followsLastEntry = segment.prevChain() == (int)log.end.chain() && segment.prevTerm() == log.end.term();
+        return log.chain.isEmpty() || followsLastEntry;
     }
 
     private void forgetUpTo(final long newFirst, final Path path, final long offset, final long index, final String why) {
@@ -296,7 +299,7 @@ final class WalRecovery {
         if (isScanned) {
             tail.markSequence(scan.marks().sequence());
         }
-        evidence.marked(!isScanned ? -1 : scan.marks().isLost() && isDirty || isEndMarkMissing(scan) ? Long.MAX_VALUE : scan.marks().index());
+        evidence.marked(isScanned ? markedIndex(scan) : -1);
         final Verdict verdict = evidence.verdict(missing, evidence.floor());
         final Verdict.Done done = verdict.done(context.singleMember());
         if (verdict == Verdict.COVERED) {
@@ -310,13 +313,20 @@ final class WalRecovery {
             report.torn(missing);
             report.finding(new WalFinding(tail.path(), end, missing, "torn by a crash and never fsynced: " + scan.intactReason() + "; zeroed"));
         }
-        if (isScanned && (isDirty || isCut || verdict != Verdict.TORN)) {
+        final boolean needsZeroing = isDirty || isCut || verdict != Verdict.TORN;
+        if (isScanned && needsZeroing) {
             tail.zero(storageIo, scan.unusedFrom(), tail.length());
             tail.zero(storageIo, SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
             tail.markDirty(tail.length());
             tail.file().force();
         }
         return null;
+    }
+
+    /** Returns the highest index for which an fsync may have started, or {@code Long.MAX_VALUE} if the evidence that would bound it is lost. */
+    private long markedIndex(final SegmentScan scan) {
+        final boolean mayHaveLostMarks = scan.marks().isLost() && scan.isDirtyAfterIntactEnd();
+        return mayHaveLostMarks || isEndMarkMissing(scan) ? Long.MAX_VALUE : scan.marks().index();
     }
 
     private boolean isEndMarkMissing(final SegmentScan scan) {

@@ -56,8 +56,11 @@ public final class WalRehearsal {
 
     private static boolean isLeftByACrash(final WalFinding finding, final RecoveryReport opening) {
         final String name = finding.file().getFileName().toString();
-        return SegmentNames.isSpare(name) ||
-            opening.isUnclean() && !name.equals(LogIdentity.FILE_NAME) && !name.equals(StableFile.FILE_NAME);
+        if (SegmentNames.isSpare(name)) {
+            return true;
+        }
+        final boolean isUpdatedAtomically = name.equals(LogIdentity.FILE_NAME) || name.equals(StableFile.FILE_NAME);
+        return opening.isUnclean() && !isUpdatedAtomically;
     }
 
     private static WalVerification sort(final WalVerification before, final RecoveryReport opening, final WalVerification after) {

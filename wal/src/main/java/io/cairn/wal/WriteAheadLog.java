@@ -171,7 +171,8 @@ public final class WriteAheadLog implements AutoCloseable {
     private void forceRecovered(final RecoveredLog found, final Segment tail, final int end, final long generation) {
         final long last = found.end.index();
         final Segment unsealed = found.firstUnsealed();
-        if (unsealed == null || unsealed == tail && tail.isActivated() && last <= found.evidence.floor()) {
+        final boolean isOnlyDurableTailUnsealed = unsealed == tail && tail.isActivated() && last <= found.evidence.floor();
+        if (unsealed == null || isOnlyDurableTailUnsealed) {
             forcer.standAt(tail, end, last, found.end.term(), (int)found.end.chain(), generation);
             return;
         }

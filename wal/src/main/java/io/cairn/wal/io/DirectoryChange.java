@@ -52,9 +52,11 @@ final class DirectoryChange {
 
     /** Returns true if this change cannot reach the disk before the earlier one. File systems keep changes to the same name or file in order. */
     boolean dependsOn(final DirectoryChange earlier) {
+        final boolean replacesEarlierFile = replaced != null && replaced == earlier.inode;
+        final boolean changesReplacedFile = earlier.replaced != null && inode == earlier.replaced;
         return inode == earlier.inode ||
-            replaced != null && replaced == earlier.inode ||
-            earlier.replaced != null && inode == earlier.replaced ||
+            replacesEarlierFile ||
+            changesReplacedFile ||
             touches(earlier.fromDirectory, earlier.fromName) ||
             touches(earlier.toDirectory, earlier.toName) ||
             concerns(earlier.inode);
@@ -82,7 +84,11 @@ final class DirectoryChange {
     }
 
     private boolean touches(final SimulatedInode directory, final String name) {
-        return directory != null &&
-            (directory == fromDirectory && Objects.equals(name, fromName) || directory == toDirectory && Objects.equals(name, toName));
+        if (directory == null) {
+            return false;
+        }
+        final boolean isSource = directory == fromDirectory && Objects.equals(name, fromName);
+        final boolean isTarget = directory == toDirectory && Objects.equals(name, toName);
+        return isSource || isTarget;
     }
 }

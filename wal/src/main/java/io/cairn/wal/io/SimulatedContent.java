@@ -133,8 +133,9 @@ final class SimulatedContent {
     boolean isReplacing(final long position, final int length) {
         final long from = pagesUp(position) / PAGE;
         final long until = (position + length) / PAGE;
-        final boolean isPartUnreadable = position % PAGE != 0 && unreadable.get((int)(position / PAGE)) ||
-            (position + length) % PAGE != 0 && unreadable.get((int)until);
+        final boolean startsInUnreadablePage = position % PAGE != 0 && unreadable.get((int)(position / PAGE));
+        final boolean endsInUnreadablePage = (position + length) % PAGE != 0 && unreadable.get((int)until);
+        final boolean isPartUnreadable = startsInUnreadablePage || endsInUnreadablePage;
         if (!isPartUnreadable && from < until) {
             unreadable.clear((int)from, (int)until);
         }

@@ -478,7 +478,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     /** Returns true if {@code bytes} more bytes fit. Counting the used bytes walks the entire tree, so it is skipped on a disk too large to fill. */
     boolean hasRoom(final Path path, final long bytes) {
-        return bytes <= 0 || mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES || bytes <= freeBytes(path);
+        final boolean isTooLargeToFill = mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES;
+        return bytes <= 0 || isTooLargeToFill || bytes <= freeBytes(path);
     }
 
     private long freeBytes(final Path path) {

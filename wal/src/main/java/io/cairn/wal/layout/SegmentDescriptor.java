@@ -246,8 +246,9 @@ public final class SegmentDescriptor {
      */
     public static boolean isMarkValid(final long address, final long segmentId, final int limit) {
         final int end = UnsafeApi.getInt(address + MARK_END_OFFSET);
-        return UnsafeApi.getLong(address) == MARK_MAGIC && UnsafeApi.getLong(address + MARK_SEGMENT_ID_OFFSET) == segmentId &&
-            isSectorValid(address) && end >= RECORDS_OFFSET && end <= limit && end % RecordDescriptor.ALIGNMENT == 0;
+        final boolean isOfSegment = UnsafeApi.getLong(address) == MARK_MAGIC && UnsafeApi.getLong(address + MARK_SEGMENT_ID_OFFSET) == segmentId;
+        final boolean isEndPossible = end >= RECORDS_OFFSET && end <= limit && end % RecordDescriptor.ALIGNMENT == 0;
+        return isOfSegment && isSectorValid(address) && isEndPossible;
     }
 
     /** Computes the CRC32C of all bytes of a footer except the CRC field itself. */
@@ -282,8 +283,12 @@ public final class SegmentDescriptor {
         final int terms = UnsafeApi.getInt(footer + FOOTER_TERM_COUNT_OFFSET);
         final int configurations = UnsafeApi.getInt(footer + FOOTER_CONFIGURATION_COUNT_OFFSET);
         final int room = footerLength - FOOTER_FIXED_LENGTH;
-        if (recordsEnd < RECORDS_OFFSET || recordsEnd > limit || sparse < 0 || sparse > room / 8 || terms < 0 || terms > TERMS_MAX ||
-            configurations < 0 || configurations > CONFIGURATIONS_MAX || 8 * sparse + 16 * (terms + configurations) > room) {
+        if (recordsEnd < RECORDS_OFFSET || recordsEnd > limit) {
+            return false;
+        }
+        final boolean hasNegativeCount = sparse < 0 || terms < 0 || configurations < 0;
+        final boolean hasExcessiveCount = sparse > room / 8 || terms > TERMS_MAX || configurations > CONFIGURATIONS_MAX;
+        if (hasNegativeCount || hasExcessiveCount || 8 * sparse + 16 * (terms + configurations) > room) {
             return false;
         }
         final long entries = footer + FOOTER_FIXED_LENGTH;

@@ -53,7 +53,11 @@ final class HolderRecord {
             if (!line.group(4).equals(bootId()) || !line.group(5).equals(key(file)) || !line.group(2).equals(startTicks(pid))) {
                 return false;
             }
-            return fd.startsWith("-") || !(pid.equals(ownPid()) && fd.equals(Integer.toString(ownFd))) && hasOpen(pid, fd, line.group(5));
+            if (fd.startsWith("-")) {
+                return true;
+            }
+            final boolean isOwnDescriptor = pid.equals(ownPid()) && fd.equals(Integer.toString(ownFd));
+            return !isOwnDescriptor && hasOpen(pid, fd, line.group(5));
         } catch (final IOException gone) {
             return false;
         }
