@@ -58,16 +58,6 @@ public final class RaftSettings {
     }
 
     /**
-     * Has no effect. A quorum confirms every read, because a lease would rely on a clock that stops while its machine is paused.
-     *
-     * @deprecated lease reads are not supported.
-     */
-    @Deprecated
-    public RaftSettings leaseReads(final boolean enabled, final int driftPercent) {
-        return this;
-    }
-
-    /**
      * Enables PreVote (§9.6), which is on by default and should be set alike on all members. A member answers PreVote requests regardless of its own
      * setting.
      *
