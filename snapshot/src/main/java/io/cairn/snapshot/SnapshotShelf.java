@@ -149,8 +149,8 @@ final class SnapshotShelf {
     }
 
     /**
-     * Quarantines the rejected snapshots only if another snapshot remains that the log is certain to continue, or if all of them came from a peer.
-     * The node's last chain keeps its names.
+     * Quarantines the rejected snapshots by renaming them, unless the node may have no other way to restore its state. Renaming is safe if the log
+     * still holds all entries after the newest remaining snapshot, or if all rejected snapshots came from a peer, which can send them again.
      */
     void renameUnlessLast() {
         if (newest != null && newestIndex >= releasedIndex || received.containsAll(rejected)) {

@@ -488,7 +488,10 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Redirects pages to a compacted chain that holds the same state as the chain attached last. Runs on the store's thread. */
+    /**
+     * Points the pages that are in published snapshot files at their copies in {@code chain}, and closes the files that are no longer needed. The
+     * chain must be a compacted copy of the snapshot that this arena last published or was restored from. Runs on the store's thread.
+     */
     public void onMoved(final SnapshotChain chain) {
         locations.attach(chain, true, pageId -> {
         });

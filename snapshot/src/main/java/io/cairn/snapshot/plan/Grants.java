@@ -16,12 +16,12 @@ final class Grants {
         return marginBytes / MARGINS_PER_CUSHION;
     }
 
-    /** With a mandatory fallback, every byte that is written must be copied once more before anything is freed. */
+    /** Returns the bytes of free space that each written byte needs. With a mandatory fallback, it is copied once more before anything is freed. */
     static int weight(final PlanLimits limits) {
         return Headroom.mustKeepFallback(limits) ? 2 : 1;
     }
 
-    /** Returns the spare space that the waiting command requires, or 0. Growth must leave the margin. */
+    /** Returns the spare space that the waiting command needs, or 0 if none waits. A command that adds data must also leave the margin free. */
     static long commandBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
         final long keptBytes = now.isCommandGrowth ? marginBytes - cushionBytes(marginBytes) : 0;
         return now.commandBytes == 0 ? 0 : weight(limits) * now.commandBytes + keptBytes;
@@ -43,9 +43,12 @@ final class Grants {
     }
 
     /**
-     * Lets deletes and committed entries use the reserves, when nothing is left to reclaim. That happens only if the space was taken from outside, or
-     * a leader with a larger volume has logged too much; and deletes are then the only way out. Waiting is better if an open view or a passing error
-     * is in the way, but only a follower can wait that long.
+     * Lets deletes and committed entries use the reserved space, when the volume is exhausted and nothing is left to reclaim. That happens only if
+     * another program filled the volume, or a leader with a larger volume logged more than fits here. Stalling would not help: only deletes shrink
+     * the state, and committed entries stay in the log until they are applied and included in a snapshot.
+     *
+     * <p>If the cause may be temporary (an open view, or a failed snapshot that would fit), deletes get nothing extra and a follower stops applying.
+     * Any other node keeps applying, because it cannot wait that long.
      */
     static void overdraw(final Measurements now, final long marginBytes, final Plan plan) {
         final boolean mayPass = plan.isHeldByViews || now.isFailing && now.freeBytes >= Headroom.snapshotBytes(now);
@@ -59,10 +62,12 @@ final class Grants {
     }
 
     /**
-     * Returns the space that the log must leave free, given what is needed and granted. Space taken by the log cannot be recovered without a
-     * snapshot, so the reserve also applies while a failed snapshot backs off. The log may use the cleaning reserve only if it is full and nothing is
-     * being reclaimed. It may use the rest only if no snapshot fits, so that deletes can shrink the state. A follower cannot reject writes: it keeps
-     * the margin for the entries that it has yet to apply, and falls behind.
+     * Returns the free space that the log must not use. Normally this is {@code takenBytes}: the space reserved for the next snapshot and its
+     * cleaning, and the space granted to writers. It also holds while a failed snapshot backs off, because only a snapshot frees log space again.
+     *
+     * <p>If the log is full and nothing is being reclaimed, it must leave only the space for the next snapshot. If not even that snapshot fits, it
+     * may use everything, so that deletes can be logged. A follower cannot reject writes, so it falls behind instead: it also leaves half of the
+     * margin for the entries that it has yet to apply.
      */
     static long logReserveBytes(final Measurements now, final long takenBytes, final long marginBytes, final boolean isReclaiming, final Plan plan) {
         final boolean needsDeletesFirst = !now.isFollowing && now.isFailing && now.freeBytes < Headroom.snapshotBytes(now);

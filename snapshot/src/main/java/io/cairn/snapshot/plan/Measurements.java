@@ -68,7 +68,7 @@ public final class Measurements {
     /** An upper bound on the space for changed pages in the next snapshot, not counting one in progress. */
     public long nextDirtyBytes;
 
-    /** The same for the snapshot in progress, from its capture until it has chosen its pages. */
+    /** An upper bound on the space for changed pages in the snapshot in progress. It applies until that snapshot has chosen its pages. */
     public long unchosenBytes;
     /** True if the log has entries that are not applied yet. */
     public boolean hasUnapplied;

@@ -32,7 +32,10 @@ public final class Planner {
     private static final int COPIED_PER_FREED_MAX = 16;
     private static final int IDLE_WASTE_UNITS = 4;
 
-    /** Only a snapshot shows whether deletes have made room on a full volume. It is taken this often, unless they need the space sooner. */
+    /**
+     * The interval between snapshots on a full volume, because the space that deletes free is known only after a snapshot. A waiting command or entry
+     * triggers one sooner.
+     */
     private static final long FULL_INTERVAL_NS = 500_000_000L;
 
     private Planner() {
@@ -76,7 +79,8 @@ public final class Planner {
         plan.headroomBytes = now.isLogFull ? Math.min(0, headroom) : headroom;
         plan.growthRoomBytes = Math.min(headroom, capacityLeft);
 
-        // Only a snapshot shows how much of the capacity the new pages take.
+        // The stored size of new pages is known only after a snapshot. Until then, stop growth once their uncompressed size exceeds the capacity that
+        // is left.
         final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && now.grownBytes <= capacityLeft + margin / 8;
         plan.growthGrantBytes = mayGrow ? plan.growthGrantBytes : 0;
         final boolean neverFits = neverFits(limits, now, potentialBytes, margin, plan);
