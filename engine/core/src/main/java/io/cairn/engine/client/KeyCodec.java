@@ -196,7 +196,7 @@ public final class KeyCodec<K> implements Codec<K> {
         return KeyRange.prefix(plain, Arrays.equals(plain, open) ? KeyRange.Keys.ANY : KeyRange.Keys.PLAIN);
     }
 
-    /** Returns true if a key is a string or an array by itself, which is stored without the escapes of a tuple. */
+    /** Returns true if this codec encodes a single string or byte array. Outside a tuple, such a key is stored without escapes. */
     boolean isPlain() {
         return whole != null;
     }

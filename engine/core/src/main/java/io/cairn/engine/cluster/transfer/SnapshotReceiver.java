@@ -387,7 +387,10 @@ public final class SnapshotReceiver implements AutoCloseable {
         return 1;
     }
 
-    /** Ends the transfer even if the sender stays unreachable, because it may be gone for good. Otherwise it repeats its offer and is answered. */
+    /**
+     * Sends DONE and ends the transfer. If DONE cannot be sent, the transfer still ends after the silence timeout, because the sender may never
+     * return. A sender that does return repeats its offer, and receives DONE then.
+     */
     private int done(final long nowNs) {
         if (!answer(offer, TransferMessage.DONE) && nowNs - heardNs <= settings.silenceNs()) {
             return 0;

@@ -7,9 +7,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * State that a client's thread shares with its embedded driver, about streams that a member has not admitted yet. A member has few slots for
- * unauthenticated streams. When many clients connect at once, each must keep waiting for a slot with a single stream, and must not leave abandoned
- * streams that occupy slots. Thread-safe.
+ * Tracks a client's connection attempts that a member has not admitted yet. An attempt is an Aeron publication that repeats its setup frame, and a
+ * member admits only a few unauthenticated streams at a time.
+ *
+ * <p>The client's embedded driver records here that a member replied "busy", so that the client keeps waiting with the same publication instead of
+ * opening another. The client records the publications that it has given up, so that the driver stops sending their setup frames, which could still
+ * take one of the member's slots. Thread-safe.
  */
 public final class PendingSetups {
     /** How long a "busy" reply stays valid. It spans several setup frames, which a publication repeats every 100 ms. */

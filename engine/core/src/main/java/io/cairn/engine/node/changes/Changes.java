@@ -59,10 +59,13 @@ public interface Changes extends AutoCloseable {
     /** Returns the index of the next entry that a poll will read. */
     long nextIndex();
 
-    /** Returns the session id of the command being delivered, or 0 if it was sent without a session. Call from within the taker. */
+    /**
+     * Returns the id of the client session that sent the current command, or 0 if it was sent without a session. Valid only during {@link
+     * Taker#take}.
+     */
     long sessionId();
 
-    /** Returns the sequence number of the command being delivered within its session, or 0 if it has no session. Call from within the taker. */
+    /** Returns the current command's sequence number in its session, or 0 if it has no session. Valid only during {@link Taker#take}. */
     long serial();
 
     @Override

@@ -117,7 +117,13 @@ public final class LogChanges implements Changes {
         return current == historyId;
     }
 
-    /** Delivers an entry's details and then its command. Returns false if the taker closed the stream in between. */
+    /**
+     * Passes the current entry to the handler: first its {@link io.cairn.fsm.ChangeDetails}, such as the keys that expired, and then its command. The
+     * command is rewritten to state its effect: a range delete covers only the keys that it removed, and a time to live becomes an expiry time.
+     *
+     * @param hasCommand true if the entry is a command that changed the state.
+     * @return false if the command was not delivered, because the handler closed this stream when it received the details.
+     */
     private boolean deliverEffects(final Taker taker, final boolean hasCommand) {
         final Bytes details = outcomes.details();
         if (hasCommand) {

@@ -25,7 +25,7 @@ final class ClusterView {
     private final Set<String> former = new LinkedHashSet<>();
     private volatile List<String> targets;
 
-    /** The beginning of {@link #targets}, without the former members. */
+    /** The configured endpoints and those of the current members: {@link #targets} without the endpoints of former members. */
     private List<String> current;
 
     /** The highest term whose leader has sent its list. Lists from earlier terms are ignored. */

@@ -171,7 +171,10 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         return timeoutNs;
     }
 
-    /** Skips a member of another history. One that a recovery left behind may still be running, and be past the minimum index in its own history. */
+    /**
+     * Skips a member whose history differs from the client's, and gives up if all do. A member that was left out of a cluster recovery may still be
+     * running. Its log can be past the requested index, but holds other entries there.
+     */
     private void onOtherHistory(final long id, final long nowNs) {
         if (id != 0) {
             otherHistoryId = id;

@@ -139,8 +139,8 @@ final class ClientConnection {
     }
 
     /**
-     * Returns true if the connection counts towards the member's limits. One that was refused with a certificate does not, so that its retries cannot
-     * keep out a client with another role or identity.
+     * Returns true if the connection counts towards the member's connection limits. An unauthenticated connection does not. Nor does a TLS connection
+     * that is being closed with an error: otherwise the retries of a refused client could keep out a client with another role or identity.
      */
     boolean holdsPlace() {
         final boolean isTrusted = !handshake.isRequired() || handshake.isComplete();
