@@ -36,11 +36,11 @@ final class BatchOperations {
      */
     void apply(final BatchReader batch, final LogEntry entry, final Reply reply) {
         batch.timestampMs(entry.timestampMs());
-        if (!knowsTables(batch)) {
+        if (!allTablesExist(batch)) {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
             return;
         }
-        final int failed = firstFailed(batch, entry.timestampMs());
+        final int failed = firstFailedCondition(batch, entry.timestampMs());
         if (failed >= 0) {
             reply.only(ApplyStatus.NOT_MATCHED);
             reply.appendInt(failed);
@@ -96,7 +96,7 @@ final class BatchOperations {
         reply.reset();
     }
 
-    private boolean knowsTables(final BatchReader batch) {
+    private boolean allTablesExist(final BatchReader batch) {
         batch.firstCondition();
         for (int i = 0; i < batch.conditions(); i++) {
             batch.nextCondition();
@@ -114,18 +114,18 @@ final class BatchOperations {
         return true;
     }
 
-    private int firstFailed(final BatchReader batch, final long timestampMs) {
+    private int firstFailedCondition(final BatchReader batch, final long timestampMs) {
         batch.firstCondition();
         for (int i = 0; i < batch.conditions(); i++) {
             batch.nextCondition();
-            if (!holds(batch, timestampMs)) {
+            if (!isConditionMet(batch, timestampMs)) {
                 return i;
             }
         }
         return -1;
     }
 
-    private boolean holds(final BatchReader batch, final long timestampMs) {
+    private boolean isConditionMet(final BatchReader batch, final long timestampMs) {
         if (batch.kind() == BatchReader.COUNT) {
             return operations.hasCount(tables.readTable(batch.tableId()).cursor(), batch.key(), batch.value(), batch.number(), timestampMs);
         }

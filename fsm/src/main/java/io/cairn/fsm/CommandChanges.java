@@ -50,16 +50,16 @@ public final class CommandChanges {
     public static final int NO_TABLE = -1;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
-    private final Bytes none = new Bytes();
+    private final Bytes noBytes = new Bytes();
     private final Bytes details = new Bytes();
     private final Bytes expiredKey = new Bytes();
     private int nextExpired = -1;
-    private int template;
-    private int left;
+    private int templateId;
+    private int remainingCount;
     private Kind kind;
     private int tableId;
-    private Bytes key = none;
-    private Bytes value = none;
+    private Bytes key = noBytes;
+    private Bytes value = noBytes;
     private long number;
 
     /** Creates an iterator that has no changes until it wraps a command. */
@@ -70,10 +70,10 @@ public final class CommandChanges {
     public CommandChanges wrap(final DirectBuffer buffer, final int offset, final int length) {
         details.clear();
         nextExpired = -1;
-        template = reader.read(buffer, offset, length, Limits.VALUE_BYTES_CAP);
-        left = template < 0 ? 0 : 1;
-        if (template == BatchDecoder.TEMPLATE_ID) {
-            left = reader.batch().operations();
+        templateId = reader.read(buffer, offset, length, Limits.VALUE_BYTES_CAP);
+        remainingCount = templateId < 0 ? 0 : 1;
+        if (templateId == BatchDecoder.TEMPLATE_ID) {
+            remainingCount = reader.batch().operations();
             reader.batch().firstOperation();
         }
         return this;
@@ -95,7 +95,7 @@ public final class CommandChanges {
 
     /** Returns true if the wrapped bytes are a valid message of the key-value machine. */
     public boolean isDecoded() {
-        return template >= 0;
+        return templateId >= 0;
     }
 
     /** Advances to the next change. Returns false if there are no more changes. */
@@ -114,15 +114,15 @@ public final class CommandChanges {
             onExpired();
             return true;
         }
-        if (left == 0) {
+        if (remainingCount == 0) {
             return false;
         }
-        left--;
+        remainingCount--;
         tableId = reader.tableId();
         key = reader.key();
-        value = none;
+        value = noBytes;
         number = 0;
-        switch (template) {
+        switch (templateId) {
             case PutDecoder.TEMPLATE_ID, PutIfAbsentDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID -> {
                 kind = Kind.PUT;
                 value = reader.value();
@@ -154,7 +154,7 @@ public final class CommandChanges {
         kind = Kind.EXPIRE;
         tableId = items.getInt(nextExpired + ChangeDetails.TABLE_OFFSET, LITTLE_ENDIAN);
         key = expiredKey.wrap(items, nextExpired + ChangeDetails.KEY_OFFSET, ChangeDetails.keyLength(items, nextExpired));
-        value = none;
+        value = noBytes;
         number = 0;
         nextExpired = ChangeDetails.find(details, ChangeDetails.next(items, nextExpired), ChangeDetails.EXPIRED);
     }
@@ -176,7 +176,7 @@ public final class CommandChanges {
         };
         tableId = batch.tableId();
         key = batch.key();
-        value = kind == Kind.DELETE || kind == Kind.INCREMENT ? none : batch.value();
+        value = kind == Kind.DELETE || kind == Kind.INCREMENT ? noBytes : batch.value();
         number = kind == Kind.DELETE || kind == Kind.DELETE_RANGE ? 0 : batch.number();
     }
 
@@ -192,10 +192,10 @@ public final class CommandChanges {
             return true;
         }
         final boolean isWantedTable = wantedTable == NO_TABLE || wantedTable == tableId;
-        return isWantedTable && (kind == Kind.DELETE_RANGE || beginsWith(wantedPrefix));
+        return isWantedTable && (kind == Kind.DELETE_RANGE || keyStartsWith(wantedPrefix));
     }
 
-    private boolean beginsWith(final Bytes prefix) {
+    private boolean keyStartsWith(final Bytes prefix) {
         return prefix.length() <= key.length() &&
             Bytes.compare(key.buffer(), key.offset(), prefix.length(), prefix.buffer(), prefix.offset(), prefix.length()) == 0;
     }

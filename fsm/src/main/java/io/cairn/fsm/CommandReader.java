@@ -154,9 +154,9 @@ public final class CommandReader {
             case PutIfAbsentDecoder.TEMPLATE_ID:
                 return blockLength < PutIfAbsentDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : put(buffer, block, valueBytesMax);
             case GetDecoder.TEMPLATE_ID:
-                return blockLength < GetDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : keyOnly(buffer, block);
+                return blockLength < GetDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : readKeyCommand(buffer, block);
             case DeleteDecoder.TEMPLATE_ID:
-                return blockLength < DeleteDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : keyOnly(buffer, block);
+                return blockLength < DeleteDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : readKeyCommand(buffer, block);
             case IncrementDecoder.TEMPLATE_ID:
                 return blockLength < IncrementDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : increment(buffer, block);
             case CompareAndSetDecoder.TEMPLATE_ID:
@@ -195,7 +195,7 @@ public final class CommandReader {
     }
 
     /** Decodes a get or a delete, which have the same layout. */
-    private int keyOnly(final DirectBuffer buffer, final int block) {
+    private int readKeyCommand(final DirectBuffer buffer, final int block) {
         tableId = buffer.getInt(block + GetDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         return reader.next(key) ? checkKey(key, keyBytesMax) : ApplyStatus.MALFORMED;
     }

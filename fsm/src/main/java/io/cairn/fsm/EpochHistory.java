@@ -42,14 +42,14 @@ public final class EpochHistory {
             return;
         }
         if (count == CAPACITY) {
-            thin();
+            downsample();
         }
         indexes[count] = index;
         epochs[count] = epoch;
         count++;
     }
 
-    private void thin() {
+    private void downsample() {
         int kept = 0;
         for (int i = 0; i < count; i++) {
             if (i >= CAPACITY / 2 || i % 2 == 0) {
@@ -66,17 +66,17 @@ public final class EpochHistory {
      * with a later epoch.
      */
     public long epochAt(final long index) {
-        final int at = floor(index);
+        final int at = floorPosition(index);
         return at < 0 ? 0 : epochs[at];
     }
 
     /** Returns the log index at which the epoch from {@link #epochAt} was frozen, which is at most {@code index}, or -1 if there is none. */
     public long indexAt(final long index) {
-        final int at = floor(index);
+        final int at = floorPosition(index);
         return at < 0 ? -1 : indexes[at];
     }
 
-    private int floor(final long index) {
+    private int floorPosition(final long index) {
         int low = 0;
         int high = count - 1;
         while (low <= high) {

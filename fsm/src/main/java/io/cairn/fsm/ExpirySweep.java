@@ -26,7 +26,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 final class ExpirySweep {
     private static final int FEATURE_LEVEL = 2;
-    private static final int ROWS_PER_SUSPECT = 4;
+    private static final int ROWS_PER_STALE_ROW = 4;
     private static final int KEY_LENGTH = ExpiryIndex.ROW_KEY_LENGTH;
     private static final int POSITION_OFFSET = Long.BYTES;
 
@@ -38,7 +38,7 @@ final class ExpirySweep {
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
     private boolean hasProgressRow;
     private boolean isInPass;
-    private long suspects;
+    private long staleRowsMax;
     /**
      * True if the last applied entry's feature level enables the sweep. After a restore it is false until the next entry, which only delays the
      * request for ticks.
@@ -52,7 +52,7 @@ final class ExpirySweep {
         final int length = rows.get(progressKey, 0, KEY_LENGTH, progress, 0, progress.capacity());
         hasProgressRow = length >= 0;
         isInPass = length == progress.capacity();
-        suspects = hasProgressRow ? progress.getLong(0, LITTLE_ENDIAN) : 0;
+        staleRowsMax = hasProgressRow ? progress.getLong(0, LITTLE_ENDIAN) : 0;
     }
 
     /** Enables or disables the sweep according to the entry's feature level. Must be called before the entry has any other effect. */
@@ -70,23 +70,23 @@ final class ExpirySweep {
         if (!isEnabled || rowCount() <= 0) {
             return false;
         }
-        return !hasProgressRow || isInPass || suspects * ROWS_PER_SUSPECT >= rowCount();
+        return !hasProgressRow || isInPass || staleRowsMax * ROWS_PER_STALE_ROW >= rowCount();
     }
 
     /** Called before a row is added to the expiry index. Resets the sweep if the index is empty, since it then has no stale rows. */
     void beforeAdd() {
-        final boolean isReset = hasProgressRow && !isInPass && suspects == 0;
+        final boolean isReset = hasProgressRow && !isInPass && staleRowsMax == 0;
         if (isEnabled && rowCount() == 0 && !isReset) {
             isInPass = false;
-            suspects = 0;
+            staleRowsMax = 0;
             store();
         }
     }
 
     /** Records that {@code keys} keys were deleted without removing their expiry index rows, which may now be stale. */
-    void suspect(final long keys) {
+    void onKeysDeleted(final long keys) {
         if (isEnabled && hasProgressRow && keys > 0 && rowCount() > 0) {
-            suspects = Math.min(suspects + keys, rowCount());
+            staleRowsMax = Math.min(staleRowsMax + keys, rowCount());
             store();
         }
     }
@@ -98,7 +98,7 @@ final class ExpirySweep {
         }
         if (!isInPass) {
             isInPass = true;
-            suspects = 0;
+            staleRowsMax = 0;
             progress.putBytes(POSITION_OFFSET, progressKey, 0, KEY_LENGTH);
         }
         int keyBytes = 0;
@@ -125,7 +125,7 @@ final class ExpirySweep {
     }
 
     private void store() {
-        progress.putLong(0, suspects, LITTLE_ENDIAN);
+        progress.putLong(0, staleRowsMax, LITTLE_ENDIAN);
         rows.put(progressKey, 0, KEY_LENGTH, progress, 0, isInPass ? progress.capacity() : POSITION_OFFSET);
         hasProgressRow = true;
     }

@@ -31,7 +31,7 @@ final class IncrementChecker {
         private int tableId;
         private boolean isNumber;
         private long number;
-        private Step older;
+        private Step nextInBucket;
 
         Step(final int position) {
             this.position = position;
@@ -63,7 +63,7 @@ final class IncrementChecker {
                 continue;
             }
             final int bucket = Hashing.hash(hash(step), bucketCount - 1);
-            step.older = buckets[bucket];
+            step.nextInBucket = buckets[bucket];
             buckets[bucket] = step;
             if (batch.kind() == BatchReader.PUT) {
                 parse(step, batch.value().buffer(), batch.value().offset(), batch.value().length());
@@ -98,9 +98,9 @@ final class IncrementChecker {
     /** Loads the key's value from the last earlier operation in the batch that affected it, or from the table if there is none. */
     private void loadPrevious(final Step step, final long timestampMs) {
         final Bytes key = step.key;
-        Step previous = step.older;
+        Step previous = step.nextInBucket;
         while (previous != null && (previous.tableId != step.tableId || previous.key.compareTo(key) != 0)) {
-            previous = previous.older;
+            previous = previous.nextInBucket;
         }
         for (int i = rangeDeletes.size() - 1; i >= 0 && (previous == null || rangeDeletes.get(i).position > previous.position); i--) {
             if (rangeDeletes.get(i).covers(step)) {

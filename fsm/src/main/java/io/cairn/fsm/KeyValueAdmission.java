@@ -25,7 +25,7 @@ final class KeyValueAdmission {
     private static final int PAGES_PER_LONG_KEY = 8;
     private static final int LONG_KEY_BYTES = 128;
     /** Extra pages reserved per command, for changes to the expiry index and for the session's cached reply. */
-    private static final int PAGES_BESIDE = 6;
+    private static final int OVERHEAD_PAGES = 6;
     /** Pages reserved for removing an expiry index row: copies of its leaf and a sibling. */
     private static final int PAGES_PER_REMOVED_EXPIRY = 2;
     /** An upper bound on the bytes that an entry's slot and headers take in a leaf. */
@@ -63,13 +63,13 @@ final class KeyValueAdmission {
         final int templateId = command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
         switch (templateId) {
             case DeleteDecoder.TEMPLATE_ID:
-                return -(leafPages(firstLength(command, offset)) + PAGES_BESIDE);
+                return -(leafPages(firstLength(command, offset)) + OVERHEAD_PAGES);
             case DeleteRangeDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID:
                 return -PAGES_PER_RANGE;
             case BatchDecoder.TEMPLATE_ID:
                 return reader.read(command, offset, length, valueBytesMax) < 0 ? 0 : batchPages(reader.batch());
             default:
-                return keyPages(firstLength(command, offset)) + valuePages(length) + PAGES_BESIDE;
+                return keyPages(firstLength(command, offset)) + valuePages(length) + OVERHEAD_PAGES;
         }
     }
 
@@ -84,7 +84,7 @@ final class KeyValueAdmission {
         }
         final BatchReader batch = reader.batch();
         long bytes = 0;
-        int pages = PAGES_PER_KEY + PAGES_BESIDE;
+        int pages = PAGES_PER_KEY + OVERHEAD_PAGES;
         batch.firstOperation();
         for (int i = 0; i < batch.operations(); i++) {
             batch.nextOperation();
@@ -123,7 +123,7 @@ final class KeyValueAdmission {
     }
 
     private int batchPages(final BatchReader batch) {
-        int pages = PAGES_BESIDE;
+        int pages = OVERHEAD_PAGES;
         boolean isFreeing = true;
         batch.firstOperation();
         for (int i = 0; i < batch.operations(); i++) {

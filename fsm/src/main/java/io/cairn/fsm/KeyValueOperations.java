@@ -51,7 +51,7 @@ final class KeyValueOperations {
      */
     void put(final BTree tree, final Bytes key, final Bytes value, final long ttlMs, final LogEntry entry, final int position) {
         if (!expiries.isEmpty()) {
-            forgetExpiry(tree, key, entry);
+            removeExpiryRow(tree, key, entry);
         }
         if (ttlMs != 0) {
             putExpiring(tree, key, value, ExpiryIndex.expiryMs(entry.timestampMs(), ttlMs), ExpiryIndex.expiryId(entry.index(), position));
@@ -70,7 +70,7 @@ final class KeyValueOperations {
             return tree.remove(key.buffer(), key.offset(), key.length());
         }
         final boolean isLive = isPresent(tree, key, entry.timestampMs());
-        forgetExpiry(tree, key, entry);
+        removeExpiryRow(tree, key, entry);
         tree.remove(key.buffer(), key.offset(), key.length());
         return isLive;
     }
@@ -94,7 +94,7 @@ final class KeyValueOperations {
         do {
             final DirectBuffer piece = view.piece();
             final int length = piece.capacity() - skip;
-            if (!isSame(piece, skip, expected.buffer(), expected.offset() + compared, length)) {
+            if (!areBytesEqual(piece, skip, expected.buffer(), expected.offset() + compared, length)) {
                 return false;
             }
             compared += length;
@@ -131,7 +131,7 @@ final class KeyValueOperations {
             return;
         }
         if (!isLive && !expiries.isEmpty()) {
-            forgetExpiry(tree, key, entry);
+            removeExpiryRow(tree, key, entry);
         }
         final int digits = DecimalLong.write(sum, scratch, header);
         tree.put(key.buffer(), key.offset(), key.length(), scratch, 0, header + digits);
@@ -159,7 +159,7 @@ final class KeyValueOperations {
         boolean isCounted = false;
         removeHasMore = false;
         boolean isOn = seek(cursor, from);
-        while (isOn && !removeHasMore && isBelow(cursor.key(), to)) {
+        while (isOn && !removeHasMore && isBeforeEnd(cursor.key(), to)) {
             final boolean isSearching = forgotten < EXPIRIES_PER_RANGE_MAX && visited < searchedMax;
             if (!isSearching && !isCounted && visited >= KEYS_SEARCHED_FOR_EXPIRIES) {
                 // The rest of the scan would only count expired keys, so try to get that count from the expiry index instead.
@@ -170,7 +170,7 @@ final class KeyValueOperations {
                     final long expiredBefore = visited - removed;
                     final long total = expiredBefore + Math.min(limit, Long.MAX_VALUE - expiredBefore);
                     final long removedInAll = removeFirst(tree, cursor, from, to, total);
-                    expiries.sweep().suspect(sizeBefore - tree.size() - searched);
+                    expiries.sweep().onKeysDeleted(sizeBefore - tree.size() - searched);
                     return removedInAll - expiredBefore - expired;
                 }
             }
@@ -191,7 +191,7 @@ final class KeyValueOperations {
             }
         }
         removeRange(tree, from, removeHasMore ? stopKey : to, Long.MAX_VALUE);
-        expiries.sweep().suspect(sizeBefore - tree.size() - searched);
+        expiries.sweep().onKeysDeleted(sizeBefore - tree.size() - searched);
         return removed;
     }
 
@@ -201,7 +201,7 @@ final class KeyValueOperations {
      */
     private long removeFirst(final BTree tree, final BTreeCursor cursor, final Bytes from, final Bytes to, final long limit) {
         final long removed = removeRange(tree, from, to, limit);
-        removeHasMore = removed == limit && seek(cursor, from) && isBelow(cursor.key(), to);
+        removeHasMore = removed == limit && seek(cursor, from) && isBeforeEnd(cursor.key(), to);
         if (removeHasMore) {
             stopKey.wrap(stopKeyBytes, 0, cursor.copyKey(stopKeyBytes, 0));
         }
@@ -220,7 +220,7 @@ final class KeyValueOperations {
     /** Returns true if a range contains exactly {@code expected} unexpired keys. Stops scanning as soon as that count is exceeded. */
     boolean hasCount(final BTreeCursor cursor, final Bytes from, final Bytes to, final long expected, final long timestampMs) {
         long count = 0;
-        for (boolean isOn = seek(cursor, from); isOn && count <= expected && isBelow(cursor.key(), to); isOn = cursor.next()) {
+        for (boolean isOn = seek(cursor, from); isOn && count <= expected && isBeforeEnd(cursor.key(), to); isOn = cursor.next()) {
             cursor.value(view);
             count += StoredValue.isExpired(view.head(), 0, timestampMs) ? 0 : 1;
         }
@@ -239,7 +239,7 @@ final class KeyValueOperations {
     }
 
     /** Removes the key's expiry index row, if it has one. If the key has already expired, also records the expiry for the change stream. */
-    private void forgetExpiry(final BTree tree, final Bytes key, final LogEntry entry) {
+    private void removeExpiryRow(final BTree tree, final Bytes key, final LogEntry entry) {
         if (tree.find(key.buffer(), key.offset(), key.length(), view) && view.head().getByte(0) == StoredValue.EXPIRING) {
             if (StoredValue.isExpired(view.head(), 0, entry.timestampMs())) {
                 entry.details().add(ChangeDetails.EXPIRED, tables.idOf(tree), key.buffer(), key.offset(), key.length());
@@ -257,11 +257,11 @@ final class KeyValueOperations {
         return cursor.seek(from.buffer(), from.offset(), from.length());
     }
 
-    private static boolean isBelow(final DirectBuffer key, final Bytes to) {
+    private static boolean isBeforeEnd(final DirectBuffer key, final Bytes to) {
         return to.isEmpty() || Bytes.compare(key, 0, key.capacity(), to.buffer(), to.offset(), to.length()) < 0;
     }
 
-    private static boolean isSame(final DirectBuffer a, final int aOffset, final DirectBuffer b, final int bOffset, final int length) {
+    private static boolean areBytesEqual(final DirectBuffer a, final int aOffset, final DirectBuffer b, final int bOffset, final int length) {
         int i = 0;
         for (; i + Long.BYTES <= length; i += Long.BYTES) {
             if (a.getLong(aOffset + i) != b.getLong(bOffset + i)) {

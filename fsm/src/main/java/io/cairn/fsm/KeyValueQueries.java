@@ -20,7 +20,7 @@ final class KeyValueQueries {
     private final ScanCursor cursor = new ScanCursor();
 
     private final PageArena arena;
-    private ManyKeysQuery manyKeys;
+    private MultiGetQuery multiGet;
 
     KeyValueQueries(final ReadTableSource tables, final PageArena arena) {
         this.tables = tables;
@@ -80,11 +80,11 @@ final class KeyValueQueries {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
             return;
         }
-        if (manyKeys == null) {
+        if (multiGet == null) {
             // Created lazily, because most read views never run a multi-get.
-            manyKeys = new ManyKeysQuery(new LookupBatch(arena));
+            multiGet = new MultiGetQuery(new LookupBatch(arena));
         }
-        manyKeys.query(table, reader.keys(), reader.number() == 0 ? Integer.MAX_VALUE : (int) reader.number(), logTimeMs, reply);
+        multiGet.query(table, reader.keys(), reader.number() == 0 ? Integer.MAX_VALUE : (int) reader.number(), logTimeMs, reply);
     }
 
     private void count(final long logTimeMs, final Reply reply) {
@@ -105,19 +105,19 @@ final class KeyValueQueries {
         final int bytesMax = range.bytesMax() == 0 ? reply.capacity() : Math.min(range.bytesMax(), reply.capacity());
         int rows = 0;
         int length = KeyValueReplies.ROWS_HEADER;
-        boolean isCut = false;
+        boolean isTruncated = false;
         cursor.begin(table.cursor(), range, logTimeMs);
-        while (!isCut && cursor.next()) {
+        while (!isTruncated && cursor.next()) {
             final long rowEnd = (long) length + KeyValueReplies.ROW_HEADER + cursor.keyLength() + cursor.valueLength();
             if (rowEnd > bytesMax) {
-                isCut = true;
+                isTruncated = true;
             } else {
                 appendRow(reply.buffer(), reply.offset() + length);
                 length = (int) rowEnd;
                 rows++;
             }
         }
-        finishRows(reply, rows, length, isCut, isCut || cursor.hasMore());
+        finishRows(reply, rows, length, isTruncated, isTruncated || cursor.hasMore());
     }
 
     private void appendRow(final MutableDirectBuffer buffer, final int offset) {
@@ -130,8 +130,8 @@ final class KeyValueQueries {
         cursor.copyValue(buffer, offset + KeyValueReplies.ROW_HEADER + keyLength, valueLength);
     }
 
-    private static void finishRows(final Reply reply, final int rows, final int length, final boolean isCut, final boolean hasMore) {
-        if (length > reply.capacity() || isCut && rows == 0) {
+    private static void finishRows(final Reply reply, final int rows, final int length, final boolean isTruncated, final boolean hasMore) {
+        if (length > reply.capacity() || isTruncated && rows == 0) {
             reply.only(ApplyStatus.REPLY_TOO_LONG);
             return;
         }
@@ -153,7 +153,7 @@ final class KeyValueQueries {
         final TableLister lister = new TableLister(reply, reader.number() == 0 ? Long.MAX_VALUE : reader.number());
         lister.add(KeyValueCommands.DEFAULT_TABLE, KeyValueStateMachine.DEFAULT_TABLE_NAME);
         tables.forEachNamed((tableId, name, size) -> lister.add(tableId, name));
-        finishRows(reply, lister.rows, lister.length, lister.isCut, lister.hasMore);
+        finishRows(reply, lister.rows, lister.length, lister.isTruncated, lister.hasMore);
     }
 
     /** Appends table names and ids to a reply as rows. Allocated per query, which is acceptable because listing tables is not on the hot path. */
@@ -162,7 +162,7 @@ final class KeyValueQueries {
         private final long rowsMax;
         private int rows;
         private int length = KeyValueReplies.ROWS_HEADER;
-        private boolean isCut;
+        private boolean isTruncated;
         private boolean hasMore;
 
         private TableLister(final Reply reply, final long rowsMax) {
@@ -172,8 +172,8 @@ final class KeyValueQueries {
 
         private void add(final int tableId, final String name) {
             final int rowEnd = length + KeyValueReplies.ROW_HEADER + name.length() + Integer.BYTES;
-            isCut |= rowEnd > reply.capacity();
-            hasMore |= isCut || rows == rowsMax;
+            isTruncated |= rowEnd > reply.capacity();
+            hasMore |= isTruncated || rows == rowsMax;
             if (hasMore) {
                 return;
             }

@@ -29,7 +29,7 @@ public final class KeyValueStateMachine implements StateMachine {
     public static final String EXPIRIES_TABLE_NAME = "$expiries";
 
     /** A state up to this size fits in a core's CPU caches, so prefetching would cost more than it saves. */
-    private static final long NEAR_BYTES = 2 << 20;
+    private static final long CPU_CACHE_BYTES = 2 << 20;
     /**
      * If fewer commands than this are prefetched together, their puts still go to the write buffer, so that their leaves can be read from disk in the
      * meantime.
@@ -48,7 +48,7 @@ public final class KeyValueStateMachine implements StateMachine {
     /** The write buffer, or null if buffering is not enabled. It holds puts only while no key has an expiry time. */
     private WriteBuffer buffer;
     /** The number of commands that have been prefetched but not applied yet. They bypass the write buffer, which would gain nothing for them. */
-    private int expectedCount;
+    private int prefetchedCount;
     private int announcedCount;
 
     @Override
@@ -58,15 +58,15 @@ public final class KeyValueStateMachine implements StateMachine {
         }
         this.context = context;
         admission = new KeyValueAdmission(context.valueBytesMax(), context.tables().arena().pageSize());
-        bind();
+        bindToTables();
     }
 
     @Override
     public void apply(final LogEntry entry, final Reply reply) {
         expire(entry);
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
-        if (expectedCount > 0) {
-            expectedCount--;
+        if (prefetchedCount > 0) {
+            prefetchedCount--;
         } else if (templateId == PutDecoder.TEMPLATE_ID && tryBuffer()) {
             return;
         }
@@ -112,7 +112,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public boolean isLookingAhead() {
-        return (long)context.tables().arena().livePages() * context.tables().arena().pageSize() > NEAR_BYTES;
+        return (long)context.tables().arena().livePages() * context.tables().arena().pageSize() > CPU_CACHE_BYTES;
     }
 
     @Override
@@ -143,7 +143,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void prepare() {
-        expectedCount = announcedCount < OVERLAPPING_COMMANDS_MIN ? 0 : announcedCount;
+        prefetchedCount = announcedCount < OVERLAPPING_COMMANDS_MIN ? 0 : announcedCount;
         announcedCount = 0;
         lookups.load();
     }
@@ -220,7 +220,7 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void restore(final SnapshotSource source) {
-        bind();
+        bindToTables();
     }
 
     @Override
@@ -271,7 +271,7 @@ public final class KeyValueStateMachine implements StateMachine {
         }
     }
 
-    private void bind() {
+    private void bindToTables() {
         tables = new UserTables(context.tables());
         expiries = new ExpiryIndex(context.tables());
         operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
@@ -349,7 +349,7 @@ public final class KeyValueStateMachine implements StateMachine {
         if (existing >= 0) {
             reply.only(ApplyStatus.TABLE_EXISTS);
             reply.appendInt(existing);
-        } else if (!tables.hasRoom()) {
+        } else if (!tables.mayCreateTable()) {
             reply.only(ApplyStatus.TABLES_FULL);
         } else {
             final int tableId = tables.create(name);
@@ -366,7 +366,7 @@ public final class KeyValueStateMachine implements StateMachine {
         } else if (existing < 0) {
             reply.only(ApplyStatus.NOT_FOUND);
         } else {
-            expiries.sweep().suspect(tables.tree(existing).size());
+            expiries.sweep().onKeysDeleted(tables.tree(existing).size());
             tables.drop(name);
             entry.details().addTable(existing);
         }

@@ -100,7 +100,7 @@ public final class LiveState {
 
     /** Returns false if the key is not in the write buffer as of a version, so that the tree alone determines its value. Does not allocate. */
     public boolean mayBeBuffered(final long version, final int tableId, final byte[] key) {
-        return buffer != null && buffer.mayHold(version, tableId, key);
+        return buffer != null && buffer.mayContain(version, tableId, key);
     }
 
     /**
@@ -115,7 +115,7 @@ public final class LiveState {
 
     /** Returns true if a put of this size, without a TTL, would probably go to the write buffer and so complete without reading its leaf. */
     public boolean wouldBuffer(final int keyLength, final int valueLength) {
-        return buffer != null && buffer.suits(keyLength, valueLength);
+        return buffer != null && buffer.fitsSlot(keyLength, valueLength);
     }
 
     /** Returns the current log time. Readers must treat keys that expire at or before this time as absent. */

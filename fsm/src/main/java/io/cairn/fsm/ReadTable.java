@@ -40,7 +40,7 @@ final class ReadTable {
     }
 
     /** Adds a key that is about to be read to a prefetch batch. */
-    void expect(final LookupBatch lookups, final Bytes key) {
+    void addPrefetch(final LookupBatch lookups, final Bytes key) {
         if (live != null) {
             lookups.add(live, key.buffer(), key.offset(), key.length());
         } else {

@@ -8,8 +8,8 @@ import io.cairn.fsm.page.Tables;
  * Freezes the state, records the log index and log time of each freeze, and opens read views of the newest frozen state. The engine always freezes
  * through this class, so that every view has an index and a time. Only the Applier may call {@link #freeze}; any thread may call {@link #open}.
  *
- * <p>The index and time (a {@code Moment}) are published before the frozen root, and the previous pair is kept. A reader that races with a freeze
- * therefore finds the pair for its root without waiting for the Applier. It retries only if two freezes overtake it.
+ * <p>The index and time (a {@code FreezePoint}) are published before the frozen root, and the previous pair is kept. A reader that races with a
+ * freeze therefore finds the pair for its root without waiting for the Applier. It retries only if two freezes overtake it.
  *
  * @hidden
  */
@@ -17,8 +17,8 @@ public final class ReadViews {
     private static final int ATTEMPTS_MAX = 1_000;
 
     private final Tables tables;
-    private volatile Moment moment;
-    private volatile Moment previousMoment;
+    private volatile FreezePoint lastFreeze;
+    private volatile FreezePoint previousFreeze;
     private volatile int expectedReaders;
     private volatile LiveState live;
     private WriteBuffer buffer;
@@ -37,8 +37,8 @@ public final class ReadViews {
     public FrozenRoot freeze(final long index, final long timestampMs) {
         flush();
         final long epoch = tables.arena().epoch();
-        previousMoment = moment;
-        moment = new Moment(epoch, index, timestampMs);
+        previousFreeze = lastFreeze;
+        lastFreeze = new FreezePoint(epoch, index, timestampMs);
         final FrozenRoot root = tables.freeze();
         if (root.epoch() != epoch) {
             throw new IllegalStateException("froze epoch " + root.epoch() + " where the arena was in epoch " + epoch);
@@ -62,8 +62,8 @@ public final class ReadViews {
             if (pin == null) {
                 return null;
             }
-            final Moment latest = moment;
-            final Moment seen = latest != null && latest.epoch == pin.root().epoch() ? latest : previousMoment;
+            final FreezePoint latest = lastFreeze;
+            final FreezePoint seen = latest != null && latest.epoch == pin.root().epoch() ? latest : previousFreeze;
             if (seen != null && seen.epoch == pin.root().epoch()) {
                 try {
                     return new ReadView(tables.view(pin), tables.arena(), pin, seen.index, Math.max(seen.timestampMs, logTimeMs));
@@ -172,6 +172,6 @@ public final class ReadViews {
         return live;
     }
 
-    private record Moment(long epoch, long index, long timestampMs) {
+    private record FreezePoint(long epoch, long index, long timestampMs) {
     }
 }

@@ -21,7 +21,7 @@ public final class ScanCursor {
     private BTreeCursor cursor;
     private boolean isReverse;
     private boolean isBegun;
-    private boolean isOn;
+    private boolean isOnRow;
     private boolean hasMore;
     private long logTimeMs;
     private long rowsLeft;
@@ -48,18 +48,18 @@ public final class ScanCursor {
         cursor = tableCursor;
         isReverse = range.isReverse();
         isBegun = false;
-        isOn = false;
+        isOnRow = false;
         hasMore = false;
         logTimeMs = timeMs;
         rowsLeft = range.rowsMax() == 0 ? Long.MAX_VALUE : range.rowsMax();
         wrapPrefixEnd(range.prefix());
         if (isReverse) {
-            start.wrap(lowestEnd(lowestEnd(range.to(), prefixEnd), range.startAfter()));
-            stop.wrap(highest(range.from(), range.prefix()));
+            start.wrap(minUpperBound(minUpperBound(range.to(), prefixEnd), range.startAfter()));
+            stop.wrap(max(range.from(), range.prefix()));
             skipsStart = false;
         } else {
-            start.wrap(highest(highest(range.from(), range.prefix()), range.startAfter()));
-            stop.wrap(lowestEnd(range.to(), prefixEnd));
+            start.wrap(max(max(range.from(), range.prefix()), range.startAfter()));
+            stop.wrap(minUpperBound(range.to(), prefixEnd));
             skipsStart = !range.startAfter().isEmpty() && start.compareTo(range.startAfter()) == 0;
         }
         return this;
@@ -67,7 +67,7 @@ public final class ScanCursor {
 
     /** Advances to the next row. Returns false at the end of the range or at the row limit. */
     public boolean next() {
-        if (cursor == null || isBegun && !isOn) {
+        if (cursor == null || isBegun && !isOnRow) {
             return false;
         }
         if (owner != null) {
@@ -78,7 +78,7 @@ public final class ScanCursor {
         checkOpen();
         if (rowsLeft == 0) {
             hasMore = found;
-            isOn = false;
+            isOnRow = false;
             return false;
         }
         rowsLeft--;
@@ -123,7 +123,7 @@ public final class ScanCursor {
     }
 
     private void checkOnRow() {
-        if (!isOn) {
+        if (!isOnRow) {
             throw new IllegalStateException("the scan is not positioned on a row: call next() first, and check its result");
         }
         checkOpen();
@@ -136,11 +136,11 @@ public final class ScanCursor {
     }
 
     private boolean toLiveRow() {
-        isOn = isBegun ? step() : first();
+        isOnRow = isBegun ? step() : first();
         isBegun = true;
-        while (isOn) {
-            if (isBehindStop()) {
-                isOn = false;
+        while (isOnRow) {
+            if (isPastStop()) {
+                isOnRow = false;
                 return false;
             }
             cursor.value(view);
@@ -149,7 +149,7 @@ public final class ScanCursor {
                 header = StoredValue.headerLength(stored, 0);
                 return true;
             }
-            isOn = step();
+            isOnRow = step();
         }
         return false;
     }
@@ -170,7 +170,7 @@ public final class ScanCursor {
         return isReverse ? cursor.previous() : cursor.next();
     }
 
-    private boolean isBehindStop() {
+    private boolean isPastStop() {
         if (stop.isEmpty()) {
             return false;
         }
@@ -198,11 +198,11 @@ public final class ScanCursor {
         prefixEnd.wrap(prefixEndBytes, 0, length);
     }
 
-    private static Bytes highest(final Bytes a, final Bytes b) {
+    private static Bytes max(final Bytes a, final Bytes b) {
         return a.compareTo(b) >= 0 ? a : b;
     }
 
-    private static Bytes lowestEnd(final Bytes a, final Bytes b) {
+    private static Bytes minUpperBound(final Bytes a, final Bytes b) {
         if (a.isEmpty() || b.isEmpty()) {
             return a.isEmpty() ? b : a;
         }

@@ -11,7 +11,7 @@ final class Session {
     private final int slotMask;
     /** The length of the cached reply in each slot, used to track the total size of unacknowledged replies. */
     private final int[] slotBytes;
-    private long lastSerial;
+    private long lastSequenceNumber;
     private long acknowledged;
     private long lastActiveMs;
     private long unacknowledgedBytes;
@@ -37,8 +37,8 @@ final class Session {
         return window;
     }
 
-    long lastSerial() {
-        return lastSerial;
+    long lastSequenceNumber() {
+        return lastSequenceNumber;
     }
 
     long acknowledged() {
@@ -54,28 +54,28 @@ final class Session {
         return timeoutMs >= Long.MAX_VALUE - lastActiveMs ? Long.MAX_VALUE - 1 : lastActiveMs + timeoutMs;
     }
 
-    int slot(final long serial) {
-        return (int) serial & slotMask;
+    int slot(final long sequenceNumber) {
+        return (int) sequenceNumber & slotMask;
     }
 
     int slotCount() {
         return slotBytes.length;
     }
 
-    int slotBytes(final long serial) {
-        return slotBytes[slot(serial)];
+    int slotBytes(final long sequenceNumber) {
+        return slotBytes[slot(sequenceNumber)];
     }
 
     /** Clamps a client's acknowledgement, so that it neither moves backwards nor exceeds the last applied sequence number. */
-    long effective(final long claimed) {
-        return Math.min(Math.max(claimed, acknowledged), lastSerial);
+    long clampAcknowledged(final long claimed) {
+        return Math.min(Math.max(claimed, acknowledged), lastSequenceNumber);
     }
 
     /** Returns the reply bytes that would remain unacknowledged if all sequence numbers up to {@code effective} were acknowledged. */
-    long waitingBytes(final long effective) {
+    long unacknowledgedBytesAfter(final long effective) {
         long bytes = unacknowledgedBytes;
-        for (long serial = acknowledged + 1; serial <= effective; serial++) {
-            bytes -= slotBytes(serial);
+        for (long sequenceNumber = acknowledged + 1; sequenceNumber <= effective; sequenceNumber++) {
+            bytes -= slotBytes(sequenceNumber);
         }
         return bytes;
     }
@@ -91,25 +91,25 @@ final class Session {
     }
 
     /** Records that the command with the next sequence number was applied, and counts its reply as unacknowledged. */
-    void add(final long serial, final int replyBytes) {
-        if (serial != lastSerial + 1) {
-            throw new IllegalStateException("session " + id + ": serial " + serial + " recorded after " + lastSerial);
+    void add(final long sequenceNumber, final int replyBytes) {
+        if (sequenceNumber != lastSequenceNumber + 1) {
+            throw new IllegalStateException("session " + id + ": serial " + sequenceNumber + " recorded after " + lastSequenceNumber);
         }
-        lastSerial = serial;
-        slotBytes[slot(serial)] = replyBytes;
+        lastSequenceNumber = sequenceNumber;
+        slotBytes[slot(sequenceNumber)] = replyBytes;
         unacknowledgedBytes += replyBytes;
     }
 
     /** Restores the session's sequence numbers and last activity time from a stored row. */
     void restore(final long restoredLastSerial, final long restoredAcknowledged, final long restoredActiveMs) {
-        lastSerial = restoredLastSerial;
+        lastSequenceNumber = restoredLastSerial;
         acknowledged = restoredAcknowledged;
         lastActiveMs = restoredActiveMs;
     }
 
     /** Restores the length of a stored reply that the client has not acknowledged yet. */
-    void restoreReply(final long serial, final int replyBytes) {
-        slotBytes[slot(serial)] = replyBytes;
+    void restoreReply(final long sequenceNumber, final int replyBytes) {
+        slotBytes[slot(sequenceNumber)] = replyBytes;
         unacknowledgedBytes += replyBytes;
     }
 }

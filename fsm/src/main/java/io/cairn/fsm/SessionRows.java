@@ -33,7 +33,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 final class SessionRows {
     static final int REPLY_HEADER = 4 * Long.BYTES + Integer.BYTES;
 
-    static final byte RULES = 'v';
+    static final byte VERSIONS = 'v';
     private static final byte DEADLINE = 'd';
     private static final byte HISTORY = 'h';
     private static final byte NAME = 'n';
@@ -77,23 +77,23 @@ final class SessionRows {
         return new SessionIds(view.head().getLong(0, LITTLE_ENDIAN), view.head().getLong(Long.BYTES, LITTLE_ENDIAN));
     }
 
-    void putRules(final int featureLevel, final int machineVersion) {
-        key.putByte(0, RULES);
+    void putVersions(final int featureLevel, final int machineVersion) {
+        key.putByte(0, VERSIONS);
         row.putInt(0, featureLevel, LITTLE_ENDIAN);
         row.putInt(Integer.BYTES, machineVersion, LITTLE_ENDIAN);
         rows.put(key, 0, 1, row, 0, 2 * Integer.BYTES);
     }
 
     int featureLevel() {
-        return rule(0);
+        return readVersion(0);
     }
 
     int machineVersion() {
-        return rule(Integer.BYTES);
+        return readVersion(Integer.BYTES);
     }
 
-    private int rule(final int offset) {
-        key.putByte(0, RULES);
+    private int readVersion(final int offset) {
+        key.putByte(0, VERSIONS);
         if (!rows.find(key, 0, 1, view)) {
             return 0;
         }
@@ -139,7 +139,7 @@ final class SessionRows {
 
     void putSession(final Session session, final Bytes name) {
         wrapSession(session.id());
-        row.putLong(0, session.lastSerial(), LITTLE_ENDIAN);
+        row.putLong(0, session.lastSequenceNumber(), LITTLE_ENDIAN);
         row.putLong(Long.BYTES, session.acknowledged(), LITTLE_ENDIAN);
         row.putLong(2 * Long.BYTES, session.lastActiveMs(), LITTLE_ENDIAN);
         row.putLong(3 * Long.BYTES, session.timeoutMs(), LITTLE_ENDIAN);
@@ -151,7 +151,7 @@ final class SessionRows {
     /** Rewrites a session's row with its current sequence numbers and activity time, keeping the other fields. */
     void updateSession(final Session session) {
         final int nameLength = readSession(session.id()) - SESSION_NAME_OFFSET;
-        row.putLong(0, session.lastSerial(), LITTLE_ENDIAN);
+        row.putLong(0, session.lastSequenceNumber(), LITTLE_ENDIAN);
         row.putLong(Long.BYTES, session.acknowledged(), LITTLE_ENDIAN);
         row.putLong(2 * Long.BYTES, session.lastActiveMs(), LITTLE_ENDIAN);
         rows.put(key, 0, SESSION_KEY, row, 0, SESSION_NAME_OFFSET + nameLength);
@@ -173,23 +173,23 @@ final class SessionRows {
         rows.removeRange(key, 0, SESSION_KEY, endKey, 0, SESSION_KEY, Long.MAX_VALUE);
     }
 
-    void putReply(final Session session, final long serial, final long index, final long timestampMs, final Reply reply) {
+    void putReply(final Session session, final long sequenceNumber, final long index, final long timestampMs, final Reply reply) {
         final int length = REPLY_HEADER + reply.length();
         if (length > row.capacity()) {
             row.wrap(new byte[Integer.highestOneBit(length) << 1]);
         }
-        row.putLong(0, serial, LITTLE_ENDIAN);
+        row.putLong(0, sequenceNumber, LITTLE_ENDIAN);
         row.putLong(Long.BYTES, index, LITTLE_ENDIAN);
         row.putLong(2 * Long.BYTES, timestampMs, LITTLE_ENDIAN);
         row.putLong(3 * Long.BYTES, session.acknowledged(), LITTLE_ENDIAN);
         row.putInt(4 * Long.BYTES, reply.status(), LITTLE_ENDIAN);
         row.putBytes(REPLY_HEADER, reply.buffer(), reply.offset(), reply.length());
-        wrapReply(session.id(), session.slot(serial));
+        wrapReply(session.id(), session.slot(sequenceNumber));
         rows.put(key, 0, REPLY_KEY, row, 0, length);
     }
 
-    void removeReply(final Session session, final long serial) {
-        wrapReply(session.id(), session.slot(serial));
+    void removeReply(final Session session, final long sequenceNumber) {
+        wrapReply(session.id(), session.slot(sequenceNumber));
         rows.remove(key, 0, REPLY_KEY);
     }
 
@@ -198,9 +198,9 @@ final class SessionRows {
      *
      * @return the log index of the original command, or {@link SessionTable#UNKNOWN} if the reply is no longer cached.
      */
-    long readReply(final Session session, final long serial, final Reply reply) {
-        wrapReply(session.id(), session.slot(serial));
-        if (!rows.find(key, 0, REPLY_KEY, view) || view.head().getLong(0, LITTLE_ENDIAN) != serial) {
+    long readReply(final Session session, final long sequenceNumber, final Reply reply) {
+        wrapReply(session.id(), session.slot(sequenceNumber));
+        if (!rows.find(key, 0, REPLY_KEY, view) || view.head().getLong(0, LITTLE_ENDIAN) != sequenceNumber) {
             return SessionTable.UNKNOWN;
         }
         final long index = view.head().getLong(Long.BYTES, LITTLE_ENDIAN);
@@ -259,7 +259,7 @@ final class SessionRows {
         return cursor.key().getLong(ID_OFFSET, BIG_ENDIAN);
     }
 
-    long replySerial() {
+    long replySequenceNumber() {
         cursor.value(view);
         return view.head().getLong(0, LITTLE_ENDIAN);
     }

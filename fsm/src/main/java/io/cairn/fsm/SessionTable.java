@@ -49,7 +49,7 @@ public final class SessionTable {
     private SessionIds ids = SessionIds.PLAIN;
     private int featureLevel;
     private int machineVersion;
-    private Session recent;
+    private Session lastUsedSession;
     private long duplicateIndex;
     /** A lower bound on the earliest session deadline. */
     private long nextDeadlineMs;
@@ -81,7 +81,7 @@ public final class SessionTable {
         if (level > featureLevel || version > machineVersion) {
             featureLevel = Math.max(featureLevel, level);
             machineVersion = Math.max(machineVersion, version);
-            rows.putRules(featureLevel, machineVersion);
+            rows.putVersions(featureLevel, machineVersion);
         }
     }
 
@@ -143,9 +143,9 @@ public final class SessionTable {
             rows.updateSession(session);
             reply.status(ApplyStatus.SESSION_RESUMED);
         }
-        recent = session;
+        lastUsedSession = session;
         reply.appendLong(ids.idOf(session.id()));
-        reply.appendLong(session.lastSerial());
+        reply.appendLong(session.lastSequenceNumber());
         reply.appendLong(session.acknowledged());
         return ids.idOf(session.id());
     }
@@ -153,20 +153,21 @@ public final class SessionTable {
     /**
      * Classifies a session's command as {@link #NEW}, {@link #DUPLICATE} or {@link #REFUSED}, without modifying the session.
      *
-     * @param serial the command's sequence number, starting at 1.
+     * @param sequenceNumber the command's sequence number, starting at 1.
      * @param acknowledged the sequence number up to which the client has received all replies.
      * @param reply receives the cached reply of a duplicate, or the error status of a rejected command.
      */
-    public int check(final long sessionId, final long serial, final long acknowledged, final Reply reply) {
+    public int check(final long sessionId, final long sequenceNumber, final long acknowledged, final Reply reply) {
         final Session session = find(sessionId);
         if (session == null) {
             return refuse(ApplyStatus.SESSION_EXPIRED, reply);
         }
-        if (serial != session.lastSerial() + 1) {
-            return serial > session.lastSerial() || serial < 1 ? refuse(ApplyStatus.SESSION_GAP, reply) : duplicate(session, serial, reply);
+        if (sequenceNumber != session.lastSequenceNumber() + 1) {
+            return sequenceNumber > session.lastSequenceNumber() || sequenceNumber < 1 ? refuse(ApplyStatus.SESSION_GAP, reply) : replyToDuplicate(
+                session, sequenceNumber, reply);
         }
-        final long effective = session.effective(acknowledged);
-        if (serial - effective > session.window() || session.waitingBytes(effective) >= Limits.SESSION_REPLY_BYTES_MAX) {
+        final long effective = session.clampAcknowledged(acknowledged);
+        if (sequenceNumber - effective > session.window() || session.unacknowledgedBytesAfter(effective) >= Limits.SESSION_REPLY_BYTES_MAX) {
             return refuse(ApplyStatus.SESSION_WINDOW_EXCEEDED, reply);
         }
         return NEW;
@@ -182,15 +183,15 @@ public final class SessionTable {
      * acknowledgement, with the index and log time of the command's entry.
      */
     public void record(
-        final long sessionId, final long serial, final long acknowledged, final long index, final long timestampMs, final Reply reply) {
+        final long sessionId, final long sequenceNumber, final long acknowledged, final long index, final long timestampMs, final Reply reply) {
         final Session session = find(sessionId);
         if (session == null) {
             throw new IllegalStateException("session " + sessionId + " is not open: its reply cannot be recorded");
         }
         acknowledge(session, acknowledged);
-        session.add(serial, reply.length());
+        session.add(sequenceNumber, reply.length());
         session.touch(timestampMs);
-        rows.putReply(session, serial, index, timestampMs, reply);
+        rows.putReply(session, sequenceNumber, index, timestampMs, reply);
     }
 
     /**
@@ -255,13 +256,13 @@ public final class SessionTable {
     /** Returns the sequence number of a session's last applied command, 0 if it has none yet, or {@link #UNKNOWN} if the session is not open. */
     public long lastSerial(final long sessionId) {
         final Session session = find(sessionId);
-        return session == null ? UNKNOWN : session.lastSerial();
+        return session == null ? UNKNOWN : session.lastSequenceNumber();
     }
 
     /** Reloads the open sessions into memory. Call this after the tables have been restored from a snapshot. */
     public void restore() {
         rows = new SessionRows(tables);
-        recent = null;
+        lastUsedSession = null;
         open.clear();
         ids = rows.ids();
         featureLevel = rows.featureLevel();
@@ -277,19 +278,19 @@ public final class SessionTable {
             if (session == null) {
                 throw new PageStateException(TABLE_NAME + ": a reply is kept for session " + rows.replySession() + ", which is not open");
             }
-            final long serial = rows.replySerial();
-            if (serial > session.lastSerial()) {
+            final long sequenceNumber = rows.replySequenceNumber();
+            if (sequenceNumber > session.lastSequenceNumber()) {
                 session.restore(
-                    serial,
+                    sequenceNumber,
                     Math.max(session.acknowledged(), rows.replyAcknowledged()),
                     Math.max(session.lastActiveMs(), rows.replyTimestampMs()));
             }
         }
         for (boolean isOn = rows.firstReply(); isOn; isOn = rows.nextReply()) {
             final Session session = open.get(rows.replySession());
-            final long serial = rows.replySerial();
-            if (serial > session.acknowledged() && serial <= session.lastSerial()) {
-                session.restoreReply(serial, rows.replyLength());
+            final long sequenceNumber = rows.replySequenceNumber();
+            if (sequenceNumber > session.acknowledged() && sequenceNumber <= session.lastSequenceNumber()) {
+                session.restoreReply(sequenceNumber, rows.replyLength());
             }
         }
         nextDeadlineMs = rows.firstDeadline() ? rows.deadlineMs() : Long.MAX_VALUE;
@@ -297,12 +298,12 @@ public final class SessionTable {
 
     private Session find(final long sessionId) {
         final long key = ids.keyOf(sessionId);
-        if (recent != null && recent.id() == key) {
-            return recent;
+        if (lastUsedSession != null && lastUsedSession.id() == key) {
+            return lastUsedSession;
         }
         final Session session = open.get(key);
         if (session != null) {
-            recent = session;
+            lastUsedSession = session;
         }
         return session;
     }
@@ -312,13 +313,13 @@ public final class SessionTable {
         return REFUSED;
     }
 
-    private int duplicate(final Session session, final long serial, final Reply reply) {
-        duplicateIndex = rows.readReply(session, serial, reply);
+    private int replyToDuplicate(final Session session, final long sequenceNumber, final Reply reply) {
+        duplicateIndex = rows.readReply(session, sequenceNumber, reply);
         return duplicateIndex == UNKNOWN ? refuse(ApplyStatus.SESSION_REPLY_FORGOTTEN, reply) : DUPLICATE;
     }
 
     private void acknowledge(final Session session, final long claimed) {
-        final long effective = session.effective(claimed);
+        final long effective = session.clampAcknowledged(claimed);
         while (session.acknowledged() < effective) {
             session.acknowledgeNext();
             if (session.slotBytes(session.acknowledged()) > SLOT_BYTES_KEPT_MAX) {
@@ -355,8 +356,8 @@ public final class SessionTable {
     private void remove(final Session session) {
         rows.removeSession(session.id());
         open.remove(session.id());
-        if (recent == session) {
-            recent = null;
+        if (lastUsedSession == session) {
+            lastUsedSession = null;
         }
     }
 

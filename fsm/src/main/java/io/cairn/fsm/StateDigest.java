@@ -33,15 +33,15 @@ public final class StateDigest {
     private final boolean isRaw;
     private final int[] tableIds;
     private final String[] names;
-    private int turn = -1;
+    private int tableIndex = -1;
     private BTreeCursor cursor;
-    private boolean isOn;
-    private boolean isUser;
+    private boolean isOnRow;
+    private boolean isUserTable;
     /**
      * True if the current table's row for the feature level and machine version is skipped. Upgrading Cairn adds that row, and must not change the
      * digest.
      */
-    private boolean skipsRules;
+    private boolean skipsVersionsRow;
     private long rows;
     private long sum;
 
@@ -116,9 +116,9 @@ public final class StateDigest {
     public long doWork(final long bytes) {
         long done = 0;
         while (done < bytes && !isDone()) {
-            if (isOn) {
+            if (isOnRow) {
                 done += addRow();
-                isOn = cursor.next();
+                isOnRow = cursor.next();
             } else {
                 endTable();
                 nextTable();
@@ -129,7 +129,7 @@ public final class StateDigest {
 
     /** Returns true once the entire state has been hashed and {@link #value()} is available. */
     public boolean isDone() {
-        return turn == tableIds.length;
+        return tableIndex == tableIds.length;
     }
 
     /**
@@ -145,19 +145,19 @@ public final class StateDigest {
     }
 
     private void nextTable() {
-        turn++;
+        tableIndex++;
         if (isDone()) {
             return;
         }
         hash.reset();
-        final DirectBuffer nameBytes = new UnsafeBuffer(names[turn].getBytes(UTF_8));
+        final DirectBuffer nameBytes = new UnsafeBuffer(names[tableIndex].getBytes(UTF_8));
         hash.add(nameBytes, 0, nameBytes.capacity());
         hash.endField();
         rows = 0;
-        isUser = !isRaw && !UserTables.isReserved(names[turn]);
-        skipsRules = !isRaw && SessionTable.TABLE_NAME.equals(names[turn]);
-        cursor = tables.table(tableIds[turn]).cursor();
-        isOn = cursor.seekFirst();
+        isUserTable = !isRaw && !UserTables.isReserved(names[tableIndex]);
+        skipsVersionsRow = !isRaw && SessionTable.TABLE_NAME.equals(names[tableIndex]);
+        cursor = tables.table(tableIds[tableIndex]).cursor();
+        isOnRow = cursor.seekFirst();
     }
 
     private void endTable() {
@@ -168,11 +168,11 @@ public final class StateDigest {
     private long addRow() {
         cursor.value(view);
         final long bytes = ROW_BYTES + (long)view.length();
-        if (skipsRules && cursor.key().getByte(0) == SessionRows.RULES) {
+        if (skipsVersionsRow && cursor.key().getByte(0) == SessionRows.VERSIONS) {
             return bytes;
         }
         int skip = 0;
-        if (isUser) {
+        if (isUserTable) {
             if (StoredValue.isExpired(view.head(), 0, logTimeMs)) {
                 return bytes;
             }

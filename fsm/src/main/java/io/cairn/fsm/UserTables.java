@@ -80,7 +80,7 @@ final class UserTables implements ReadTableSource {
     }
 
     /** Returns true if another table can be created: the table limit has not been reached and an unused id remains. */
-    boolean hasRoom() {
+    boolean mayCreateTable() {
         return named.size() < Limits.TABLES_MAX && tables.nextTableId() < Integer.MAX_VALUE;
     }
 

@@ -101,14 +101,14 @@ final class WriteBuffer {
     }
 
     boolean accepts(final Bytes key, final Bytes value) {
-        return count < CAPACITY && suits(key.length(), value.length());
+        return count < CAPACITY && fitsSlot(key.length(), value.length());
     }
 
     /**
      * Returns true if buffering is active and a put of this size fits in a slot. Any thread may call this, but other threads may see a suspension
      * late.
      */
-    boolean suits(final int keyLength, final int valueLength) {
+    boolean fitsSlot(final int keyLength, final int valueLength) {
         return isEnabled && !isSuspended && keyLength <= keyBytesMax && valueLength <= putBytesMax - keyLength - StoredValue.PLAIN_HEADER;
     }
 
@@ -188,7 +188,7 @@ final class WriteBuffer {
     }
 
     /** Returns false if the key is not buffered as of a version, so that the tree alone determines its value. May be called from any thread. */
-    boolean mayHold(final long version, final int tableId, final byte[] key) {
+    boolean mayContain(final long version, final int tableId, final byte[] key) {
         return find(version, tableId, key) != null;
     }
 

@@ -65,7 +65,7 @@ final class DirtyPageBoundTest {
             load(fixture, 40_000, 940, 0);
             final TreeCensus census = fixture.tables().census();
             assertEquals(fixture.arena().livePages(), census.branchPages() + census.leafPages());
-            final long pages = new DirtyPageBound(PAGE_BYTES).of(census, fixture.arena().livePages(), 0).deletes(4_000);
+            final long pages = new DirtyPageBound(PAGE_BYTES).forState(census, fixture.arena().livePages(), 0).deletes(4_000);
             assertTrue(pages > 4_000 && pages < 4_200, pages + " pages");
         }
     }
@@ -85,7 +85,7 @@ final class DirtyPageBoundTest {
         final boolean isTimerDue = fixture.machine().nextTimerMs() <= fixture.timestampMs();
         long pagesMax = Long.MAX_VALUE;
         for (final TreeCensus census : new TreeCensus[] {TreeCensus.UNKNOWN, fixture.tables().census()}) {
-            bound.of(census, fixture.arena().livePages(), fixture.machine().timerPagesBound());
+            bound.forState(census, fixture.arena().livePages(), fixture.machine().timerPagesBound());
             pagesMax = Math.min(pagesMax, bound.command(command, 0, length) + (isTimerDue ? bound.expiry() : 0));
         }
         fixture.apply(command, 0, length, reply);

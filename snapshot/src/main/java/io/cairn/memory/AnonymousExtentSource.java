@@ -29,7 +29,7 @@ public final class AnonymousExtentSource implements ExtentSource {
     private final boolean hugePages;
     private final Mappings mappings = new Mappings();
     private final List<NativeBlock> blocks = new ArrayList<>();
-    private boolean closed;
+    private boolean isClosed;
 
     /** @param hugePages true to request huge pages for extents that are at least one huge page long. */
     public AnonymousExtentSource(final boolean hugePages) {
@@ -46,7 +46,7 @@ public final class AnonymousExtentSource implements ExtentSource {
             ranges.addLong(length);
         }
 
-        void vacate() {
+        void releaseMemory() {
             for (int i = 0; i < ranges.size(); i += 2) {
                 PosixMemory.vacate(ranges.getLong(i), ranges.getLong(i + 1));
             }
@@ -63,7 +63,7 @@ public final class AnonymousExtentSource implements ExtentSource {
 
     @Override
     public long allocate(final int lengthBytes) {
-        if (closed) {
+        if (isClosed) {
             return 0;
         }
         return PosixMemory.isAvailable() ? map(lengthBytes) : allocateBlock(lengthBytes);
@@ -108,9 +108,9 @@ public final class AnonymousExtentSource implements ExtentSource {
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
-            mappings.vacate();
+        if (!isClosed) {
+            isClosed = true;
+            mappings.releaseMemory();
         }
     }
 }

@@ -17,7 +17,7 @@ import java.util.List;
  */
 final class CachedArenas {
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
+    private final SnapshotInventory inventory;
     private final ScratchSpace scratch;
     private final List<Attached> arenas = new ArrayList<>();
     private long seenChanges = -1;
@@ -25,29 +25,29 @@ final class CachedArenas {
 
     private static final class Attached {
         private final CachedPages pages;
-        private final RemovedFiles removed;
+        private final RemovedFiles removedFiles;
         /** The snapshot that holds all clean live pages of the arena, and the names in its chain. Null and empty if some pages are in other files. */
         private SnapshotManifest top;
         private List<String> chain = List.of();
 
         Attached(final CachedPages pages, final ScratchSpace scratch) {
             this.pages = pages;
-            removed = new RemovedFiles(pages, scratch);
+            removedFiles = new RemovedFiles(pages, scratch);
         }
     }
 
-    CachedArenas(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
+    CachedArenas(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance) {
         this.context = context;
-        this.shelf = shelf;
-        scratch = new ScratchSpace(context, shelf, upkeep);
+        this.inventory = inventory;
+        scratch = new ScratchSpace(context, inventory, maintenance);
     }
 
     void onRestored(final LoadedSnapshot loaded) {
-        detachLookalikes(loaded.manifest());
+        detachFromSameEpoch(loaded.manifest());
         final Attached arena = find(loaded.tables().arena());
         if (arena != null) {
             arena.top = loaded.manifest();
-            arena.chain = names(shelf.catalog.chain(loaded.manifest()));
+            arena.chain = names(inventory.catalog.chain(loaded.manifest()));
         }
     }
 
@@ -61,9 +61,9 @@ final class CachedArenas {
      * next snapshot is a full one.
      */
     void onPublished(final PageArena written, final SnapshotManifest manifest) {
-        detachLookalikes(manifest);
+        detachFromSameEpoch(manifest);
         final Attached arena = find(written);
-        final List<SnapshotManifest> manifests = arena == null ? null : shelf.catalog.chain(manifest);
+        final List<SnapshotManifest> manifests = arena == null ? null : inventory.catalog.chain(manifest);
         if (manifests == null) {
             return;
         }
@@ -89,22 +89,22 @@ final class CachedArenas {
      * rebuilt from the log can reach the same index and epoch with different pages. An old arena that read views keep alive therefore continues to
      * read the files it has open.
      */
-    private void detachLookalikes(final SnapshotManifest manifest) {
+    private void detachFromSameEpoch(final SnapshotManifest manifest) {
         for (final Attached arena : arenas) {
-            if (isAtSamePoint(arena.top, manifest) && !arena.top.name().equals(manifest.name())) {
+            if (hasSameIndexAndEpoch(arena.top, manifest) && !arena.top.name().equals(manifest.name())) {
                 arena.top = null;
                 arena.chain = List.of();
             }
         }
     }
 
-    private static boolean isAtSamePoint(final SnapshotManifest one, final SnapshotManifest other) {
+    private static boolean hasSameIndexAndEpoch(final SnapshotManifest one, final SnapshotManifest other) {
         return one != null && other != null && one.index() == other.index() && one.pages().epoch() == other.pages().epoch();
     }
 
     private void onUnreadable(final SnapshotManifest manifest, final String reason) {
-        shelf.error("the page cache cannot use the snapshot " + manifest.name() + ", so the next one is a full one: " + reason);
-        shelf.descend(null);
+        inventory.reportError("the page cache cannot use the snapshot " + manifest.name() + ", so the next one is a full one: " + reason);
+        inventory.setStateBase(null);
     }
 
     /** Returns the damage that reads of the arena have found since the last call, or null. */
@@ -114,27 +114,27 @@ final class CachedArenas {
 
     /** Redirects pages to the files that a compaction has written, so that the old files can be freed. */
     void followRewrites() {
-        if (seenChanges != shelf.catalog.changes()) {
-            seenChanges = shelf.catalog.changes();
+        if (seenChanges != inventory.catalog.changeCount()) {
+            seenChanges = inventory.catalog.changeCount();
             arenas.forEach(this::followRewrite);
         }
     }
 
     /** Frees the disk space of deleted files that the arenas still hold open; see {@link RemovedFiles#doWork}. */
-    int releaseRemoved(final long nowNs) {
+    int freeDeletedFiles(final long nowNs) {
         int work = 0;
         for (int i = 0; i < arenas.size(); i++) {
-            work += arenas.get(i).removed.doWork(nowNs);
+            work += arenas.get(i).removedFiles.doWork(nowNs);
         }
         return work;
     }
 
     /** Immediately closes the deleted files that no page needs, instead of waiting for the periodic check. */
     void closeRemoved() {
-        arenas.forEach(arena -> arena.removed.closeUnneeded());
+        arenas.forEach(arena -> arena.removedFiles.closeUnneeded());
     }
 
-    void warming(final boolean value) {
+    void setWarming(final boolean value) {
         isWarming = value;
     }
 
@@ -144,7 +144,7 @@ final class CachedArenas {
      */
     int doWork(final long nowNs, final boolean isWriting) {
         followRewrites();
-        int work = releaseRemoved(nowNs);
+        int work = freeDeletedFiles(nowNs);
         for (int i = arenas.size() - 1; i >= 0; i--) {
             final Attached arena = arenas.get(i);
             if (arena.pages.isClosed()) {
@@ -166,17 +166,17 @@ final class CachedArenas {
     }
 
     private void followRewrite(final Attached arena) {
-        final SnapshotManifest lineage = shelf.lineage();
-        if (!isAtSamePoint(arena.top, lineage)) {
+        final SnapshotManifest lineage = inventory.stateBase();
+        if (!hasSameIndexAndEpoch(arena.top, lineage)) {
             return;
         }
-        final List<SnapshotManifest> manifests = shelf.catalog.chain(lineage);
+        final List<SnapshotManifest> manifests = inventory.catalog.chain(lineage);
         if (manifests == null || names(manifests).equals(arena.chain)) {
             return;
         }
         try (SnapshotChain chain = open(manifests, arena.chain.containsAll(names(manifests).subList(1, manifests.size())))) {
             if (chain.isValid()) {
-                arena.pages.onMoved(chain);
+                arena.pages.onCompacted(chain);
                 arena.top = lineage;
                 arena.chain = names(manifests);
             } else {

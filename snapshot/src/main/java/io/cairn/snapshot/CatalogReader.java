@@ -56,7 +56,7 @@ final class CatalogReader {
 
     /** Flags the snapshots with an incomplete chain whose marker file shows that they were received only as the base of a newer snapshot. */
     static void markParts(final StorageIo io, final Path dir, final SnapshotCatalog catalog) {
-        for (final SnapshotManifest manifest : catalog.broken()) {
+        for (final SnapshotManifest manifest : catalog.withBrokenChain()) {
             if (io.exists(dir.resolve(manifest.name()).resolve(SnapshotLayout.PART_NAME))) {
                 catalog.markReceivedPart(manifest.name());
             }
@@ -66,7 +66,7 @@ final class CatalogReader {
     /** Removes the snapshots whose base is missing or different from the one they name. Call it after all manifests have been read. */
     void removeBroken() {
         markParts(io, dir, catalog);
-        for (final SnapshotManifest broken : catalog.broken()) {
+        for (final SnapshotManifest broken : catalog.withBrokenChain()) {
             findings.add(new SnapshotFinding(broken.name(), SnapshotManifest.FILE_NAME, 0, -1, "its base snapshot is missing: base " +
                 catalog.missingBase(broken)));
             unusable.add(broken.name());

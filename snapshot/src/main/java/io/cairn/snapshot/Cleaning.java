@@ -32,7 +32,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
     private final PageBitmap stored;
     private final long[] keptBytes;
     private final PageBitmap copied = new PageBitmap();
-    private final Span span = new Span(Operation.CLEANING);
+    private final Span traceSpan = new Span(Operation.CLEANING);
     private long copiedBytes;
     private SnapshotChain sources;
     private ChainPages pages;
@@ -49,8 +49,8 @@ final class Cleaning implements PageProvider, AutoCloseable {
         this.chain = chain;
         this.live = live;
         this.stored = stored;
-        span.begin();
-        follow(usage, chain);
+        traceSpan.begin();
+        updateUsage(usage, chain);
         keptBytes = new long[chain.size()];
         for (int page = live.next(0); page < live.pageCount(); page = live.next(page + 1)) {
             if (!stored.contains(page)) {
@@ -67,8 +67,8 @@ final class Cleaning implements PageProvider, AutoCloseable {
      *
      * @throws DamagedChainException if a page index of the chain is damaged.
      */
-    static void follow(final ChainUsage usage, final List<SnapshotManifest> chain) {
-        final Findings damage = usage.follow(chain.stream().map(SnapshotManifest::layout).toList());
+    static void updateUsage(final ChainUsage usage, final List<SnapshotManifest> chain) {
+        final Findings damage = usage.update(chain.stream().map(SnapshotManifest::layout).toList());
         if (damage != null) {
             throw new DamagedChainException(SnapshotFinding.of(damage), null);
         }
@@ -115,7 +115,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
     }
 
     /** Records in the manifest the newest and oldest snapshot that still hold one of its pages. If there are none, the new snapshot is a full one. */
-    void describe(final SnapshotManifest.Builder manifest) {
+    void setChainBounds(final SnapshotManifest.Builder manifest) {
         final int[] needed = IntStream.range(0, keptBytes.length).filter(depth -> keptBytes[depth] > 0).toArray();
         manifest.base = needed.length == 0 ? null : ManifestText.reference(chain.get(needed[0]));
         manifest.oldest = needed.length == 0 ? null : chain.get(needed[needed.length - 1]).name();
@@ -148,8 +148,8 @@ final class Cleaning implements PageProvider, AutoCloseable {
     public void close() {
         CloseHelper.closeAll(pages, sources);
         pages = null;
-        if (span.end() && copiedBytes > 0) {
-            span.commit(copied.cardinality() + " pages, " + copiedBytes + " bytes");
+        if (traceSpan.end() && copiedBytes > 0) {
+            traceSpan.commit(copied.cardinality() + " pages, " + copiedBytes + " bytes");
         }
     }
 }

@@ -31,8 +31,8 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
     private final Deque<Adoption> adoptions = new ArrayDeque<>();
     private String current;
     private boolean linked;
-    private boolean scratchMade;
-    private BooleanSupplier cancelled = () -> false;
+    private boolean hasScratchDirectory;
+    private BooleanSupplier cancelCheck = () -> false;
 
     MachineSink(final SnapshotContext context, final Path dir, final MachineFileWriter writer) {
         io = context.storageIo();
@@ -57,9 +57,9 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
     @Override
     public String scratchDirectory() {
         final Path scratch = dir.resolve(SCRATCH);
-        if (!scratchMade) {
+        if (!hasScratchDirectory) {
             io.createDirectories(scratch);
-            scratchMade = true;
+            hasScratchDirectory = true;
         }
         return scratch.toString();
     }
@@ -81,11 +81,11 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
 
     @Override
     public boolean isCancelled() {
-        return cancelled.getAsBoolean();
+        return cancelCheck.getAsBoolean();
     }
 
-    void cancelledBy(final BooleanSupplier value) {
-        cancelled = value;
+    void setCancelCheck(final BooleanSupplier value) {
+        cancelCheck = value;
     }
 
     long bytesWritten() {
@@ -93,7 +93,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
     }
 
     /** Checks that the copied files have the lengths and checksums listed in the source manifest. */
-    void requireSame(final List<StoredFile> originals) {
+    void requireSameFiles(final List<StoredFile> originals) {
         for (int i = 0; i < originals.size(); i++) {
             final StoredFile original = originals.get(i);
             if (i >= files.size() || !files.get(i).stored().equals(original)) {
@@ -104,7 +104,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
 
     /** Processes the next slice of an adopted file. Returns the bytes processed (at least 1), or -1 if no file is left. */
     int adoptSlice() {
-        if (!writer.isTaking()) {
+        if (!writer.isAdopting()) {
             endFile();
             final Adoption next = adoptions.poll();
             if (next == null) {
@@ -117,7 +117,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
             }
             linked = next.link();
         }
-        final int length = writer.takeSlice();
+        final int length = writer.adoptSlice();
         if (length == 0) {
             endFile();
         }
@@ -127,13 +127,13 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
     /** Finishes the last file and the checksum index, deletes the scratch directory, and appends all files to {@code all}. */
     void finish(final List<SnapshotFile> all) {
         endFile();
-        if (scratchMade) {
+        if (hasScratchDirectory) {
             DirectoryTree.delete(io, dir.resolve(SCRATCH));
         }
         final StoredFile index = writer.finish();
         if (index != null) {
             all.addAll(files);
-            all.add(SnapshotFile.own(index));
+            all.add(SnapshotFile.unshared(index));
         }
     }
 

@@ -276,21 +276,21 @@ final class ManifestText {
     static final class ManifestException extends Exception {
         private static final long serialVersionUID = 1L;
         private final int offset;
-        private final boolean ofAnotherFormat;
+        private final boolean isOtherFormat;
 
         ManifestException(final int offset, final String message) {
             this(offset, false, message);
         }
 
-        ManifestException(final int offset, final boolean ofAnotherFormat, final String message) {
+        ManifestException(final int offset, final boolean isOtherFormat, final String message) {
             super(message);
             this.offset = offset;
-            this.ofAnotherFormat = ofAnotherFormat;
+            this.isOtherFormat = isOtherFormat;
         }
 
         /** Returns true if the manifest is intact but has a format version that this build does not support. */
-        boolean isOfAnotherFormat() {
-            return ofAnotherFormat;
+        boolean isOtherFormat() {
+            return isOtherFormat;
         }
 
         /** Returns the offset at which parsing failed. The damage is at or before it. */

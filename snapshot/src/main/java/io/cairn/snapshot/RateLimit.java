@@ -23,6 +23,6 @@ public final class RateLimit {
 
     /** Records that {@code bytes} were transferred at the given monotonic time. */
     public void spent(final long bytes, final long nowNs) {
-        pacer.spentSteadily(bytes, nowNs);
+        pacer.recordBytesWithCredit(bytes, nowNs);
     }
 }

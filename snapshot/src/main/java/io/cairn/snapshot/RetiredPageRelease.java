@@ -22,7 +22,7 @@ final class RetiredPageRelease implements AutoCloseable {
     private final PageFileWriter pages;
     private final UnpublishedFile file;
     private final NativeBlock records;
-    private int passedPages;
+    private int pagesAtLastPass;
 
     RetiredPageRelease(final CachedPages cached, final SnapshotBuild build) {
         this.cached = cached;
@@ -39,9 +39,9 @@ final class RetiredPageRelease implements AutoCloseable {
     void doWork() {
         final int synced = pages.syncedPages();
         final int stored = pages.stored().cardinality();
-        final boolean isDue = synced > passedPages && (synced == stored || synced - passedPages >= stored / PASSES_MAX);
+        final boolean isDue = synced > pagesAtLastPass && (synced == stored || synced - pagesAtLastPass >= stored / PASSES_MAX);
         if (isDue && cached.retiredPages() * SHARE_MIN >= pages.stored().pageCount()) {
-            passedPages = synced;
+            pagesAtLastPass = synced;
             pages.forEachSynced((pageId, place, checksum) -> cached.onSynced(pageId, file, place, checksum));
             cached.evictRetired(pageId -> !pages.isAhead(pageId));
         }

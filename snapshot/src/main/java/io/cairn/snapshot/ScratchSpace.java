@@ -6,25 +6,25 @@ import io.cairn.wal.io.StorageFile;
 /** Gives {@link RemovedFiles} access to the store's catalog and disk space. Runs on the store's thread. */
 final class ScratchSpace implements RemovedFiles.Store {
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
-    private final SnapshotUpkeep upkeep;
+    private final SnapshotInventory inventory;
+    private final SnapshotUpkeep maintenance;
 
-    ScratchSpace(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
+    ScratchSpace(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance) {
         this.context = context;
-        this.shelf = shelf;
-        this.upkeep = upkeep;
+        this.inventory = inventory;
+        this.maintenance = maintenance;
     }
 
     @Override
     public boolean isRemoved(final String snapshot) {
-        return upkeep.isRemoved(snapshot);
+        return maintenance.isRemoved(snapshot);
     }
 
     /** Offers half of the free space that a running snapshot does not need, because the log and the next snapshot keep growing during the copy. */
     @Override
-    public long roomBytes() {
-        final long freeBytes = context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - upkeep.unwrittenBytes();
-        return Math.min(upkeep.scratchBytesMax(), freeBytes / 2);
+    public long availableBytes() {
+        final long freeBytes = context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - maintenance.unwrittenBytes();
+        return Math.min(maintenance.scratchBytesMax(), freeBytes / 2);
     }
 
     @Override
@@ -34,17 +34,17 @@ final class ScratchSpace implements RemovedFiles.Store {
 
     @Override
     public StorageFile createScratch(final long lengthBytes) {
-        shelf.leftovers.suspect();
-        return shelf.directory.createScratch(lengthBytes);
+        inventory.leftovers.requestScan();
+        return inventory.directory.createScratch(lengthBytes);
     }
 
     @Override
     public void onWritten(final long bytes) {
-        upkeep.onWritten(bytes);
+        maintenance.onWritten(bytes);
     }
 
     @Override
     public void onError(final String message) {
-        shelf.error(message);
+        inventory.reportError(message);
     }
 }

@@ -118,7 +118,7 @@ final class SnapshotBuild {
     int pagesSlice(final PageProvider provider) {
         if (pages.isComplete()) {
             manifest.liveRecordBytes += pages.recordBytes();
-            pages.finish().forEach(file -> files.add(SnapshotFile.own(file)));
+            pages.finish().forEach(file -> files.add(SnapshotFile.unshared(file)));
             return -1;
         }
         return pages.writeSlice(provider);

@@ -30,18 +30,18 @@ final class SnapshotCatalog {
     private final Set<String> receivedParts = new HashSet<>();
     /** Caches each snapshot's chain by name; a null value means the chain is incomplete. Cleared by every change to the catalog. */
     private final Map<String, List<SnapshotManifest>> chains = new HashMap<>();
-    private long changes;
-    private long resolvedAt = -1;
+    private long changeCount;
+    private long resolvedChangeCount = -1;
     private SnapshotManifest newest;
     private SnapshotManifest fallback;
 
     /** Returns a counter that increases whenever a snapshot is added or removed. */
-    long changes() {
-        return changes;
+    long changeCount() {
+        return changeCount;
     }
 
     void add(final SnapshotManifest manifest) {
-        changes++;
+        changeCount++;
         chains.clear();
         entries.put(manifest.name(), new Entry(manifest, ManifestText.checksum(manifest)));
     }
@@ -51,7 +51,7 @@ final class SnapshotCatalog {
     }
 
     void remove(final String name) {
-        changes++;
+        changeCount++;
         chains.clear();
         entries.remove(name);
         receivedParts.remove(name);
@@ -85,10 +85,10 @@ final class SnapshotCatalog {
     }
 
     private void resolve() {
-        if (resolvedAt == changes) {
+        if (resolvedChangeCount == changeCount) {
             return;
         }
-        resolvedAt = changes;
+        resolvedChangeCount = changeCount;
         newest = null;
         fallback = null;
         for (final Entry entry : entries.descendingMap().values()) {
@@ -105,15 +105,15 @@ final class SnapshotCatalog {
     /** Returns an unmodifiable list of a snapshot and the older ones that it needs, newest first, or null if one of them is missing. */
     List<SnapshotManifest> chain(final SnapshotManifest top) {
         if (get(top.name()) != top) {
-            return follow(top);
+            return resolveChain(top);
         }
         if (!chains.containsKey(top.name())) {
-            chains.put(top.name(), follow(top));
+            chains.put(top.name(), resolveChain(top));
         }
         return chains.get(top.name());
     }
 
-    private List<SnapshotManifest> follow(final SnapshotManifest top) {
+    private List<SnapshotManifest> resolveChain(final SnapshotManifest top) {
         final List<SnapshotManifest> chain = new ArrayList<>();
         SnapshotManifest element = top;
         chain.add(element);
@@ -128,7 +128,7 @@ final class SnapshotCatalog {
     }
 
     /** Returns the names of a snapshot and of all its bases that still exist, newest first. The list is empty if {@code top} is null. */
-    List<String> namesDownFrom(final SnapshotManifest top) {
+    List<String> namesWithBases(final SnapshotManifest top) {
         return Stream.iterate(top, Objects::nonNull, each -> each.isIncremental() ? base(each) : null).map(SnapshotManifest::name).toList();
     }
 
@@ -189,11 +189,11 @@ final class SnapshotCatalog {
         final Set<Long> linked = new HashSet<>();
         for (final SnapshotFile file : chain.get(0).files()) {
             if (file.linked()) {
-                linked.add(identity(file));
+                linked.add(fileIdentity(file));
             }
         }
         for (final SnapshotFile file : other.get(0).files()) {
-            if (file.linked() && linked.contains(identity(file))) {
+            if (file.linked() && linked.contains(fileIdentity(file))) {
                 return false;
             }
         }
@@ -201,12 +201,12 @@ final class SnapshotCatalog {
     }
 
     /** Hard-linked files with the same length and checksum are assumed to be the same file. */
-    private static long identity(final SnapshotFile file) {
+    private static long fileIdentity(final SnapshotFile file) {
         return file.lengthBytes() * 31 ^ (long)file.checksum() << 32;
     }
 
     /** Returns the index below which the log may be compacted, or 0 if there is no fallback snapshot. */
-    long releasableIndex(final long trailingEntries) {
+    long compactableIndex(final long trailingEntries) {
         return fallback() == null ? 0 : Math.max(0, fallback().index() - trailingEntries);
     }
 
@@ -214,15 +214,15 @@ final class SnapshotCatalog {
      * Returns the snapshots that can be deleted while keeping the newest {@code retain} log indexes, the fallback and all leased snapshots. Each
      * snapshot is listed before its base.
      */
-    List<SnapshotManifest> expendable(final int retain, final Collection<String> leased) {
-        return expendable(retain, true, leased);
+    List<SnapshotManifest> deletable(final int retain, final Collection<String> leased) {
+        return deletable(retain, true, leased);
     }
 
     /**
      * Returns the snapshots that can be deleted, optionally keeping the fallback. A fallback with the same log index as the newest snapshot counts
      * towards {@code retain}.
      */
-    List<SnapshotManifest> expendable(final int retain, final boolean keepsFallback, final Collection<String> leased) {
+    List<SnapshotManifest> deletable(final int retain, final boolean keepsFallback, final Collection<String> leased) {
         final Set<String> kept = new HashSet<>(leased);
         final SnapshotManifest top = newest();
         final List<SnapshotManifest> restorable = all();
@@ -232,19 +232,19 @@ final class SnapshotCatalog {
             if (restorable.get(i).index() != lastIndex) {
                 lastIndex = restorable.get(i).index();
                 count++;
-                keep(restorable.get(i), kept);
+                retainChain(restorable.get(i), kept);
             }
         }
         if (keepsFallback && top != null) {
             // Each snapshot of the newest chain will become the fallback later, so it must stay restorable.
-            chain(top).forEach(element -> keep(element, kept));
-            keep(fallback == null ? top : fallback, kept);
+            chain(top).forEach(element -> retainChain(element, kept));
+            retainChain(fallback == null ? top : fallback, kept);
         }
-        earlyParts().forEach(part -> kept.add(part.name()));
+        pendingBases().forEach(part -> kept.add(part.name()));
         return entries.descendingMap().values().stream().map(Entry::manifest).filter(manifest -> !kept.contains(manifest.name())).toList();
     }
 
-    private void keep(final SnapshotManifest manifest, final Set<String> kept) {
+    private void retainChain(final SnapshotManifest manifest, final Set<String> kept) {
         final List<SnapshotManifest> chain = chain(manifest);
         if (chain != null) {
             chain.forEach(element -> kept.add(element.name()));
@@ -252,13 +252,13 @@ final class SnapshotCatalog {
     }
 
     /** Returns, oldest first, the received bases of a snapshot that has not arrived yet. They are kept so that an interrupted transfer can resume. */
-    List<SnapshotManifest> earlyParts() {
+    List<SnapshotManifest> pendingBases() {
         final Map<String, Entry> newer = newest() == null ? entries : entries.tailMap(newest().name(), false);
         return newer.values().stream().map(Entry::manifest).filter(manifest -> receivedParts.contains(manifest.name())).toList();
     }
 
     /** Returns the snapshots that should be restorable but whose base is missing or differs from the one they were built on. */
-    List<SnapshotManifest> broken() {
+    List<SnapshotManifest> withBrokenChain() {
         return withParts().stream().filter(manifest -> chain(manifest) == null && !isPart(manifest)).toList();
     }
 

@@ -17,7 +17,7 @@ import java.util.function.LongUnaryOperator;
 public final class SnapshotContext {
     private static final long UNTHROTTLED_SYNC_BYTES = 8L << 20;
     /** The fsync interval of an unthrottled snapshot if no commit waits for an fsync on the same disk. */
-    private static final long UNTHROTTLED_SYNC_BYTES_ALONE = 32L << 20;
+    private static final long UNCONTENDED_SYNC_BYTES = 32L << 20;
 
     private Path dir;
     private StorageIo storageIo;
@@ -425,7 +425,7 @@ public final class SnapshotContext {
      */
     long syncIntervalBytes() {
         if (isUnthrottled) {
-            return Math.max(forceBytes, budget == null ? UNTHROTTLED_SYNC_BYTES_ALONE : UNTHROTTLED_SYNC_BYTES);
+            return Math.max(forceBytes, budget == null ? UNCONTENDED_SYNC_BYTES : UNTHROTTLED_SYNC_BYTES);
         }
         return budget == null ? forceBytes : Math.min(forceBytes, budget.sliceBytes());
     }

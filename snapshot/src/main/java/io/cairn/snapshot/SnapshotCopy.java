@@ -34,14 +34,14 @@ import java.util.Set;
  */
 public final class SnapshotCopy {
     private static final int CHUNK_BYTES = 256 << 10;
-    private static final long FORCE_BYTES = 1 << 20;
+    private static final long SYNC_BYTES = 1 << 20;
     /**
      * How often to retry if the source deletes a snapshot while it is being opened. Nodes delete snapshots rarely, so even a second retry is
      * unlikely.
      */
     private static final int ATTEMPTS = 10;
     /** Names allowed in the target besides snapshots and hidden files: the other files of a backup, and those of an empty file system. */
-    private static final Set<String> OTHER_NAMES = Set.of(MappedStorageIo.LOCK_FILE_NAME, "backup.info", "backup.info.tmp", "log", "lost+found");
+    private static final Set<String> ALLOWED_NAMES = Set.of(MappedStorageIo.LOCK_FILE_NAME, "backup.info", "backup.info.tmp", "log", "lost+found");
 
     private final StorageIo sourceIo;
     private final StorageIo io;
@@ -50,7 +50,7 @@ public final class SnapshotCopy {
     private Progress progress = (name, copiedBytes, allBytes) -> { };
     private Target owner = incoming -> { };
     private CopyThrottle throttle;
-    private boolean isGentle;
+    private boolean isThrottled;
     private int retain;
 
     /**
@@ -88,7 +88,7 @@ public final class SnapshotCopy {
     /** Like {@link #rateBytesPerSecond}, but with a throttle that other work can share. */
     public SnapshotCopy throttle(final CopyThrottle value) {
         throttle = value;
-        isGentle = value.isLimited();
+        isThrottled = value.isLimited();
         return this;
     }
 
@@ -198,20 +198,20 @@ public final class SnapshotCopy {
     private Result copy(final SnapshotManifest top, final List<Source> chain) {
         for (final String name : io.list(target)) {
             final int suffix = name.indexOf('.');
-            if (!SnapshotNames.isSnapshot(suffix < 0 ? name : name.substring(0, suffix)) && suffix != 0 && !OTHER_NAMES.contains(name)) {
+            if (!SnapshotNames.isSnapshot(suffix < 0 ? name : name.substring(0, suffix)) && suffix != 0 && !ALLOWED_NAMES.contains(name)) {
                 throw new SnapshotException(target + ": it holds " + name + ", which is not a snapshot; name another directory");
             }
         }
         final SnapshotContext context = new SnapshotContext().dir(target).storageIo(io).clusterId(top.clusterId()).machineName(top.machineName())
             .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).sliceBytes(CHUNK_BYTES)
-            .forceBytes(isGentle && sourceIo.getClass() == io.getClass() ? CHUNK_BYTES : FORCE_BYTES);
+            .forceBytes(isThrottled && sourceIo.getClass() == io.getClass() ? CHUNK_BYTES : SYNC_BYTES);
         try (GradualRemoval removal = new GradualRemoval(io, target);
-            SnapshotStore store = new SnapshotStore(context.removal(isGentle ? removal : null).conclude())) {
+            SnapshotStore store = new SnapshotStore(context.removal(isThrottled ? removal : null).conclude())) {
             store.installPace(throttle);
             checkHistory(store.newest().orElse(top), top);
             final List<SnapshotManifest> incoming = chain.stream().map(Source::manifest).toList();
             owner.prepare(incoming);
-            setAsideUnreadable(store);
+            quarantineUnreadable(store);
             final Set<String> intact = new HashSet<>();
             final SnapshotManifest held = intactCopyOf(top, store, intact);
             long copiedBytes = 0;
@@ -232,10 +232,10 @@ public final class SnapshotCopy {
     }
 
     /** Quarantines the target's snapshots that have a damaged manifest or a missing base, so that their names can be reused. */
-    private void setAsideUnreadable(final SnapshotStore store) {
+    private void quarantineUnreadable(final SnapshotStore store) {
         final SnapshotDirectory directory = new SnapshotDirectory(io, io::delete, target);
         for (final SnapshotFinding finding : store.findings()) {
-            final String error = directory.contains(finding.snapshot()) ? directory.setAside(finding.snapshot()) : null;
+            final String error = directory.contains(finding.snapshot()) ? directory.quarantine(finding.snapshot()) : null;
             if (error != null) {
                 throw new SnapshotException(target + ": " + finding + "; " + error);
             }

@@ -24,50 +24,50 @@ import java.util.function.Predicate;
  */
 public final class SnapshotDamage {
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
-    private final SnapshotUpkeep upkeep;
+    private final SnapshotInventory inventory;
+    private final SnapshotUpkeep maintenance;
 
-    SnapshotDamage(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
+    SnapshotDamage(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance) {
         this.context = context;
-        this.shelf = shelf;
-        this.upkeep = upkeep;
+        this.inventory = inventory;
+        this.maintenance = maintenance;
     }
 
     List<SnapshotFinding> verify(final SnapshotManifest manifest) {
         final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(context.storageIo()).findDamage(context.dir(), manifest.name()));
-        if (!found.isEmpty() && shelf.catalog.get(manifest.name()) != null) {
-            upkeep.cancelRewrite();
-            shelf.drop(List.of(manifest.name()), found);
+        if (!found.isEmpty() && inventory.catalog.get(manifest.name()) != null) {
+            maintenance.cancelRewrite();
+            inventory.rejectAndQuarantine(List.of(manifest.name()), found);
         }
         return found;
     }
 
-    boolean isWhole(final SnapshotManifest manifest) {
-        final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
-        boolean isWhole = chain != null;
-        for (int i = 0; isWhole && i < chain.size(); i++) {
+    boolean isIntact(final SnapshotManifest manifest) {
+        final List<SnapshotManifest> chain = inventory.catalog.chain(manifest);
+        boolean isIntact = chain != null;
+        for (int i = 0; isIntact && i < chain.size(); i++) {
             final List<SnapshotFinding> found = verify(chain.get(i));
-            found.stream().limit(1).forEach(shelf::report);
-            isWhole = found.isEmpty();
+            found.stream().limit(1).forEach(inventory::report);
+            isIntact = found.isEmpty();
         }
-        return isWhole;
+        return isIntact;
     }
 
-    List<SnapshotFinding> setAsideConfirmed(final List<SnapshotFinding> found) {
+    List<SnapshotFinding> quarantineConfirmed(final List<SnapshotFinding> found) {
         try {
-            found.stream().filter(this::isConfirmed).forEach(this::setAside);
+            found.stream().filter(this::isConfirmed).forEach(this::quarantine);
         } catch (final StorageException e) {
-            shelf.error("a page cannot be read now: " + e.getMessage());
+            inventory.reportError("a page cannot be read now: " + e.getMessage());
         }
         return found;
     }
 
-    void setAside(final SnapshotFinding finding) {
-        if (shelf.catalog.get(finding.snapshot()) != null) {
-            upkeep.cancelRewrite();
-            shelf.drop(List.of(finding.snapshot()), new ArrayList<>(List.of(finding)));
+    void quarantine(final SnapshotFinding finding) {
+        if (inventory.catalog.get(finding.snapshot()) != null) {
+            maintenance.cancelRewrite();
+            inventory.rejectAndQuarantine(List.of(finding.snapshot()), new ArrayList<>(List.of(finding)));
         }
-        shelf.renameRejected(-1);
+        inventory.quarantineRejected(-1);
     }
 
     /**
@@ -77,7 +77,7 @@ public final class SnapshotDamage {
      * @param onError receives failed compactions, deletions and renames, starting with the most recent failure before this call.
      */
     public void reportTo(final Consumer<SnapshotFinding> onDamage, final Consumer<String> onError) {
-        shelf.reportTo(onDamage, onError);
+        inventory.reportTo(onDamage, onError);
     }
 
     /**
@@ -88,9 +88,9 @@ public final class SnapshotDamage {
      * @throws StorageException if the read fails with an error that may be transient.
      */
     public boolean isConfirmed(final SnapshotFinding finding) {
-        final SnapshotManifest manifest = shelf.catalog.get(finding.snapshot());
+        final SnapshotManifest manifest = inventory.catalog.get(finding.snapshot());
         if (manifest == null) {
-            return shelf.isKnownDamaged(finding.snapshot());
+            return inventory.isKnownDamaged(finding.snapshot());
         }
         final Findings findings = new Findings(manifest.name());
         try (ChainElement element = ChainElement.open(context.storageIo(), context.dir().resolve(manifest.name()), manifest.layout(), findings)) {
@@ -113,18 +113,18 @@ public final class SnapshotDamage {
      */
     public List<String> takeBack(final Predicate<SnapshotManifest> fits) {
         final SnapshotCatalog trial = new SnapshotCatalog();
-        shelf.catalog.withParts().forEach(trial::add);
+        inventory.catalog.withParts().forEach(trial::add);
         final List<SnapshotManifest> intact = new ArrayList<>();
-        for (final String aside : shelf.damagedAtOpen) {
+        for (final String aside : inventory.damagedAtOpen) {
             final String name = aside.substring(0, aside.length() - SnapshotNames.DAMAGED.length());
             try {
-                final SnapshotManifest manifest = shelf.directory.isInUse(name) ? null : verified(name, context.dir().resolve(aside), fits);
+                final SnapshotManifest manifest = inventory.directory.isInUse(name) ? null : readIfIntact(name, context.dir().resolve(aside), fits);
                 if (manifest != null) {
                     intact.add(manifest);
                     trial.add(manifest);
                 }
             } catch (final StorageException | SnapshotException e) {
-                shelf.error("the snapshot " + aside + " could not be checked, and stays set aside until the next start: " + e.getMessage());
+                inventory.reportError("the snapshot " + aside + " could not be checked, and stays set aside until the next start: " + e.getMessage());
             }
         }
         final Set<SnapshotManifest> needed = new HashSet<>();
@@ -136,26 +136,26 @@ public final class SnapshotDamage {
                 taken.add(manifest.name());
             }
         } catch (final StorageException e) {
-            shelf.error("an intact snapshot stays set aside until the next start: " + e.getMessage());
+            inventory.reportError("an intact snapshot stays set aside until the next start: " + e.getMessage());
         }
-        shelf.damagedAtOpen.clear();
+        inventory.damagedAtOpen.clear();
         return taken;
     }
 
     private void takeBack(final SnapshotManifest manifest) {
         final String name = manifest.name();
-        if (shelf.catalog.chain(manifest) == null) {
+        if (inventory.catalog.chain(manifest) == null) {
             // Mark the snapshot as a base only, so that its incomplete chain does not look like damage if we crash before its dependant is
             // reinstated.
-            shelf.directory.markPart(name + SnapshotNames.DAMAGED);
-            shelf.catalog.markReceivedPart(name);
+            inventory.directory.markPart(name + SnapshotNames.DAMAGED);
+            inventory.catalog.markReceivedPart(name);
         }
-        shelf.directory.takeBack(name);
-        shelf.damaged.remove(name + SnapshotNames.DAMAGED);
-        shelf.add(manifest);
+        inventory.directory.unquarantine(name);
+        inventory.damaged.remove(name + SnapshotNames.DAMAGED);
+        inventory.add(manifest);
     }
 
-    private SnapshotManifest verified(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
+    private SnapshotManifest readIfIntact(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
         final Findings findings = new Findings(name);
         final SnapshotManifest manifest = SnapshotVerifier.readManifest(context.storageIo(), dir, findings);
         if (manifest == null || !fits.test(manifest)) {
@@ -171,16 +171,16 @@ public final class SnapshotDamage {
 
     /** Returns how many snapshots were found damaged since the store was opened, including their dependants. Thread-safe. */
     public long damagedCount() {
-        return shelf.damagedCount();
+        return inventory.damagedCount();
     }
 
     /** Returns how many compaction steps have failed since the store was opened. Thread-safe. */
     public long failedMergeCount() {
-        return shelf.failedMergeCount();
+        return inventory.failedMergeCount();
     }
 
     /** Returns how many deletions of snapshots or their files have failed since the store was opened. Thread-safe. */
     public long failedRemovalCount() {
-        return shelf.failedRemovalCount();
+        return inventory.failedRemovalCount();
     }
 }

@@ -14,7 +14,7 @@ import io.cairn.snapshot.format.StoredFile;
  */
 public record SnapshotFile(String name, long lengthBytes, int checksum, boolean linked) {
     /** Describes a file that this snapshot wrote itself and that shares no sectors with other files. */
-    static SnapshotFile own(final StoredFile file) {
+    static SnapshotFile unshared(final StoredFile file) {
         return new SnapshotFile(file.name(), file.lengthBytes(), file.checksum(), false);
     }
 

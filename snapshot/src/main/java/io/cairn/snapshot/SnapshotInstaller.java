@@ -37,7 +37,7 @@ public final class SnapshotInstaller implements AutoCloseable {
     private final boolean isPart;
     private final Map<String, Part> parts = new LinkedHashMap<>();
     private long syncBytes;
-    private boolean ended;
+    private boolean isEnded;
 
     /** @param isPart true if the snapshot is needed only as the base of a newer one, and its own chain is incomplete on this node. */
     SnapshotInstaller(
@@ -119,12 +119,12 @@ public final class SnapshotInstaller implements AutoCloseable {
             final int known = (int)Math.min(length, part.received - position);
             if (length > known) {
                 part.out.write(position + known, chunk, offset + known, length - known);
-                part.unforced += length - known;
+                part.unsyncedBytes += length - known;
                 part.received = position + length;
             }
-            if (part.unforced >= syncBytes) {
+            if (part.unsyncedBytes >= syncBytes) {
                 part.out.force();
-                part.unforced = 0;
+                part.unsyncedBytes = 0;
             }
             return true;
         } catch (final RuntimeException e) {
@@ -163,15 +163,15 @@ public final class SnapshotInstaller implements AutoCloseable {
             cancel();
             throw new SnapshotException("the snapshot " + manifest.name() + " could not be installed: " + e.getMessage(), e);
         }
-        ended = true;
+        isEnded = true;
         listener.onInstalled(manifest);
         return manifest;
     }
 
     /** Aborts the installation and deletes the received files. Does nothing if it has already ended. */
     public void cancel() {
-        if (!ended) {
-            ended = true;
+        if (!isEnded) {
+            isEnded = true;
             for (final Part part : parts.values()) {
                 part.out.close();
             }
@@ -188,8 +188,8 @@ public final class SnapshotInstaller implements AutoCloseable {
 
     private Part part(final String name) {
         final Part part = parts.get(name);
-        if (part == null || ended) {
-            throw new SnapshotException(ended ? "the installation of " + manifest.name() + " is over" : "the manifest names no file " + name);
+        if (part == null || isEnded) {
+            throw new SnapshotException(isEnded ? "the installation of " + manifest.name() + " is over" : "the manifest names no file " + name);
         }
         return part;
     }
@@ -205,7 +205,7 @@ public final class SnapshotInstaller implements AutoCloseable {
         private final SnapshotFile file;
         private final StorageFile out;
         private long received;
-        private long unforced;
+        private long unsyncedBytes;
 
         Part(final SnapshotFile file, final StorageFile out) {
             this.file = file;

@@ -16,7 +16,7 @@ public final class SnapshotLease implements AutoCloseable {
     private final List<SnapshotManifest> manifests;
     private final List<String> leased;
     private final Runnable onClose;
-    private boolean closed;
+    private boolean isClosed;
 
     SnapshotLease(final Path dir, final List<SnapshotManifest> topFirst, final List<String> leased, final Runnable onClose) {
         this.dir = dir;
@@ -51,8 +51,8 @@ public final class SnapshotLease implements AutoCloseable {
     /** Releases the lease, so that retention may delete the snapshots. Idempotent. */
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
+        if (!isClosed) {
+            isClosed = true;
             manifests.forEach(manifest -> leased.remove(manifest.name()));
             onClose.run();
         }

@@ -73,7 +73,7 @@ public final class SnapshotPolicy {
      * @param snapshotBytes the size of the snapshot and its chain, or 0 if there is none.
      */
     public void restored(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        history.restored(index, logBytes, snapshotBytes, nowNs);
+        history.onRestored(index, logBytes, snapshotBytes, nowNs);
         now.isFailing = false;
     }
 
@@ -87,7 +87,7 @@ public final class SnapshotPolicy {
      * @param nowNs the current monotonic time.
      */
     public void countsSince(final long sinceMs, final long epochMs, final long nowNs) {
-        history.countsSince(sinceMs, epochMs, limits.intervalNs(), nowNs);
+        history.backdate(sinceMs, epochMs, limits.intervalNs(), nowNs);
     }
 
     /**
@@ -95,7 +95,7 @@ public final class SnapshotPolicy {
      * triggers again.
      */
     public void newest(final long index) {
-        history.newest(index);
+        history.lowerNewestIndex(index);
     }
 
     /** Sets whether the log is out of space, which makes a snapshot due so that the log can be compacted. */
@@ -123,7 +123,7 @@ public final class SnapshotPolicy {
 
     /** Requests a snapshot as soon as none is in progress. The request is dropped if nothing was applied since the last snapshot. */
     public void demand() {
-        history.demand();
+        history.request();
     }
 
     /**
@@ -142,7 +142,7 @@ public final class SnapshotPolicy {
 
     /** Records that a snapshot has started, which satisfies all requests so far. No trigger fires until it is published, fails or is cancelled. */
     public void begun() {
-        history.begun();
+        history.onStarted();
     }
 
     /**
@@ -153,18 +153,18 @@ public final class SnapshotPolicy {
      * @param snapshotBytes the size of its files and those of its chain.
      */
     public void published(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        history.published(index, logBytes, snapshotBytes, nowNs);
+        history.onPublished(index, logBytes, snapshotBytes, nowNs);
         now.isFailing = false;
     }
 
     /** Records that a snapshot failed, and starts the backoff. */
     public void failed(final long nowNs) {
-        history.failed(nowNs);
+        history.onFailed(nowNs);
     }
 
     /** Records that a snapshot was cancelled, which causes no backoff. */
     public void cancelled() {
-        history.cancelled();
+        history.onCancelled();
     }
 
     /** Returns the number of consecutive failed snapshots. */

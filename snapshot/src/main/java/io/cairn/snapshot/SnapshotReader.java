@@ -128,7 +128,7 @@ final class SnapshotReader {
     private long attach(final CachedPages cached, final PageImage image, final SnapshotChain chain) {
         cached.onRestored(chain);
         final long liveBytes = (long)image.livePages() * image.pageSize();
-        final long roomBytes = cached.pool().roomBytes();
+        final long roomBytes = cached.pool().availableBytes();
         if (liveBytes <= Math.min(preloadBytes, roomBytes)) {
             return read(chain, image.pageSize(), cached::preload);
         }

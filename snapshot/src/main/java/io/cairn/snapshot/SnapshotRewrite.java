@@ -23,16 +23,16 @@ final class SnapshotRewrite {
     private Cleaning cleaning;
     private SnapshotBuild build;
     private long bytesWritten;
-    private boolean pagesDone;
-    private boolean filesQueued;
-    private boolean filesDone;
+    private boolean arePagesDone;
+    private boolean areFilesQueued;
+    private boolean areFilesDone;
 
     /**
      * Chooses the pages to copy and creates the files. Any exception deletes what was written.
      *
      * @throws DamagedChainException if the chain is damaged.
      */
-    SnapshotRewrite(final SnapshotContext context, final SnapshotShelf shelf, final ChainUpkeep upkeep, final List<SnapshotManifest> chain) {
+    SnapshotRewrite(final SnapshotContext context, final SnapshotInventory shelf, final ChainMaintenance upkeep, final List<SnapshotManifest> chain) {
         this.context = context;
         top = chain.get(0);
         buffers = new SnapshotBuffers(context.sliceBytes());
@@ -45,7 +45,7 @@ final class SnapshotRewrite {
         }
     }
 
-    private void open(final SnapshotShelf shelf, final ChainUpkeep upkeep, final List<SnapshotManifest> chain) {
+    private void open(final SnapshotInventory shelf, final ChainMaintenance upkeep, final List<SnapshotManifest> chain) {
         findLivePages(upkeep.usage, chain, buffers.live());
         buffers.stored().reset(top.pages().pageCount());
         cleaning = new Cleaning(context, upkeep.usage, chain, buffers.live(), buffers.stored());
@@ -53,7 +53,7 @@ final class SnapshotRewrite {
 
         final SnapshotManifest.Builder manifest = describeSameState(top, buffers.stored().cardinality());
         manifest.createdMs = shelf.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
-        cleaning.describe(manifest);
+        cleaning.setChainBounds(manifest);
         build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes() + top.machineBytes());
         build.open();
     }
@@ -61,7 +61,7 @@ final class SnapshotRewrite {
     /** Makes {@code usage} describe the chain, and {@code live} hold its live pages. */
     static void findLivePages(final ChainUsage usage, final List<SnapshotManifest> chain, final PageBitmap live) {
         final int pageCount = chain.get(0).pages().pageCount();
-        Cleaning.follow(usage, chain);
+        Cleaning.updateUsage(usage, chain);
         live.reset(pageCount);
         for (int page = 0; page < pageCount; page++) {
             if (usage.depth(page) >= 0) {
@@ -115,22 +115,22 @@ final class SnapshotRewrite {
     }
 
     private SnapshotManifest step() {
-        if (!pagesDone) {
+        if (!arePagesDone) {
             final int written = build.pagesSlice(cleaning);
-            pagesDone = written < 0;
+            arePagesDone = written < 0;
             bytesWritten += Math.max(0, written);
-        } else if (!filesQueued) {
-            filesQueued = true;
+        } else if (!areFilesQueued) {
+            areFilesQueued = true;
             for (final StoredFile file : MachineFiles.of(top.layout())) {
                 final String name = file.name().substring(MachineFiles.DIRECTORY.length() + 1);
                 build.machine().copy(context.dir().resolve(top.name()).resolve(file.name()), name);
             }
-        } else if (!filesDone) {
+        } else if (!areFilesDone) {
             final int copied = build.machine().adoptSlice();
-            filesDone = copied < 0;
+            areFilesDone = copied < 0;
             bytesWritten += Math.max(0, copied);
         } else {
-            build.machine().requireSame(MachineFiles.of(top.layout()));
+            build.machine().requireSameFiles(MachineFiles.of(top.layout()));
             final SnapshotManifest published = build.publish();
             release();
             return published;

@@ -97,7 +97,7 @@ final class SnapshotSplit {
             buffers.stored().copyFrom(cleaning.copiedPages());
             final SnapshotManifest.Builder manifest = SnapshotRewrite.describeSameState(top, buffers.stored().cardinality());
             manifest.createdMs = previous.createdMs() + 1;
-            cleaning.describe(manifest);
+            cleaning.setChainBounds(manifest);
             final boolean isLast = manifest.base == null;
             manifest.oldest = isLast && first != null ? first.name() : manifest.oldest;
             manifest.base = isLast && first == null ? null : ManifestText.reference(previous);

@@ -2,7 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.ManifestText.ManifestException;
-import io.cairn.snapshot.directory.Leftovers;
+import io.cairn.snapshot.directory.LeftoverDirectories;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.wal.io.IoBudget;
@@ -22,8 +22,8 @@ import java.util.Optional;
  */
 public final class SnapshotStore implements AutoCloseable {
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
-    private final SnapshotUpkeep upkeep;
+    private final SnapshotInventory inventory;
+    private final SnapshotUpkeep maintenance;
     private final CatalogReader catalogReader;
     private final CachedArenas cached;
     private final SnapshotDamage damage;
@@ -45,23 +45,23 @@ public final class SnapshotStore implements AutoCloseable {
     public SnapshotStore(final SnapshotContext context) {
         this.context = context;
         final StorageIo io = context.storageIo();
-        shelf = new SnapshotShelf(io, context);
-        upkeep = new SnapshotUpkeep(context, shelf);
-        cached = new CachedArenas(context, shelf, upkeep);
-        damage = new SnapshotDamage(context, shelf, upkeep);
-        writes = new StoreWrites(context, shelf, upkeep, cached);
-        installs = new StoreInstalls(context, shelf, upkeep);
-        restores = new StoreRestores(context, shelf, upkeep, cached);
-        catalogReader = new CatalogReader(context, shelf.catalog);
+        inventory = new SnapshotInventory(io, context);
+        maintenance = new SnapshotUpkeep(context, inventory);
+        cached = new CachedArenas(context, inventory, maintenance);
+        damage = new SnapshotDamage(context, inventory, maintenance);
+        writes = new StoreWrites(context, inventory, maintenance, cached);
+        installs = new StoreInstalls(context, inventory, maintenance);
+        restores = new StoreRestores(context, inventory, maintenance, cached);
+        catalogReader = new CatalogReader(context, inventory.catalog);
         io.createDirectories(context.dir());
         final List<String> names = io.list(context.dir());
         for (final String name : names) {
-            if (Leftovers.isLeftover(name)) {
-                shelf.onRemovalFailed(shelf.directory.removeOrphan(name));
-                shelf.leftovers.suspect();
+            if (LeftoverDirectories.isLeftover(name)) {
+                inventory.onRemovalFailed(inventory.directory.removeOrphan(name));
+                inventory.leftovers.requestScan();
             } else if (SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
-                shelf.damaged.add(name);
-                shelf.damagedAtOpen.add(name);
+                inventory.damaged.add(name);
+                inventory.damagedAtOpen.add(name);
             } else if (SnapshotNames.isSnapshot(name) && !names.contains(name + SnapshotNames.DELETING)) {
                 catalogReader.read(name);
             }
@@ -69,7 +69,7 @@ public final class SnapshotStore implements AutoCloseable {
         // A crash between a rename and the directory fsync can leave a snapshot whose name is not durable. Make it durable before relying on it.
         io.forceDirectory(context.dir());
         catalogReader.removeBroken();
-        shelf.refresh();
+        inventory.refresh();
     }
 
     /** Throttles the reads that verify received snapshots and those of {@link #restore}. */
@@ -87,17 +87,17 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Returns the published snapshots that have a readable manifest and a complete chain, oldest first. */
     public List<SnapshotManifest> list() {
-        return shelf.catalog.all();
+        return inventory.catalog.all();
     }
 
     /** Like {@link #list()}, but includes snapshots that can no longer be restored and only hold pages for newer ones. */
     public List<SnapshotManifest> listWithParts() {
-        return shelf.catalog.withParts();
+        return inventory.catalog.withParts();
     }
 
     /** Returns the newest snapshot in {@link #list()}, or empty if there is none. */
     public Optional<SnapshotManifest> newest() {
-        return Optional.ofNullable(shelf.catalog.newest());
+        return Optional.ofNullable(inventory.catalog.newest());
     }
 
     /**
@@ -113,7 +113,7 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public long chainBytes(final SnapshotManifest manifest) {
         long sum = 0;
-        final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
+        final List<SnapshotManifest> chain = inventory.catalog.chain(manifest);
         for (final SnapshotManifest element : chain == null ? List.of(manifest) : chain) {
             sum += element.storedBytes();
         }
@@ -144,7 +144,7 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Runs {@link #verify} on a snapshot and its bases, and returns true if the whole chain is intact. */
     public boolean isWhole(final SnapshotManifest manifest) {
-        return damage.isWhole(manifest);
+        return damage.isIntact(manifest);
     }
 
     /**
@@ -156,9 +156,9 @@ public final class SnapshotStore implements AutoCloseable {
      */
     public SnapshotWriter begin(final SnapshotRequest request) {
         if (writes.writer() == null) {
-            upkeep.setAsideDamaged();
+            maintenance.quarantineDamaged();
         }
-        return writes.begin(request, upkeep.mayReadChain() ? shelf.lineage() : null, true);
+        return writes.begin(request, maintenance.mayReadChain() ? inventory.stateBase() : null, true);
     }
 
     /**
@@ -169,7 +169,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if the snapshot cannot be started.
      */
     public SnapshotWriter beginBeside(final SnapshotRequest request, final SnapshotManifest restored) {
-        return writes.begin(request, shelf.catalog.get(restored.name()), false);
+        return writes.begin(request, inventory.catalog.get(restored.name()), false);
     }
 
     /**
@@ -228,7 +228,7 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Returns true if this store already has a snapshot with the same name and manifest checksum, so that it need not be received. */
     public boolean contains(final SnapshotManifest manifest) {
-        final SnapshotManifest mine = shelf.catalog.get(manifest.name());
+        final SnapshotManifest mine = inventory.catalog.get(manifest.name());
         return mine != null && ManifestText.checksum(mine) == ManifestText.checksum(manifest);
     }
 
@@ -243,12 +243,12 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Records that the live state is now the one restored from this snapshot, which becomes the base of the next incremental snapshot. */
     public void onStateReplaced(final SnapshotManifest manifest) {
-        shelf.descend(shelf.catalog.get(manifest.name()));
+        inventory.setStateBase(inventory.catalog.get(manifest.name()));
     }
 
     /** Records that the live state is not based on any snapshot, so the next snapshot is a full one. */
     public void onStateBlank() {
-        shelf.descend(null);
+        inventory.setStateBase(null);
     }
 
     /**
@@ -257,16 +257,16 @@ public final class SnapshotStore implements AutoCloseable {
      * @throws SnapshotException if a base is missing.
      */
     public SnapshotLease lease(final SnapshotManifest manifest) {
-        final List<SnapshotManifest> chain = shelf.catalog.chain(manifest);
+        final List<SnapshotManifest> chain = inventory.catalog.chain(manifest);
         if (chain == null) {
             throw new SnapshotException("a base of the snapshot " + manifest.name() + " is missing");
         }
-        return new SnapshotLease(context.dir(), chain, shelf.leased, upkeep::retry);
+        return new SnapshotLease(context.dir(), chain, inventory.leased, maintenance::allowRetries);
     }
 
     /** Sets whether {@link #doWork} loads restored pages into the cache in the background. The default is true. */
     public void warming(final boolean value) {
-        cached.warming(value);
+        cached.setWarming(value);
     }
 
     /**
@@ -279,10 +279,10 @@ public final class SnapshotStore implements AutoCloseable {
     public int doWork(final long nowNs) {
         final SnapshotWriter writer = writes.writer();
         final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
-        if (writer == null && installs.installer() == null && !upkeep.isRewriting()) {
-            shelf.leftovers.doWork(nowNs);
+        if (writer == null && installs.installer() == null && !maintenance.isRewriting()) {
+            inventory.leftovers.doWork(nowNs);
         }
-        return writer == null ? cacheWork + upkeep.doWork(nowNs) : 0;
+        return writer == null ? cacheWork + maintenance.doWork(nowNs) : 0;
     }
 
     /**
@@ -291,7 +291,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return 0 if there is nothing to do now.
      */
     public int releaseRemovedFiles(final long nowNs) {
-        return cached.releaseRemoved(nowNs);
+        return cached.freeDeletedFiles(nowNs);
     }
 
     /**
@@ -302,7 +302,7 @@ public final class SnapshotStore implements AutoCloseable {
      * @return the damage found since the last call, or an empty list.
      */
     public List<SnapshotFinding> setAsideDamaged(final PageArena arena) {
-        return damage.setAsideConfirmed(takeDamage(arena));
+        return damage.quarantineConfirmed(takeDamage(arena));
     }
 
     /**
@@ -319,12 +319,12 @@ public final class SnapshotStore implements AutoCloseable {
      * gone.
      */
     public void setAside(final SnapshotFinding finding) {
-        damage.setAside(finding);
+        damage.quarantine(finding);
     }
 
     /** Returns the last included index of the newest snapshot that does not depend on the named one, or 0 if there is none. */
     public long newestIndexWithout(final String name) {
-        return shelf.catalog.newestIndexWithout(name);
+        return inventory.catalog.newestIndexWithout(name);
     }
 
     /**
@@ -334,19 +334,19 @@ public final class SnapshotStore implements AutoCloseable {
     public void removeExpendable() {
         cached.followRewrites();
         if (writes.writer() == null) {
-            upkeep.catchUp();
+            maintenance.removeAllDeletable();
         }
         cached.closeRemoved();
     }
 
     /** Returns the controls for cleaning, compaction and retention. Use them only on the store's thread. */
     public SnapshotUpkeep upkeep() {
-        return upkeep;
+        return maintenance;
     }
 
     /** Returns true while a snapshot is being received, or a part of its chain has arrived. */
     public boolean isInstalling() {
-        return installs.installer() != null || shelf.arrivingIndex > shelf.newestIndex() && !shelf.arriving.isEmpty();
+        return installs.installer() != null || inventory.incomingIndex > inventory.newestIndex() && !inventory.incomingBases.isEmpty();
     }
 
     /** Returns the controls for reporting damage and failures, and for reinstating quarantined snapshots. */
@@ -359,28 +359,28 @@ public final class SnapshotStore implements AutoCloseable {
      * entries, so recovery from the fallback never finds a gap. If the fallback is disabled, the newest snapshot's index is used. Thread-safe.
      */
     public long releasableIndex() {
-        return shelf.releasableIndex();
+        return inventory.compactableIndex();
     }
 
     /** Returns the last included index of the newest snapshot, or 0 if there is none. Thread-safe. */
     public long newestIndex() {
-        return shelf.newestIndex();
+        return inventory.newestIndex();
     }
 
     /** Returns the disk space used by the newest snapshot without its bases, or 0 if there is none. Thread-safe. */
     public long newestBytes() {
-        return shelf.newestBytes();
+        return inventory.newestBytes();
     }
 
     /** Returns the uncompressed size of the live pages in the newest snapshot, or 0 if there is none. Thread-safe. */
     public long liveBytes() {
-        final SnapshotManifest newest = shelf.newest();
+        final SnapshotManifest newest = inventory.newest();
         return newest == null ? 0 : newest.liveBytes();
     }
 
     /** Returns the compressed size of the live pages in the newest snapshot, or 0 if there is none. Thread-safe. */
     public long liveStoredBytes() {
-        final SnapshotManifest newest = shelf.newest();
+        final SnapshotManifest newest = inventory.newest();
         return newest == null ? 0 : newest.liveStoredBytes();
     }
 
@@ -394,27 +394,27 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Returns the disk space used by all snapshots. Thread-safe. */
     public long allBytes() {
-        return shelf.allBytes();
+        return inventory.totalBytes();
     }
 
     /** Returns how many snapshots retention has deleted since the store was opened. Thread-safe. */
     public long removedCount() {
-        return upkeep.removedCount();
+        return maintenance.removedCount();
     }
 
     /** Returns how many compaction steps have completed since the store was opened. Thread-safe. */
     public long mergedCount() {
-        return upkeep.mergedCount();
+        return maintenance.mergedCount();
     }
 
     /** Returns the number of background failures and damage reports since the store was opened; see also {@link #lastError()}. Thread-safe. */
     public long errorCount() {
-        return shelf.errorCount();
+        return inventory.errorCount();
     }
 
     /** Returns the message of the most recent background failure or damage report, or null. Thread-safe. */
     public String lastError() {
-        return shelf.lastError();
+        return inventory.lastError();
     }
 
     /** Cancels any write, installation or compaction step in progress, and frees the buffers. */
@@ -426,7 +426,7 @@ public final class SnapshotStore implements AutoCloseable {
         if (installs.installer() != null) {
             installs.installer().cancel();
         }
-        upkeep.cancelRewrite();
+        maintenance.cancelRewrite();
         writes.releaseBuffers();
     }
 }

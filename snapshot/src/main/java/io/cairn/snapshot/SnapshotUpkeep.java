@@ -2,7 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.cache.CachedPages;
-import io.cairn.snapshot.cache.HeldSpace;
+import io.cairn.snapshot.cache.PinnedSpace;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Planner;
@@ -25,22 +25,22 @@ import java.util.stream.Stream;
  * @hidden
  */
 public final class SnapshotUpkeep {
-    private static final long UNSETTLED = -1;
+    private static final long NOT_CHECKED = -1;
     /** After this many consecutive snapshots have failed to read their base chain, the next one is a full snapshot. */
     private static final int READ_FAILURES_MAX = 3;
 
-    final ChainUpkeep chain;
+    final ChainMaintenance chain;
 
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
+    private final SnapshotInventory inventory;
     private final Pacer rate;
     private final boolean isFallbackConfigured;
-    private final Set<String> givenUp = new HashSet<>();
-    private final HeldSpace heldSpace = new HeldSpace(this::isRemoved);
+    private final Set<String> undeletable = new HashSet<>();
+    private final PinnedSpace pinnedSpace = new PinnedSpace(this::isRemoved);
 
     private SnapshotWriter writer;
     private SnapshotRewrite rewrite;
-    private String failedTop;
+    private String failedRewriteName;
     /** Damage that has been detected but not yet handled. It is quarantined once no snapshot is being written. */
     private DamagedChainException damage;
     private int readFailures;
@@ -50,21 +50,21 @@ public final class SnapshotUpkeep {
     private boolean isIdle;
     /** True if the current compaction was started because the store is {@linkplain #idle idle}. */
     private boolean isIdleCompaction;
-    private long settledAt = UNSETTLED;
-    private long measuredAt = -1;
-    private boolean isLogApart;
+    private long checkedChangeCount = NOT_CHECKED;
+    private long measuredChangeCount = -1;
+    private boolean isLogOnOtherVolume;
     private long scratchBytesMax = Long.MAX_VALUE;
-    private long roomBytes;
+    private long cleaningSpaceBytes;
     private long roomBesideFallbackBytes;
     private volatile long removedCount;
     private volatile long rewriteCount;
     private volatile long writtenBytes;
     private volatile long copiedBytes;
 
-    SnapshotUpkeep(final SnapshotContext context, final SnapshotShelf shelf) {
+    SnapshotUpkeep(final SnapshotContext context, final SnapshotInventory inventory) {
         this.context = context;
-        this.shelf = shelf;
-        chain = new ChainUpkeep(context, shelf.catalog);
+        this.inventory = inventory;
+        chain = new ChainMaintenance(context, inventory.catalog);
         rate = new Pacer(context.rateBytesPerSecond(), null, System::nanoTime);
         isFallbackConfigured = context.fallback();
     }
@@ -72,34 +72,34 @@ public final class SnapshotUpkeep {
     /** Performs one slice of work, and returns 0 if there is nothing to do. Must not be called while a snapshot is being written. */
     int doWork(final long nowNs) {
         if (damage != null) {
-            setAsideDamaged();
+            quarantineDamaged();
             return 1;
         }
         if (rewrite != null) {
             return context.isUnthrottled() || rate.allows(nowNs) ? rewriteSlice(nowNs) : 0;
         }
         // Skip the search until the catalog changes, so that an idle store does no work and allocates nothing.
-        final long changes = shelf.catalog.changes();
-        if (changes == settledAt) {
+        final long changes = inventory.catalog.changeCount();
+        if (changes == checkedChangeCount) {
             return 0;
         }
         if (removeOne() || beginRewrite()) {
             return 1;
         }
-        settledAt = changes;
+        checkedChangeCount = changes;
         return 0;
     }
 
     /** Deletes all snapshots that retention no longer keeps. Called before a new snapshot starts. */
-    void catchUp() {
-        setAsideDamaged();
+    void removeAllDeletable() {
+        quarantineDamaged();
         while (rewrite == null && removeOne()) {
             continue;
         }
     }
 
     /** @param value the writer of the snapshot in progress, or null once it has ended. */
-    void onWriter(final SnapshotWriter value) {
+    void setWriter(final SnapshotWriter value) {
         writer = value;
     }
 
@@ -115,14 +115,14 @@ public final class SnapshotUpkeep {
     void onPublished() {
         copiedBytes += writer.copiedBytes();
         readFailures = 0;
-        retry();
+        allowRetries();
     }
 
     /** Handles a snapshot that failed after it had started reading its base chain. */
     void onCleaningFailed(final RuntimeException cause) {
         if (cause instanceof DamagedChainException found) {
             damage = found;
-            setAsideDamaged();
+            quarantineDamaged();
         } else if (!(cause instanceof StorageException failure) || isInPublishedFile(failure)) {
             readFailures++;
         }
@@ -130,7 +130,7 @@ public final class SnapshotUpkeep {
 
     private boolean isInPublishedFile(final StorageException failure) {
         final Path dir = failure.path() == null ? null : failure.path().getParent();
-        return dir != null && shelf.catalog.get(String.valueOf(dir.getFileName())) != null;
+        return dir != null && inventory.catalog.get(String.valueOf(dir.getFileName())) != null;
     }
 
     /** Returns false if reads of the chain keep failing, even though no damage has been confirmed. */
@@ -139,10 +139,10 @@ public final class SnapshotUpkeep {
     }
 
     /** Allows failed deletions and compaction steps to be retried. */
-    void retry() {
-        givenUp.clear();
-        failedTop = null;
-        settledAt = UNSETTLED;
+    void allowRetries() {
+        undeletable.clear();
+        failedRewriteName = null;
+        checkedChangeCount = NOT_CHECKED;
     }
 
     /** Suspends the rate limit of snapshots and compactions while {@code value} is true. */
@@ -172,8 +172,8 @@ public final class SnapshotUpkeep {
         if (value != isFallbackDropped) {
             isFallbackDropped = value;
             context.fallback(isFallbackConfigured && !value);
-            shelf.refresh();
-            retry();
+            inventory.refresh();
+            allowRetries();
         }
     }
 
@@ -184,8 +184,8 @@ public final class SnapshotUpkeep {
     public void shortOfSpace(final boolean value) {
         if (value != isShortOfSpace) {
             isShortOfSpace = value;
-            measuredAt = -1;
-            settledAt = UNSETTLED;
+            measuredChangeCount = -1;
+            checkedChangeCount = NOT_CHECKED;
         }
     }
 
@@ -196,7 +196,7 @@ public final class SnapshotUpkeep {
 
     /** Returns true if a snapshot is retained that shares no file with the newest one. Thread-safe. */
     public boolean hasFallback() {
-        return shelf.hasFallback();
+        return inventory.hasFallback();
     }
 
     /**
@@ -204,8 +204,8 @@ public final class SnapshotUpkeep {
      * Returns the size of the state if they cannot be read, or if the format does not support cleaning.
      */
     public long cleaningRoomBytes() {
-        measureRoom();
-        return roomBytes;
+        measureCleaningSpace();
+        return cleaningSpaceBytes;
     }
 
     /**
@@ -213,25 +213,25 @@ public final class SnapshotUpkeep {
      * Returns twice the size of the state if the page indexes cannot be read, or if the format does not support cleaning.
      */
     public long roomBesideFallbackBytes() {
-        measureRoom();
+        measureCleaningSpace();
         return roomBesideFallbackBytes;
     }
 
     /** Sets whether the log is on a separate volume, in which case compacting the log frees no space for snapshots. */
     public void logApart(final boolean value) {
-        isLogApart = value;
+        isLogOnOtherVolume = value;
     }
 
-    private void measureRoom() {
-        final SnapshotManifest newest = shelf.catalog.newest();
-        if (measuredAt != shelf.catalog.changes() && writer == null && rewrite == null) {
-            measuredAt = shelf.catalog.changes();
-            roomBytes = newest == null ? 0 : newest.liveStoredBytes();
-            roomBesideFallbackBytes = 2 * roomBytes;
+    private void measureCleaningSpace() {
+        final SnapshotManifest newest = inventory.catalog.newest();
+        if (measuredChangeCount != inventory.catalog.changeCount() && writer == null && rewrite == null) {
+            measuredChangeCount = inventory.catalog.changeCount();
+            cleaningSpaceBytes = newest == null ? 0 : newest.liveStoredBytes();
+            roomBesideFallbackBytes = 2 * cleaningSpaceBytes;
             try {
                 if (newest != null && newest.layout().header().hasRecords()) {
-                    roomBytes = chain.roomBytes(shelf.catalog.chain(newest));
-                    roomBesideFallbackBytes = chain.roomBesideFallbackBytes(shelf.catalog.chain(newest), !isLogApart);
+                    cleaningSpaceBytes = chain.cleaningSpaceBytes(inventory.catalog.chain(newest));
+                    roomBesideFallbackBytes = chain.spaceWithFallbackBytes(inventory.catalog.chain(newest), !isLogOnOtherVolume);
                 }
             } catch (final DamagedChainException e) {
                 damage = e;
@@ -243,38 +243,38 @@ public final class SnapshotUpkeep {
 
     /** Returns the free space that a snapshot needs beyond its contents: headers, page index, manifest, and the reserve that it must leave free. */
     public long overheadBytes() {
-        final SnapshotManifest newest = shelf.newest();
+        final SnapshotManifest newest = inventory.newest();
         final int pageCount = newest == null ? 0 : newest.pages().pageCount();
         return context.spaceReserveBytes() + SnapshotBuild.overheadBytes(pageCount, pageCount);
     }
 
     /** Returns the bytes that a compaction would free in the newest chain. Thread-safe. */
     public long deadBytes() {
-        final SnapshotManifest newest = shelf.newest();
-        return newest == null ? 0 : Math.max(0, shelf.chainBytes() - newest.liveStoredBytes() - newest.machineBytes() -
+        final SnapshotManifest newest = inventory.newest();
+        return newest == null ? 0 : Math.max(0, inventory.chainBytes() - newest.liveStoredBytes() - newest.machineBytes() -
             SnapshotBuild.overheadBytes(newest.pages().pageCount(), newest.pages().livePages()));
     }
 
     /** Like {@link #deadBytes}, without the headers and indexes of as many files as a compaction leaves on a volume that is short of space. */
     public long cleanableBytes() {
-        final SnapshotManifest newest = shelf.catalog.newest();
+        final SnapshotManifest newest = inventory.catalog.newest();
         if (newest == null) {
             return 0;
         }
-        final long files = Math.min(Planner.FILES_PER_CHAIN, shelf.catalog.chain(newest).size());
+        final long files = Math.min(Planner.FILES_PER_CHAIN, inventory.catalog.chain(newest).size());
         return Math.max(0, deadBytes() - (files - 1) * SnapshotBuild.fixedBytes(newest.pages().pageCount()));
     }
 
     /** Returns the total bytes that a compaction would free: dead pages in the newest chain and the fallback, and the log between the two. */
     public long wasteBytes() {
-        final SnapshotManifest newest = shelf.catalog.newest();
+        final SnapshotManifest newest = inventory.catalog.newest();
         if (newest == null) {
             return 0;
         }
-        final SnapshotManifest fallback = context.fallback() ? shelf.catalog.fallback() : null;
-        final long neededBytes = (fallback == null ? 1 : 2) * (shelf.chainBytes() - deadBytes());
-        final long fallbackBytes = fallback == null ? 0 : shelf.catalog.chain(fallback).stream().mapToLong(SnapshotManifest::storedBytes).sum();
-        return Math.max(0, shelf.chainBytes() + fallbackBytes + chain.logBytes(newest.index()) - neededBytes);
+        final SnapshotManifest fallback = context.fallback() ? inventory.catalog.fallback() : null;
+        final long neededBytes = (fallback == null ? 1 : 2) * (inventory.chainBytes() - deadBytes());
+        final long fallbackBytes = fallback == null ? 0 : inventory.catalog.chain(fallback).stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        return Math.max(0, inventory.chainBytes() + fallbackBytes + chain.logBytes(newest.index()) - neededBytes);
     }
 
     /**
@@ -293,40 +293,40 @@ public final class SnapshotUpkeep {
     /** Measures the disk space that the arena's views keep in use, and returns the stored size of their dead pages. */
     public long measureHeldBytes(final PageArena arena, final boolean hasViews, final long nowNs) {
         if (arena.memory() instanceof CachedPages pages) {
-            heldSpace.measure(pages, hasViews, shelf.newest() == null ? 0 : shelf.newest().liveStoredBytes(), nowNs);
+            pinnedSpace.measure(pages, hasViews, inventory.newest() == null ? 0 : inventory.newest().liveStoredBytes(), nowNs);
         }
-        return heldSpace.heldBytes();
+        return pinnedSpace.pinnedBytes();
     }
 
     /** Returns true if the last {@link #measureHeldBytes} found space that is about to be freed. */
     public boolean isFreeingHeldBytes() {
-        return heldSpace.isFreeing();
+        return pinnedSpace.isFreeing();
     }
 
     /** Returns true if a lease keeps a snapshot that the newest one does not need. */
     public boolean hasOutdatedLease() {
-        if (shelf.leased.isEmpty() || shelf.catalog.newest() == null) {
+        if (inventory.leased.isEmpty() || inventory.catalog.newest() == null) {
             return false;
         }
-        return !shelf.catalog.chain(shelf.catalog.newest()).stream().map(SnapshotManifest::name).toList().containsAll(shelf.leased);
+        return !inventory.catalog.chain(inventory.catalog.newest()).stream().map(SnapshotManifest::name).toList().containsAll(inventory.leased);
     }
 
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
     boolean isRemoved(final String name) {
-        return shelf.catalog.get(name) == null && !isWriting(name) && !shelf.isKnownDamaged(name);
+        return inventory.catalog.get(name) == null && !isWriting(name) && !inventory.isKnownDamaged(name);
     }
 
     /** Keeps a compaction from starting its next step while {@code value} is true. */
     public void pauseCompaction(final boolean value) {
         if (value != isCompactionPaused) {
             isCompactionPaused = value;
-            settledAt = UNSETTLED;
+            checkedChangeCount = NOT_CHECKED;
         }
     }
 
     /** Returns how many bytes of the running snapshot or compaction step replace live pages in older files, and so will be freed there. */
     public long copyingBytes() {
-        final SnapshotManifest newest = shelf.newest();
+        final SnapshotManifest newest = inventory.newest();
         if (writer != null && writer.isFull() && newest != null) {
             return Math.min(writer.bytesExpected(), newest.liveStoredBytes());
         }
@@ -337,7 +337,7 @@ public final class SnapshotUpkeep {
     public void idle(final boolean value) {
         if (value != isIdle) {
             isIdle = value;
-            settledAt = UNSETTLED;
+            checkedChangeCount = NOT_CHECKED;
             if (isIdleCompaction) {
                 compact(0);
             }
@@ -352,25 +352,25 @@ public final class SnapshotUpkeep {
     public void compact(final long index) {
         chain.compactionIndex = index;
         isIdleCompaction = false;
-        retry();
+        allowRetries();
     }
 
     /** Estimates the bytes that the compaction requested by {@link #compact} still has to write. */
     public long compactionBytesLeft() {
-        final SnapshotManifest newest = shelf.catalog.newest();
-        final long bytes = newest == null ? 0 : chain.compactionBytesLeft(shelf.catalog.chain(newest));
+        final SnapshotManifest newest = inventory.catalog.newest();
+        final long bytes = newest == null ? 0 : chain.compactionBytesLeft(inventory.catalog.chain(newest));
         return Math.max(0, bytes - (rewrite == null ? 0 : rewrite.bytesWritten()));
     }
 
     /** Returns true if the compaction requested by {@link #compact} is complete. */
     public boolean isCompacted() {
-        final SnapshotManifest newest = shelf.catalog.newest();
-        return newest != null && chain.compactedCount(shelf.catalog.chain(newest)) == 0;
+        final SnapshotManifest newest = inventory.catalog.newest();
+        return newest != null && chain.compactedCount(inventory.catalog.chain(newest)) == 0;
     }
 
     /** Returns true if all work has completed or failed, so that there is nothing to do until the snapshots change. */
     public boolean isSettled() {
-        return rewrite == null && damage == null && settledAt == shelf.catalog.changes();
+        return rewrite == null && damage == null && checkedChangeCount == inventory.catalog.changeCount();
     }
 
     /** Returns true if a compaction step is in progress, including while it waits for the rate limit. */
@@ -389,7 +389,7 @@ public final class SnapshotUpkeep {
         if (rewrite != null) {
             rewrite.cancel();
             endRewrite();
-            settledAt = UNSETTLED;
+            checkedChangeCount = NOT_CHECKED;
         }
     }
 
@@ -451,25 +451,26 @@ public final class SnapshotUpkeep {
         cancelRewrite();
     }
 
-    void setAsideDamaged() {
+    void quarantineDamaged() {
         if (damage != null) {
             final DamagedChainException found = damage;
             damage = null;
             cancelRewrite();
-            shelf.drop(found.names().stream().filter(name -> shelf.catalog.get(name) != null).toList(), new ArrayList<>(found.findings()));
-            shelf.report(found.findings().get(0));
+            inventory.rejectAndQuarantine(
+                found.names().stream().filter(name -> inventory.catalog.get(name) != null).toList(), new ArrayList<>(found.findings()));
+            inventory.report(found.findings().get(0));
         }
     }
 
     /** Prepares to receive one snapshot of a chain. Deletes the bases left by earlier, unfinished transfers that this chain does not use. */
-    void onArriving(final SnapshotManifest manifest, final SnapshotManifest base, final long topIndex, final boolean isTop) {
-        final List<String> continued = shelf.catalog.namesDownFrom(base);
-        shelf.catalog.earlyParts().stream().filter(part -> !continued.contains(part.name())).forEach(part -> remove(part.name()));
-        shelf.arriving.clear();
-        shelf.arrivingIndex = topIndex;
+    void onIncoming(final SnapshotManifest manifest, final SnapshotManifest base, final long topIndex, final boolean isTop) {
+        final List<String> continued = inventory.catalog.namesWithBases(base);
+        inventory.catalog.pendingBases().stream().filter(part -> !continued.contains(part.name())).forEach(part -> remove(part.name()));
+        inventory.incomingBases.clear();
+        inventory.incomingIndex = topIndex;
         if (!isTop) {
-            shelf.arriving.add(manifest.name());
-            shelf.arriving.addAll(continued);
+            inventory.incomingBases.add(manifest.name());
+            inventory.incomingBases.addAll(continued);
         }
     }
 
@@ -478,15 +479,15 @@ public final class SnapshotUpkeep {
      * would keep one of their chains as the fallback. The newest chain stays, because this node's own snapshots may have expired in its favour.
      * Quarantined snapshots up to {@code topIndex} are deleted too, because the peer's snapshot replaces them.
      */
-    void makeRoomForIncoming(final SnapshotManifest base, final long topIndex) {
-        for (final String name : List.copyOf(shelf.damaged)) {
-            if (indexOfDamaged(name) <= topIndex && !givenUp.contains(name)) {
+    void freeSpaceForIncoming(final SnapshotManifest base, final long topIndex) {
+        for (final String name : List.copyOf(inventory.damaged)) {
+            if (indexOfDamaged(name) <= topIndex && !undeletable.contains(name)) {
                 remove(name);
             }
         }
-        final List<String> held = Stream.concat(shelf.leased.stream(), shelf.catalog.namesDownFrom(base).stream()).toList();
-        for (final SnapshotManifest expendable : shelf.catalog.expendable(1, false, held)) {
-            if (shelf.received.contains(expendable.name()) && !givenUp.contains(expendable.name())) {
+        final List<String> held = Stream.concat(inventory.leased.stream(), inventory.catalog.namesWithBases(base).stream()).toList();
+        for (final SnapshotManifest expendable : inventory.catalog.deletable(1, false, held)) {
+            if (inventory.unrestored.contains(expendable.name()) && !undeletable.contains(expendable.name())) {
                 remove(expendable.name());
             }
         }
@@ -498,15 +499,15 @@ public final class SnapshotUpkeep {
     }
 
     boolean removeOne() {
-        final List<String> held = Stream.concat(shelf.leased.stream(), shelf.arriving.stream()).toList();
-        for (final SnapshotManifest expendable : shelf.catalog.expendable(retain(), context.fallback(), held)) {
-            if (!givenUp.contains(expendable.name())) {
+        final List<String> held = Stream.concat(inventory.leased.stream(), inventory.incomingBases.stream()).toList();
+        for (final SnapshotManifest expendable : inventory.catalog.deletable(retain(), context.fallback(), held)) {
+            if (!undeletable.contains(expendable.name())) {
                 remove(expendable.name());
                 return true;
             }
         }
-        for (final String name : shelf.damaged) {
-            if (isOutlived(name) && !givenUp.contains(name)) {
+        for (final String name : inventory.damaged) {
+            if (isSuperseded(name) && !undeletable.contains(name)) {
                 remove(name);
                 return true;
             }
@@ -520,8 +521,8 @@ public final class SnapshotUpkeep {
      * @return false if there was none to delete.
      */
     public boolean removeDamaged() {
-        for (final String name : shelf.damaged) {
-            if (!givenUp.contains(name)) {
+        for (final String name : inventory.damaged) {
+            if (!undeletable.contains(name)) {
                 remove(name);
                 return true;
             }
@@ -534,41 +535,41 @@ public final class SnapshotUpkeep {
     }
 
     /** Returns true if a quarantined snapshot may be deleted, because at least the retained number of newer snapshots exist. */
-    private boolean isOutlived(final String name) {
+    private boolean isSuperseded(final String name) {
         final long index = indexOfDamaged(name);
         int newer = 0;
-        for (final SnapshotManifest manifest : shelf.catalog.withParts()) {
+        for (final SnapshotManifest manifest : inventory.catalog.withParts()) {
             newer += manifest.index() > index ? 1 : 0;
         }
         return newer >= retain();
     }
 
     private void remove(final String name) {
-        final String error = shelf.directory.remove(name);
+        final String error = inventory.directory.remove(name);
         if (error == null) {
             removedCount++;
         } else {
-            givenUp.add(name);
+            undeletable.add(name);
             // The snapshot may still exist, or reappear after a power loss, so its bases must not be deleted before it.
-            final SnapshotManifest manifest = shelf.catalog.get(name);
-            final List<SnapshotManifest> chain = manifest == null ? null : shelf.catalog.chain(manifest);
+            final SnapshotManifest manifest = inventory.catalog.get(name);
+            final List<SnapshotManifest> chain = manifest == null ? null : inventory.catalog.chain(manifest);
             if (chain != null) {
-                chain.forEach(element -> givenUp.add(element.name()));
+                chain.forEach(element -> undeletable.add(element.name()));
             }
-            shelf.onRemovalFailed(error);
+            inventory.onRemovalFailed(error);
         }
-        if (shelf.directory.mayContain(name + SnapshotNames.DELETING)) {
-            shelf.leftovers.suspect();
+        if (inventory.directory.mayContain(name + SnapshotNames.DELETING)) {
+            inventory.leftovers.requestScan();
         }
-        if (error == null || !shelf.directory.mayContain(name)) {
-            shelf.damaged.remove(name);
-            shelf.removed(name);
+        if (error == null || !inventory.directory.mayContain(name)) {
+            inventory.damaged.remove(name);
+            inventory.onRemoved(name);
         }
     }
 
     private boolean beginRewrite() {
-        final SnapshotManifest newest = shelf.catalog.newest();
-        if (newest == null || newest.name().equals(failedTop) || chain.isClosing || isCompactionPaused) {
+        final SnapshotManifest newest = inventory.catalog.newest();
+        if (newest == null || newest.name().equals(failedRewriteName) || chain.isClosing || isCompactionPaused) {
             return false;
         }
         if (isIdle && isIdleCompactionDue(newest)) {
@@ -579,7 +580,7 @@ public final class SnapshotUpkeep {
             return false;
         }
         try {
-            rewrite = new SnapshotRewrite(context, shelf, chain, shelf.catalog.chain(newest));
+            rewrite = new SnapshotRewrite(context, inventory, chain, inventory.catalog.chain(newest));
         } catch (final RuntimeException e) {
             rewriteFailed(newest, e);
         }
@@ -600,14 +601,14 @@ public final class SnapshotUpkeep {
         try {
             final long before = rewrite.bytesWritten();
             final SnapshotManifest result = rewrite.doWork();
-            rate.spent(rewrite.bytesWritten() - before, nowNs);
+            rate.recordBytes(rewrite.bytesWritten() - before, nowNs);
             writtenBytes += rewrite.bytesWritten() - before;
             if (result != null) {
                 copiedBytes += rewrite.bytesWritten();
                 endRewrite();
-                shelf.add(result);
-                if (shelf.lineage() != null && shelf.lineage().name().equals(top.name())) {
-                    shelf.descend(result);
+                inventory.add(result);
+                if (inventory.stateBase() != null && inventory.stateBase().name().equals(top.name())) {
+                    inventory.setStateBase(result);
                 }
                 rewriteCount++;
             }
@@ -619,17 +620,17 @@ public final class SnapshotUpkeep {
 
     private void rewriteFailed(final SnapshotManifest top, final RuntimeException e) {
         endRewrite();
-        failedTop = top.name();
+        failedRewriteName = top.name();
         if (e instanceof DamagedChainException found) {
             damage = found;
-            shelf.onMergeFailed(null);
+            inventory.onMergeFailed(null);
         } else {
-            shelf.onMergeFailed("the chain of " + top.name() + " could not be compacted, which is tried again later: " + e.getMessage());
+            inventory.onMergeFailed("the chain of " + top.name() + " could not be compacted, which is tried again later: " + e.getMessage());
         }
     }
 
     private void endRewrite() {
         rewrite = null;
-        shelf.leftovers.suspect();
+        inventory.leftovers.requestScan();
     }
 }

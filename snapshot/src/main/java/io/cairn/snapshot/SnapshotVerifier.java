@@ -118,7 +118,7 @@ public final class SnapshotVerifier {
             }
             findings.add(SnapshotManifest.FILE_NAME, 0, -1, "it is the manifest of " + manifest.name() + ": directories or files were swapped");
         } catch (final ManifestException e) {
-            if (e.isOfAnotherFormat()) {
+            if (e.isOtherFormat()) {
                 throw new SnapshotException(dir.resolve(SnapshotManifest.FILE_NAME) + ": " + e.getMessage());
             }
             findings.add(SnapshotManifest.FILE_NAME, e.offset(), -1, e.getMessage());

@@ -59,7 +59,7 @@ public final class SnapshotWriter {
     private final Listener listener;
     private final SnapshotContext context;
     private final SnapshotBuffers buffers;
-    private final ChainUpkeep upkeep;
+    private final ChainMaintenance maintenance;
     private final SnapshotRequest request;
     /** The base chain, newest snapshot first, or null if the snapshot must be a full one. */
     private final List<SnapshotManifest> chain;
@@ -78,11 +78,11 @@ public final class SnapshotWriter {
     private long copiedBytesLeft;
     private long fullBytesMax;
     /** Null if the arena has no page cache, and after all pages have been written. */
-    private RetiredPageRelease retired;
-    private UnwrittenPages unwritten;
+    private RetiredPageRelease retiredPages;
+    private UnwrittenPages unwrittenPages;
     private PageArena arena;
-    private boolean machineWritten;
-    private boolean machineClosed;
+    private boolean isMachineWritten;
+    private boolean isMachineClosed;
     private SnapshotManifest published;
     private SnapshotException failure;
     private volatile State state = State.WALKING;
@@ -92,8 +92,8 @@ public final class SnapshotWriter {
 
     SnapshotWriter(
         final SnapshotContext context, final SnapshotBuffers buffers, final SnapshotRequest request, final List<SnapshotManifest> chain,
-        final ChainUpkeep upkeep, final Listener listener) {
-        this.upkeep = upkeep;
+        final ChainMaintenance maintenance, final Listener listener) {
+        this.maintenance = maintenance;
         this.listener = listener;
         this.context = context;
         this.buffers = buffers;
@@ -130,7 +130,7 @@ public final class SnapshotWriter {
             final int work = step();
             listener.onWritten(bytesWritten - before);
             // Changed pages are charged at their uncompressed size, because compressing them takes CPU time.
-            rate.spent(switch (begun) {
+            rate.recordBytes(switch (begun) {
                 case WALKING -> WALK_PAGES * WALK_BYTES;
                 case PAGES -> (long)(changedBefore - changedPagesLeft) * arena.pageSize() + copiedBefore - copiedBytesLeft;
                 default -> bytesWritten - before;
@@ -229,21 +229,21 @@ public final class SnapshotWriter {
             case WALKING:
                 if (walkSlice()) {
                     open();
-                    build.machine().cancelledBy(() -> cancelRequested);
-                    retired = arena.memory() instanceof CachedPages cached ? new RetiredPageRelease(cached, build) : null;
-                    request.pin.narrow(unwritten);
+                    build.machine().setCancelCheck(() -> cancelRequested);
+                    retiredPages = arena.memory() instanceof CachedPages cached ? new RetiredPageRelease(cached, build) : null;
+                    request.pin.narrow(unwrittenPages);
                     state = State.PAGES;
                 }
                 return 1;
             case PAGES:
                 final int written = build.pagesSlice(provider);
-                unwritten.advanceTo(build.pages().nextPage());
-                if (retired != null) {
-                    retired.doWork();
+                unwrittenPages.advanceTo(build.pages().nextPage());
+                if (retiredPages != null) {
+                    retiredPages.doWork();
                 }
                 if (written < 0) {
-                    CloseHelper.close(retired);
-                    retired = null;
+                    CloseHelper.close(retiredPages);
+                    retiredPages = null;
                     // A cached arena keeps its pin, because it learns the new page locations at publication and must not be closed before then.
                     if (!arena.memory().evicts()) {
                         request.pin.release();
@@ -272,8 +272,8 @@ public final class SnapshotWriter {
     private int machineSlice() {
         final MachineSink machine = build.machine();
         final long before = machine.bytesWritten();
-        if (!machineWritten) {
-            machineWritten = true;
+        if (!isMachineWritten) {
+            isMachineWritten = true;
             if (!request.machineSnapshot.inTables()) {
                 request.machineSnapshot.writeTo(machine);
             }
@@ -322,38 +322,39 @@ public final class SnapshotWriter {
         final PageBitmap live = buffers.live();
         final PageBitmap stored = buffers.stored();
         final SnapshotManifest base = chain == null ? null : chain.get(0);
-        final SnapshotManifest.Builder manifest = describe();
+        final SnapshotManifest.Builder manifest = newManifestBuilder();
         manifest.formatVersion = Math.max(PageFormat.version(arena) == 1 ? 1 : request.formatVersionMax, base == null ? 0 : base.formatVersion());
         encoder = new PageEncoder(arena.pageSize(), manifest.formatVersion);
         final boolean isInMemory = !arena.memory().exceedsCache();
         isFull =
-            base == null || upkeep.prefersFull(chain, request.index, manifest.formatVersion, stored.cardinality(), live.cardinality(), isInMemory);
+            base == null || maintenance.prefersFull(
+            chain, request.index, manifest.formatVersion, stored.cardinality(), live.cardinality(), isInMemory);
         if (isFull) {
-            final long unchangedBytes = base == null ? 0 : ChainUpkeep.estimatedBytes(base, live.cardinality() - stored.cardinality());
+            final long unchangedBytes = base == null ? 0 : ChainMaintenance.estimatedBytes(base, live.cardinality() - stored.cardinality());
             fullBytesMax = (long)stored.cardinality() * arena.pageSize() + unchangedBytes;
             stored.copyFrom(live);
         }
-        unwritten = new UnwrittenPages(stored);
+        unwrittenPages = new UnwrittenPages(stored);
         changedPagesLeft = stored.cardinality();
         if (!isFull && manifest.formatVersion < SnapshotLayout.RECORDS_VERSION) {
             manifest.base = ManifestText.reference(base);
         } else if (!isFull) {
             isCleaning = true;
-            cleaning = new Cleaning(context, upkeep.usage, chain, live, stored);
-            cleaning.open(upkeep.choose(chain, request.index, cleaning.neededBytes(), changedPagesLeft), encoder);
-            cleaning.describe(manifest);
+            cleaning = new Cleaning(context, maintenance.usage, chain, live, stored);
+            cleaning.open(maintenance.chooseCleaning(chain, request.index, cleaning.neededBytes(), changedPagesLeft), encoder);
+            cleaning.setChainBounds(manifest);
             copiedBytesLeft = cleaning.copiedBytes();
         }
         storedPages = stored.cardinality();
         manifest.pages = new PageImage(root.epoch(), root.catalogRoot(), arena.pageSize(), root.pageCount(), live.cardinality(), storedPages);
         final long rawBytes = (long)changedPagesLeft * arena.pageSize();
-        bytesExpected = copiedBytesLeft + (base != null ? ChainUpkeep.estimatedBytes(base, changedPagesLeft) :
+        bytesExpected = copiedBytesLeft + (base != null ? ChainMaintenance.estimatedBytes(base, changedPagesLeft) :
             manifest.formatVersion < SnapshotLayout.RECORDS_VERSION ? rawBytes : rawBytes / 2);
         build = new SnapshotBuild(context, buffers, manifest, bytesExpected);
         build.open();
     }
 
-    private SnapshotManifest.Builder describe() {
+    private SnapshotManifest.Builder newManifestBuilder() {
         final SnapshotManifest.Builder manifest = new SnapshotManifest.Builder();
         manifest.index = request.index;
         manifest.term = request.term;
@@ -379,8 +380,8 @@ public final class SnapshotWriter {
             throw new SnapshotException("page " + pageId + " in memory says it is page " + PageDescriptor.pageId(address) + " of epoch " +
                 PageDescriptor.epoch(address) + ": the pages in memory are damaged, restart from the last snapshot");
         }
-        if (retired != null) {
-            retired.onPageWritten(pageId);
+        if (retiredPages != null) {
+            retiredPages.onPageWritten(pageId);
         }
         changedPagesLeft--;
         return encoder.encode(target);
@@ -405,7 +406,7 @@ public final class SnapshotWriter {
 
     private void release() {
         CloseHelper.quietClose(cleaning);
-        CloseHelper.close(retired);
+        CloseHelper.close(retiredPages);
         if (encoder != null) {
             encoder.close();
         }
@@ -419,8 +420,8 @@ public final class SnapshotWriter {
     }
 
     private void closeMachineSnapshot() {
-        if (!machineClosed) {
-            machineClosed = true;
+        if (!isMachineClosed) {
+            isMachineClosed = true;
             request.machineSnapshot.close();
         }
     }

@@ -5,14 +5,14 @@ import io.cairn.wal.io.StorageException;
 /** Accepts one snapshot from a peer at a time, and adds it to the catalog once it is complete. Runs on the store's thread. */
 final class StoreInstalls {
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
-    private final SnapshotUpkeep upkeep;
+    private final SnapshotInventory inventory;
+    private final SnapshotUpkeep maintenance;
     private SnapshotInstaller installer;
 
-    StoreInstalls(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep) {
+    StoreInstalls(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance) {
         this.context = context;
-        this.shelf = shelf;
-        this.upkeep = upkeep;
+        this.inventory = inventory;
+        this.maintenance = maintenance;
     }
 
     /** Returns the installer in progress, or null. */
@@ -25,24 +25,24 @@ final class StoreInstalls {
         if (installer != null) {
             throw new SnapshotException("the snapshot " + installer.manifest().name() + " is being received: wait until it is done, or cancel it");
         }
-        final long newestIndex = shelf.newestIndex();
-        final SnapshotManifest base = manifest.isIncremental() ? shelf.catalog.base(manifest) : null;
-        final boolean addsNothing = topIndex == newestIndex && (base == null || base != shelf.catalog.newest());
+        final long newestIndex = inventory.newestIndex();
+        final SnapshotManifest base = manifest.isIncremental() ? inventory.catalog.base(manifest) : null;
+        final boolean addsNothing = topIndex == newestIndex && (base == null || base != inventory.catalog.newest());
         if (topIndex < newestIndex || addsNothing) {
             throw new SnapshotException("there is a snapshot of index " + newestIndex + " already, " + manifest.name() + " would add nothing");
         }
         // Quarantine rejected snapshots first, because the incoming one may replace a damaged one with the same name.
-        shelf.renameRejected(-1);
+        inventory.quarantineRejected(-1);
         try {
-            if (shelf.directory.isInUse(manifest.name())) {
+            if (inventory.directory.isInUse(manifest.name())) {
                 throw new SnapshotException("there is something named " + manifest.name() + " in " + context.dir() + " already: move it away");
             }
         } catch (final StorageException e) {
             throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
         }
-        upkeep.cancelRewrite();
-        upkeep.onArriving(manifest, base, topIndex, isTop);
-        final boolean isPart = !isTop && shelf.catalog.chain(manifest) == null;
+        maintenance.cancelRewrite();
+        maintenance.onIncoming(manifest, base, topIndex, isTop);
+        final boolean isPart = !isTop && inventory.catalog.chain(manifest) == null;
         final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, pace, done -> onInstalled(done, isPart));
         installer = begun;
         try {
@@ -50,7 +50,7 @@ final class StoreInstalls {
         } catch (final SnapshotException e) {
             if (e.getCause() instanceof StorageException cause && cause.kind() == StorageException.Kind.NO_SPACE) {
                 // Files are freed in the background, so only the sender's next attempt can use the space.
-                upkeep.makeRoomForIncoming(base, topIndex);
+                maintenance.freeSpaceForIncoming(base, topIndex);
             }
             throw e;
         }
@@ -59,10 +59,10 @@ final class StoreInstalls {
 
     private void onInstalled(final SnapshotManifest manifest, final boolean isPart) {
         installer = null;
-        shelf.leftovers.suspect();
+        inventory.leftovers.requestScan();
         if (manifest != null) {
-            shelf.addReceived(manifest, isPart);
-            upkeep.retry();
+            inventory.addReceived(manifest, isPart);
+            maintenance.allowRetries();
         }
     }
 }

@@ -8,16 +8,16 @@ import java.util.List;
 /** Starts one snapshot writer at a time, owns its buffers, and adds the published snapshot to the catalog. Runs on the store's thread. */
 final class StoreWrites {
     private final SnapshotContext context;
-    private final SnapshotShelf shelf;
-    private final SnapshotUpkeep upkeep;
+    private final SnapshotInventory inventory;
+    private final SnapshotUpkeep maintenance;
     private final CachedArenas cached;
     private SnapshotBuffers buffers;
     private SnapshotWriter writer;
 
-    StoreWrites(final SnapshotContext context, final SnapshotShelf shelf, final SnapshotUpkeep upkeep, final CachedArenas cached) {
+    StoreWrites(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance, final CachedArenas cached) {
         this.context = context;
-        this.shelf = shelf;
-        this.upkeep = upkeep;
+        this.inventory = inventory;
+        this.maintenance = maintenance;
         this.cached = cached;
     }
 
@@ -27,14 +27,14 @@ final class StoreWrites {
     }
 
     SnapshotWriter begin(final SnapshotRequest request, final SnapshotManifest base, final boolean isInUse) {
-        final List<SnapshotManifest> chain = request.incremental && base != null ? shelf.catalog.chain(base) : null;
+        final List<SnapshotManifest> chain = request.incremental && base != null ? inventory.catalog.chain(base) : null;
         String refusal = null;
         if (request.pin == null || request.tables == null || request.pin.root() == null) {
             refusal = "a snapshot was requested without a pinned root: call pages(tables, pin) with a pin that is held";
         } else if (writer != null) {
             refusal = "a snapshot is being written: wait until it is done, or cancel it";
-        } else if (request.index <= shelf.newestIndex()) {
-            refusal = "there is a snapshot of index " + shelf.newestIndex() + " already, index " + request.index + " would add nothing";
+        } else if (request.index <= inventory.newestIndex()) {
+            refusal = "there is a snapshot of index " + inventory.newestIndex() + " already, index " + request.index + " would add nothing";
         }
         if (refusal != null) {
             if (request.pin != null) {
@@ -45,14 +45,14 @@ final class StoreWrites {
         }
         try {
             // Quarantine damaged snapshots with a higher index, or the next start would prefer them to this one.
-            shelf.renameRejected(request.index);
-            upkeep.cancelRewrite();
+            inventory.quarantineRejected(request.index);
+            maintenance.cancelRewrite();
             cached.onBegun(request.tables.arena());
-            request.createdMs = shelf.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
+            request.createdMs = inventory.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
             final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
             buffers = buffers == null ? new SnapshotBuffers(context.sliceBytes()) : buffers;
-            writer = new SnapshotWriter(context, buffers, request, chain, upkeep.chain, listener);
-            upkeep.onWriter(writer);
+            writer = new SnapshotWriter(context, buffers, request, chain, maintenance.chain, listener);
+            maintenance.setWriter(writer);
             return writer;
         } catch (final RuntimeException e) {
             request.pin.release();
@@ -72,28 +72,28 @@ final class StoreWrites {
         return new SnapshotWriter.Listener() {
             @Override
             public void onCleaningFailed(final RuntimeException cause) {
-                upkeep.onCleaningFailed(cause);
+                maintenance.onCleaningFailed(cause);
             }
 
             @Override
             public void onWritten(final long bytes) {
-                upkeep.onWritten(bytes);
+                maintenance.onWritten(bytes);
             }
 
             @Override
             public void onPublished(final SnapshotManifest manifest) {
-                shelf.descend(isInUse ? manifest : null);
-                shelf.add(manifest);
+                inventory.setStateBase(isInUse ? manifest : null);
+                inventory.add(manifest);
                 cached.onPublished(arena, manifest);
-                shelf.renameRejected(-1);
-                upkeep.onPublished();
+                inventory.quarantineRejected(-1);
+                maintenance.onPublished();
             }
 
             @Override
             public void onDone() {
                 writer = null;
-                upkeep.onWriter(null);
-                shelf.leftovers.suspect();
+                maintenance.setWriter(null);
+                inventory.leftovers.requestScan();
             }
         };
     }

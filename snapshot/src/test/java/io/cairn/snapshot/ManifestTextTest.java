@@ -122,7 +122,7 @@ final class ManifestTextTest {
         final String text = new String(ManifestText.render(manifest(false)), StandardCharsets.US_ASCII);
         final byte[] newer = checksummed(text.replace("format=3", "format=4"));
         final ManifestException e = assertThrows(ManifestException.class, () -> ManifestText.parse(newer));
-        assertTrue(e.isOfAnotherFormat());
+        assertTrue(e.isOtherFormat());
         assertTrue(e.getMessage().contains("format version 4, this program knows 3"), e.getMessage());
     }
 

@@ -27,13 +27,13 @@ final class SnapshotCatalogTest {
 
     @Test
     void shouldReleaseNothingWhenAllSnapshotsShareAFile() {
-        assertEquals(0, catalog.releasableIndex(0));
+        assertEquals(0, catalog.compactableIndex(0));
         final SnapshotManifest full = add(10, 1, null);
-        assertEquals(0, catalog.releasableIndex(0));
+        assertEquals(0, catalog.compactableIndex(0));
         final SnapshotManifest first = add(20, 2, full);
         add(30, 3, first);
         assertNull(catalog.fallback());
-        assertEquals(0, catalog.releasableIndex(0));
+        assertEquals(0, catalog.compactableIndex(0));
     }
 
     @Test
@@ -41,13 +41,13 @@ final class SnapshotCatalogTest {
         final SnapshotManifest full = add(10, 1, null);
         final SnapshotManifest increment = add(20, 2, full);
         final SnapshotManifest other = add(30, 3, null);
-        assertEquals(20, catalog.releasableIndex(0));
-        assertEquals(15, catalog.releasableIndex(5));
-        assertEquals(0, catalog.releasableIndex(50));
+        assertEquals(20, catalog.compactableIndex(0));
+        assertEquals(15, catalog.compactableIndex(5));
+        assertEquals(0, catalog.compactableIndex(50));
         add(40, 4, other);
         assertEquals(increment.name(), catalog.fallback().name());
         add(50, 5, null);
-        assertEquals(40, catalog.releasableIndex(0));
+        assertEquals(40, catalog.compactableIndex(0));
     }
 
     @Test
@@ -57,7 +57,7 @@ final class SnapshotCatalogTest {
         final SnapshotManifest compacted = add(20, 3, null);
         assertEquals(compacted.name(), catalog.newest().name());
         assertEquals(increment.name(), catalog.fallback().name());
-        assertEquals(List.of(), catalog.expendable(2, List.of()));
+        assertEquals(List.of(), catalog.deletable(2, List.of()));
     }
 
     @Test
@@ -67,13 +67,13 @@ final class SnapshotCatalogTest {
         final SnapshotManifest c = add(30, 3, b);
         final SnapshotManifest d = add(40, 4, c);
         add(50, 5, d);
-        assertEquals(List.of(), catalog.expendable(2, List.of()), "a is the only one that shares no file with the newest");
+        assertEquals(List.of(), catalog.deletable(2, List.of()), "a is the only one that shares no file with the newest");
         final SnapshotManifest e = add(60, 6, null);
-        assertEquals(List.of(a.name()), names(catalog.expendable(2, List.of())));
+        assertEquals(List.of(a.name()), names(catalog.deletable(2, List.of())));
         add(70, 7, e);
-        assertEquals(List.of(a.name()), names(catalog.expendable(2, List.of())), "the chain of 50 is the fallback");
+        assertEquals(List.of(a.name()), names(catalog.deletable(2, List.of())), "the chain of 50 is the fallback");
         add(80, 8, null);
-        assertEquals(List.of(SnapshotNames.of(50, 0, 5), d.name(), c.name(), b.name(), a.name()), names(catalog.expendable(2, List.of())));
+        assertEquals(List.of(SnapshotNames.of(50, 0, 5), d.name(), c.name(), b.name(), a.name()), names(catalog.deletable(2, List.of())));
     }
 
     @Test
@@ -90,9 +90,9 @@ final class SnapshotCatalogTest {
     void shouldNotTakeAnotherSnapshotOfTheSameNameForTheBase() {
         final SnapshotManifest full = add(10, 1, null);
         final SnapshotManifest increment = add(20, 2, full);
-        assertEquals(List.of(), catalog.broken());
+        assertEquals(List.of(), catalog.withBrokenChain());
         add(10, 1, null, new SnapshotFile("machine/other", 1, 1, false));
-        assertEquals(List.of(increment.name()), names(catalog.broken()));
+        assertEquals(List.of(increment.name()), names(catalog.withBrokenChain()));
         assertNull(catalog.chain(increment));
     }
 

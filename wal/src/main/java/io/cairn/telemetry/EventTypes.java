@@ -13,11 +13,11 @@ final class EventTypes {
     }
 
     /** Creates one event per operation. This initialises each event class, which registers its type with JFR. */
-    static OperationEvent[] ofEach() {
-        return Stream.of(Operation.values()).map(EventTypes::of).toArray(OperationEvent[]::new);
+    static OperationEvent[] newEventPerOperation() {
+        return Stream.of(Operation.values()).map(EventTypes::newEvent).toArray(OperationEvent[]::new);
     }
 
-    static OperationEvent of(final Operation operation) {
+    static OperationEvent newEvent(final Operation operation) {
         return switch (operation) {
             case FSYNC -> new Fsync();
             case PAGE_READ -> new PageRead();

@@ -10,7 +10,7 @@ import jdk.jfr.FlightRecorder;
  * registration takes a lock that JFR holds while a recording starts, which would stall the agents.
  */
 public final class FlightRecording {
-    private static volatile boolean isWatching = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
+    private static volatile boolean isAwaitingRecording = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
     /** One event per {@link Operation}, used only to check whether its type is enabled. Null until the types are registered. */
     private static volatile OperationEvent[] probes;
 
@@ -22,22 +22,22 @@ public final class FlightRecording {
      * later calls do nothing.
      */
     public static void poll() {
-        if (isWatching) {
+        if (isAwaitingRecording) {
             registerIfRecording();
         }
     }
 
     private static synchronized void registerIfRecording() {
-        if (!isWatching) {
+        if (!isAwaitingRecording) {
             return;
         }
         try {
             if (FlightRecorder.isInitialized() && !FlightRecorder.getFlightRecorder().getRecordings().isEmpty()) {
-                probes = EventTypes.ofEach();
-                isWatching = false;
+                probes = EventTypes.newEventPerOperation();
+                isAwaitingRecording = false;
             }
         } catch (final RuntimeException | LinkageError | InternalError ex) {
-            isWatching = false;
+            isAwaitingRecording = false;
             throw new IllegalStateException("JFR events could not be registered, so recordings of this process lack them: " + ex, ex);
         }
     }

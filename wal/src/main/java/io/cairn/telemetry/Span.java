@@ -29,7 +29,7 @@ public final class Span {
         isOpen = FlightRecording.isEnabled(operation);
         if (isOpen) {
             if (event == null) {
-                event = EventTypes.of(operation);
+                event = EventTypes.newEvent(operation);
             }
             event.begin();
         }

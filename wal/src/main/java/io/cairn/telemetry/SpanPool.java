@@ -37,7 +37,7 @@ public final class SpanPool {
         return new Span(operation);
     }
 
-    public void giveBack(final Span span) {
+    public void release(final Span span) {
         for (int slot = 0; slot < SLOTS; slot++) {
             if (free.get(slot) == null && free.compareAndSet(slot, null, span)) {
                 return;

@@ -38,12 +38,12 @@ public final class AppendAlarm {
 
     void onPublished(final long lastIndex) {
         if (lastIndex >= index) {
-            ring();
+            wakeWaiter();
         }
     }
 
     /** Unparks the waiting thread now, if the alarm is set. Any thread may call this. */
-    void ring() {
+    void wakeWaiter() {
         if (index != OFF) {
             index = OFF;
             LockSupport.unpark(waiter);

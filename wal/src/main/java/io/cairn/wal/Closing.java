@@ -3,17 +3,17 @@ package io.cairn.wal;
 /** Runs a series of cleanup steps and continues after a step fails, so that one failure does not leak a lock or a mapping. */
 final class Closing implements AutoCloseable {
     /** The first failure, or null. Later ones are attached to it as suppressed exceptions. */
-    private RuntimeException first;
+    private RuntimeException firstFailure;
 
     /** Runs one cleanup step. If it throws, the exception is saved for {@link #close()}. */
     void step(final Runnable step) {
         try {
             step.run();
         } catch (final RuntimeException failure) {
-            if (first == null) {
-                first = failure;
-            } else if (first != failure) {
-                first.addSuppressed(failure);
+            if (firstFailure == null) {
+                firstFailure = failure;
+            } else if (firstFailure != failure) {
+                firstFailure.addSuppressed(failure);
             }
         }
     }
@@ -21,8 +21,8 @@ final class Closing implements AutoCloseable {
     /** Throws the first failure, if there was one, with the later ones attached as suppressed exceptions. */
     @Override
     public void close() {
-        if (first != null) {
-            throw first;
+        if (firstFailure != null) {
+            throw firstFailure;
         }
     }
 }

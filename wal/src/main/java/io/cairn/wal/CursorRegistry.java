@@ -44,7 +44,7 @@ final class CursorRegistry {
     /** Returns true if any cursor has a segment pinned and is positioned at or above {@code index}. */
     boolean isAnyAtOrAbove(final long index) {
         for (final LogCursor cursor : cursors) {
-            if (cursor.pinned() != null && cursor.standsAt() >= index) {
+            if (cursor.pinned() != null && cursor.currentIndex() >= index) {
                 return true;
             }
         }
@@ -55,17 +55,17 @@ final class CursorRegistry {
         long index = Long.MAX_VALUE;
         for (final LogCursor cursor : cursors) {
             if (cursor.pinned() != null) {
-                index = Math.min(index, cursor.standsAt() + 1);
+                index = Math.min(index, cursor.currentIndex() + 1);
             }
         }
         return index;
     }
 
     /** Prefetches the log pages that the cursors will read next, and returns the work count. Runs on the allocator thread. */
-    int touchAhead() {
+    int prefetch() {
         int work = 0;
         for (final LogCursor cursor : cursors) {
-            work += cursor.touchAhead();
+            work += cursor.prefetch();
         }
         return work;
     }

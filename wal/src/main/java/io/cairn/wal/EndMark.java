@@ -33,7 +33,7 @@ final class EndMark {
     private EndMark() {
     }
 
-    static long of(final int crcState, final int offset) {
+    static long encode(final int crcState, final int offset) {
         return (long)(Crc32c.finish(crcState, offset) | NO_TYPE) << Integer.SIZE;
     }
 
@@ -47,14 +47,14 @@ final class EndMark {
             return;
         }
         final long firstWord = group.getLong(0);
-        group.putLong(0, pending(segment.crcState(), offset));
+        group.putLong(0, encodePending(segment.crcState(), offset));
         segment.file().write(offset, group, 0, length);
         group.putLong(0, firstWord);
         segment.file().write(offset, group, 0, LENGTH);
     }
 
-    private static long pending(final int crcState, final int offset) {
-        return of(crcState, ~offset);
+    private static long encodePending(final int crcState, final int offset) {
+        return encode(crcState, ~offset);
     }
 
     /** Returns false if no record header fits between the offset and the footer, in which case the end mark is omitted. */
@@ -63,15 +63,15 @@ final class EndMark {
     }
 
     /** Returns the offset after the end mark at {@code offset}, or {@code offset} itself if there is no end mark there. */
-    static int skip(final FileBytes bytes, final int crcState, final int offset, final int limit) {
-        return isNeeded(offset, limit) && UnsafeApi.getLong(bytes.at(offset, LENGTH)) == of(crcState, offset) ? offset + LENGTH : offset;
+    static int skip(final ChunkedFileReader bytes, final int crcState, final int offset, final int limit) {
+        return isNeeded(offset, limit) && UnsafeApi.getLong(bytes.addressOf(offset, LENGTH)) == encode(crcState, offset) ? offset + LENGTH : offset;
     }
 
     /** Returns true if an end mark or a pending mark proves that no entry from {@code offset} on was fsynced, or if no record fits there. */
-    static boolean provesEnd(final FileBytes bytes, final Segment segment, final int offset) {
+    static boolean provesEnd(final ChunkedFileReader bytes, final Segment segment, final int offset) {
         final int limit = segment.limit();
         if (skip(bytes, segment.crcState(), offset, limit) == offset) {
-            return !isNeeded(offset, limit) || UnsafeApi.getLong(bytes.at(offset, LENGTH)) == pending(segment.crcState(), offset);
+            return !isNeeded(offset, limit) || UnsafeApi.getLong(bytes.addressOf(offset, LENGTH)) == encodePending(segment.crcState(), offset);
         }
         for (int at = bytes.firstNonZero(offset + LENGTH, limit) & -LENGTH; at < limit; at = bytes.firstNonZero(at + LENGTH, limit) & -LENGTH) {
             if (skip(bytes, segment.crcState(), at, limit) != at) {

@@ -56,7 +56,7 @@ public final class FaultyRange {
     }
 
     /** Returns the range that remains after its first entry has been repaired. */
-    FaultyRange behindFirst(final Segment within, final int newOffset, final long termOfFirst, final long chainOfFirst) {
+    FaultyRange withoutFirst(final Segment within, final int newOffset, final long termOfFirst, final long chainOfFirst) {
         return new FaultyRange(
             within, first + 1, last, newOffset, within == segment ? endOffset : within.limit(), within == segment && isEndExact, termOfFirst,
             chainOfFirst, term, lastChain, undecided, reason);
@@ -67,13 +67,13 @@ public final class FaultyRange {
             segment, first, last, offset, endOffset, isEndExact, prevTerm, prevChain, knownTerm, lastChain, undecided, reason);
     }
 
-    FaultyRange undecided(final boolean isUndecided) {
+    FaultyRange withUndecided(final boolean isUndecided) {
         return new FaultyRange(
             segment, first, last, offset, endOffset, isEndExact, prevTerm, prevChain, term, lastChain, isUndecided, reason);
     }
 
     /** Returns a copy of this range with the given term and chain checksum for the entry that precedes it. */
-    FaultyRange continuing(final long termBefore, final long chainBefore) {
+    FaultyRange withPredecessor(final long termBefore, final long chainBefore) {
         return new FaultyRange(
             segment, first, last, offset, endOffset, isEndExact, termBefore, chainBefore, term, lastChain, undecided, reason);
     }

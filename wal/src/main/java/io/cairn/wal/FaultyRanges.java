@@ -16,17 +16,17 @@ final class FaultyRanges {
     /** Sorted by first index. A published array is never modified. */
     private volatile FaultyRange[] ranges = EMPTY;
     /** The first index of the first range, or {@link #NONE}. Written after {@link #ranges}. */
-    private volatile long first = NONE;
+    private volatile long firstFaultyIndex = NONE;
     /** The indexes of the repaired configuration entries that their segments' indexes may lack. Copy-on-write. */
     private volatile long[] repairedConfigurations = {};
 
     /** Returns false if the index is below all faulty ranges. This check is cheap enough to run for every entry that is read. */
-    boolean mayHold(final long index) {
-        return index >= first;
+    boolean mayContain(final long index) {
+        return index >= firstFaultyIndex;
     }
 
     FaultyRange find(final long index) {
-        if (index < first) {
+        if (index < firstFaultyIndex) {
             return null;
         }
         for (final FaultyRange range : ranges) {
@@ -38,7 +38,7 @@ final class FaultyRanges {
     }
 
     /** Returns the range that contains {@code index}, or else the first range after it, or null if there is none. */
-    FaultyRange from(final long index) {
+    FaultyRange firstAtOrAfter(final long index) {
         for (final FaultyRange range : ranges) {
             if (range.last() >= index) {
                 return range;
@@ -56,7 +56,7 @@ final class FaultyRanges {
         return false;
     }
 
-    List<FaultyRange> in(final Segment segment) {
+    List<FaultyRange> inSegment(final Segment segment) {
         return Arrays.stream(ranges).filter(range -> range.segment() == segment).toList();
     }
 
@@ -97,11 +97,11 @@ final class FaultyRanges {
     private void publish(final FaultyRange[] all) {
         Arrays.sort(all, Comparator.comparingLong(FaultyRange::first));
         ranges = all;
-        first = all.length == 0 ? NONE : all[0].first();
+        firstFaultyIndex = all.length == 0 ? NONE : all[0].first();
     }
 
     /** Records a repaired configuration entry, which is missing from its segment's index. */
-    void configurationRepaired(final long index) {
+    void onConfigurationRepaired(final long index) {
         final long[] grown = Arrays.copyOf(repairedConfigurations, repairedConfigurations.length + 1);
         grown[grown.length - 1] = index;
         repairedConfigurations = grown;

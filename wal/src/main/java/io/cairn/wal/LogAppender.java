@@ -30,7 +30,7 @@ final class LogAppender {
     private final LogPositions positions;
     private final LogHealth health;
     private final int payloadMax;
-    private final boolean inline;
+    private final boolean preparesInline;
     private final boolean usesEndMarks;
     private final AppendAlarm syncerAlarm = new AppendAlarm();
 
@@ -43,9 +43,9 @@ final class LogAppender {
     /**
      * The records from {@link #stagedFrom} to {@link #offset}, which are not written to the file yet. Null if records are stored through the mapping.
      */
-    private final UnsafeBuffer stage;
+    private final UnsafeBuffer stagingBuffer;
 
-    /** The log's truncation generation. Only {@link #standAt} changes it. */
+    /** The log's truncation generation. Only {@link #positionAt} changes it. */
     private long generation;
     /** The last segment of the log. The next six fields are derived from it, and change only with it. */
     private Segment tail;
@@ -58,16 +58,16 @@ final class LogAppender {
     private LogIndex logIndex;
     /** Where the next record starts in {@link #tail}. A multiple of eight, at most {@link #tailLimit}. */
     private int offset;
-    /** The offset in {@link #tail} of the first record in {@link #stage}, if there is such a buffer. Never above {@link #offset}. */
+    /** The offset in {@link #tail} of the first record in {@link #stagingBuffer}, if there is such a buffer. Never above {@link #offset}. */
     private int stagedFrom;
     /** The index of the next entry. {@link #lastTerm} and {@link #chain} belong to the entry before it, whether or not that is published. */
     private long nextIndex;
     private long lastTerm;
     private int chain;
     /** A recent value of the durable index, and never above it. Each record stores its distance from this index as evidence for recovery. */
-    private long knownDurable;
+    private long knownDurableIndex;
     /** A copy of {@link #tail} for other threads. */
-    private volatile Segment touchSegment;
+    private volatile Segment sharedTail;
     /** Set by the Sequencer before an early roll, and cleared by the Syncer once it has sealed the segment. */
     private volatile boolean isSealDue;
     /** Set by the Sequencer once the early roll has succeeded, and cleared by the Syncer just before {@link #isSealDue}. */
@@ -78,23 +78,23 @@ final class LogAppender {
         this.allocator = allocator;
         this.positions = positions;
         payloadMax = context.recordBytesMax();
-        inline = context.prepareInline();
+        preparesInline = context.prepareInline();
         usesEndMarks = context.usesEndMarks();
-        stage = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?
+        stagingBuffer = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?
             new UnsafeBuffer(NativeMemory.allocate(
                 Math.max(Math.min(STAGE_LENGTH_MIN, context.segmentBytes()), RecordDescriptor.alignedLength(payloadMax)) + EndMark.LENGTH)) :
             null;
     }
 
     /** Positions the appender after the last record. Called during open, truncation and reset, while the Sequencer is not appending. */
-    void standAt(
+    void positionAt(
         final Segment segment, final int newOffset, final long newNextIndex, final long newLastTerm, final int newChain, final long newGeneration) {
         tail(segment, newOffset);
         nextIndex = newNextIndex;
         lastTerm = newLastTerm;
         chain = newChain;
         generation = newGeneration;
-        knownDurable = LogPositions.index(positions.durable());
+        knownDurableIndex = LogPositions.index(positions.durable());
     }
 
     private void tail(final Segment segment, final int newOffset) {
@@ -109,7 +109,7 @@ final class LogAppender {
         offset = newOffset;
         stagedFrom = newOffset;
         segment.publishedEnd(newOffset);
-        touchSegment = segment;
+        sharedTail = segment;
     }
 
     long append(
@@ -123,7 +123,7 @@ final class LogAppender {
         final int payloadOffset,
         final int payloadLength) {
         if (index != nextIndex || term < lastTerm || type <= 0 || health.isFailed()) {
-            throw skipped(type, index, term);
+            throw invalidAppend(type, index, term);
         }
         if (payloadLength > payloadMax) {
             return WriteAheadLog.TOO_LARGE;
@@ -131,8 +131,8 @@ final class LogAppender {
         payload.boundsCheck(payloadOffset, payloadLength);
         final int recordLength = RecordDescriptor.HEADER_LENGTH + payloadLength;
         final int alignedLength = recordLength + RecordDescriptor.ALIGNMENT - 1 & -RecordDescriptor.ALIGNMENT;
-        if (alignedLength > commandLimit - offset || endsEarly(type, term)) {
-            final long status = makeRoom(type, term, alignedLength);
+        if (alignedLength > commandLimit - offset || mustRollEarly(type, term)) {
+            final long status = ensureSpace(type, term, alignedLength);
             if (status < 0) {
                 return status;
             }
@@ -141,14 +141,14 @@ final class LogAppender {
         final int at = offset;
         if (usesEndMarks && at == stagedFrom) {
             // This record overwrites the previous group's end mark, so its floorLag must carry the evidence that the group was fsynced.
-            knownDurable = LogPositions.index(positions.durable());
+            knownDurableIndex = LogPositions.index(positions.durable());
         }
-        if (logIndex.isNoted(type, term, at)) {
+        if (logIndex.needsEntry(type, term, at)) {
             logIndex.add(type, index, term, at);
         }
-        final long target = stage == null ? tailAddress + at : stageAddress(at, alignedLength);
+        final long target = stagingBuffer == null ? tailAddress + at : stageAddress(at, alignedLength);
         final long paddedAt = target + alignedLength - 8;
-        if (stage != null) {
+        if (stagingBuffer != null) {
             UnsafeApi.putLong(paddedAt, 0L);
         }
         UnsafeApi.copyMemory(
@@ -170,8 +170,8 @@ final class LogAppender {
         UnsafeApi.putInt(scratch + RecordDescriptor.PAYLOAD_CRC_OFFSET, payloadCrc);
         final int prevChain = chain;
         final int newChain = RecordDescriptor.chain(prevChain, scratch);
-        final long lag = index - knownDurable;
-        final int floorLag = lag < RecordDescriptor.FLOOR_UNKNOWN ? (int)lag : RecordDescriptor.FLOOR_UNKNOWN;
+        final long lag = index - knownDurableIndex;
+        final int floorLag = lag < RecordDescriptor.DURABLE_LAG_UNKNOWN ? (int)lag : RecordDescriptor.DURABLE_LAG_UNKNOWN;
         final int masked = newChain ^ Crc32c.finish(crcState, floorLag);
         UnsafeApi.putLong(target + RecordDescriptor.INDEX_OFFSET, index);
         UnsafeApi.putLong(target + RecordDescriptor.TERM_OFFSET, term);
@@ -184,25 +184,25 @@ final class LogAppender {
 
     /** Returns the address for a record in the staging buffer. If the record does not fit, the buffer is first written to the file. */
     private long stageAddress(final int at, final int alignedLength) {
-        if (at - stagedFrom + alignedLength + EndMark.LENGTH > stage.capacity()) {
-            writeStage();
+        if (at - stagedFrom + alignedLength + EndMark.LENGTH > stagingBuffer.capacity()) {
+            writeStaged();
         }
-        return stage.addressOffset() + at - stagedFrom;
+        return stagingBuffer.addressOffset() + at - stagedFrom;
     }
 
-    private void writeStage() {
-        if (stage != null && offset > stagedFrom) {
+    private void writeStaged() {
+        if (stagingBuffer != null && offset > stagedFrom) {
             int length = offset - stagedFrom;
             final boolean hasEndMarks = usesEndMarks && tail.allowsEndMarks();
             if (hasEndMarks && EndMark.isNeeded(offset, tailLimit)) {
-                stage.putLong(length, EndMark.of(crcState, offset));
+                stagingBuffer.putLong(length, EndMark.encode(crcState, offset));
                 length += EndMark.LENGTH;
             }
             try {
                 if (hasEndMarks) {
-                    EndMark.write(tail, stagedFrom, stage, length);
+                    EndMark.write(tail, stagedFrom, stagingBuffer, length);
                 } else {
-                    tail.file().write(stagedFrom, stage, 0, length);
+                    tail.file().write(stagedFrom, stagingBuffer, 0, length);
                 }
             } catch (final StorageException failure) {
                 // Readers see the file, not the staging buffer. Fail the log so that this group is never published, even by a retry.
@@ -222,46 +222,46 @@ final class LogAppender {
             throw closedForWriting();
         }
         final long last = nextIndex - 1;
-        writeStage();
+        writeStaged();
         tail.publishedEnd(offset);
         positions.appended(LogPositions.position(generation, last));
         syncerAlarm.onPublished(last);
         allocator.alarm().onPublished(last);
-        knownDurable = LogPositions.index(positions.durable());
+        knownDurableIndex = LogPositions.index(positions.durable());
     }
 
     /**
      * Returns true if the segment must end before it is full. That happens if its footer has no room for another term or configuration, or if its
      * format version lacks end marks, which costs a second write per commit, and a new segment is ready.
      */
-    private boolean endsEarly(final int type, final long term) {
-        final boolean isFooterFull = logIndex.isNoted(type, term, offset) && !logIndex.hasRoom(type, term);
+    private boolean mustRollEarly(final int type, final long term) {
+        final boolean isFooterFull = logIndex.needsEntry(type, term, offset) && !logIndex.hasRoom(type, term);
         if (isFooterFull) {
             return true;
         }
         return lacksEndMarks && offset > SegmentDescriptor.RECORDS_OFFSET && allocator.readyCount() > 0;
     }
 
-    private long makeRoom(final int type, final long term, final int alignedLength) {
-        if (inline) {
+    private long ensureSpace(final int type, final long term, final int alignedLength) {
+        if (preparesInline) {
             allocator.prepareForRoll();
         }
-        if (alignedLength > tailLimit - offset || endsEarly(type, term)) {
+        if (alignedLength > tailLimit - offset || mustRollEarly(type, term)) {
             return roll();
         }
-        return type == RecordDescriptor.NO_OP || type == RecordDescriptor.CONFIGURATION || allocator.readyCount() > 0 ? 0 : noSegment();
+        return type == RecordDescriptor.NO_OP || type == RecordDescriptor.CONFIGURATION || allocator.readyCount() > 0 ? 0 : noSegmentStatus();
     }
 
-    private long noSegment() {
+    private long noSegmentStatus() {
         return allocator.isOutOfSpace() ? WriteAheadLog.NO_SPACE : WriteAheadLog.NOT_READY;
     }
 
     private long roll() {
         final Segment next = allocator.take();
         if (next == null) {
-            return noSegment();
+            return noSegmentStatus();
         }
-        writeStage();
+        writeStaged();
         tail.publishedEnd(offset);
         tail.lastIndex(nextIndex - 1);
         next.begin(nextIndex, lastTerm, chain, generation);
@@ -309,7 +309,7 @@ final class LogAppender {
             WalException.Kind.IO, tail.path() + ": an earlier operation failed; nothing more can be appended until the log is opened again");
     }
 
-    private WalException skipped(final int type, final long index, final long term) {
+    private WalException invalidAppend(final int type, final long index, final long term) {
         if (health.isFailed()) {
             return closedForWriting();
         }
@@ -328,8 +328,8 @@ final class LogAppender {
     }
 
     /** Returns the segment being appended to, whose upcoming pages should be pre-touched. Any thread may call this. */
-    Segment touchSegment() {
-        return touchSegment;
+    Segment sharedTail() {
+        return sharedTail;
     }
 
     AppendAlarm syncerAlarm() {
@@ -343,7 +343,7 @@ final class LogAppender {
 
     /** Returns the number of bytes published since the log was opened. Any thread may call this. */
     long publishedBytes() {
-        final Segment segment = touchSegment;
+        final Segment segment = sharedTail;
         return segment.bytesBefore() + segment.publishedEnd();
     }
 
@@ -364,8 +364,8 @@ final class LogAppender {
     }
 
     void close() {
-        if (stage != null) {
-            NativeMemory.release(stage.byteBuffer());
+        if (stagingBuffer != null) {
+            NativeMemory.release(stagingBuffer.byteBuffer());
         }
     }
 }

@@ -21,12 +21,12 @@ import java.lang.invoke.VarHandle;
  * positioned.
  */
 public final class LogCursor implements AutoCloseable {
-    private static final int PIECE_LENGTH = 128 << 10;
-    private static final VarHandle STANDS_AT;
+    private static final int CHUNK_LENGTH = 128 << 10;
+    private static final VarHandle CURRENT_INDEX;
 
     static {
         try {
-            STANDS_AT = MethodHandles.lookup().findVarHandle(LogCursor.class, "standsAt", long.class);
+            CURRENT_INDEX = MethodHandles.lookup().findVarHandle(LogCursor.class, "currentIndex", long.class);
         } catch (final ReflectiveOperationException failure) {
             throw new ExceptionInInitializerError(failure);
         }
@@ -35,11 +35,11 @@ public final class LogCursor implements AutoCloseable {
     private final WriteAheadLog log;
     private final CursorRegistry registry;
     private final LogPositions positions;
-    private final FaultyRanges faulty;
+    private final FaultyRanges faultyRanges;
     private final LogRepair repairs;
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private final ReadAhead readAhead;
-    private final FileBytes bytes;
+    private final ChunkedFileReader bytes;
     /** The segment that must stay mapped, or null. Written before {@link #segment}, and read by the threads that retire segments. */
     private volatile Segment pinned;
     /** The index of the current entry, or of the one being moved to. Valid while a segment is pinned. Truncation reads it. */
@@ -50,13 +50,13 @@ public final class LogCursor implements AutoCloseable {
     private long address;
     private int limit;
     /** True if {@link #segment} was loaded from disk, so that each record header is verified. */
-    private boolean cold;
+    private boolean verifiesHeaders;
     /** True if pages of {@link #segment} may have to be read from disk, so that each is checked with {@code pread} first. */
     private boolean isFromDisk;
     /** The mapping is safe to access from the cursor's position up to this offset. */
     private int readableUntil;
     /** Describes the unreadable pages that this cursor found in {@link #segment}, or null. */
-    private String unread;
+    private String unreadableReason;
     /** The last read error that may be transient, and therefore does not prove that the segment is damaged. */
     private StorageException readFailure;
     /** The chain checksum that the next record must continue. Valid only if {@link #isChainKnown}. */
@@ -87,25 +87,25 @@ public final class LogCursor implements AutoCloseable {
         this.positions = positions;
         // On a cluster member the Sequencer uses cursors too, and must not pause for retries. It only reports a suspect entry, which the Syncer then
         // examines with retries.
-        bytes = log.isMember() ? FileBytes.withoutRetries(PIECE_LENGTH) : new FileBytes(PIECE_LENGTH);
-        faulty = log.faulty();
+        bytes = log.isMember() ? ChunkedFileReader.withoutRetries(CHUNK_LENGTH) : new ChunkedFileReader(CHUNK_LENGTH);
+        faultyRanges = log.faultyRanges();
         repairs = log.repairs();
         readAhead = log.allocator().newReadAhead();
         nextIndex = log.firstIndex();
-        refresh();
+        refreshAppended();
     }
 
     Segment pinned() {
         return pinned;
     }
 
-    long standsAt() {
-        return (long)STANDS_AT.getAcquire(this);
+    long currentIndex() {
+        return (long)CURRENT_INDEX.getAcquire(this);
     }
 
     /** Prefetches the pages that {@link #isAtHand} has requested. Runs on the allocator thread. */
-    int touchAhead() {
-        return readAhead.touch(pinned);
+    int prefetch() {
+        return readAhead.prefetchSlice(pinned);
     }
 
     /**
@@ -126,7 +126,7 @@ public final class LogCursor implements AutoCloseable {
         if (within == null || within.next() == null || readAhead.isNearEnd(within, from)) {
             return true;
         }
-        return readAhead.covers(within, from, Math.min(within.limit(), from + Math.min(bytes, ReadAhead.WINDOW_LENGTH)));
+        return readAhead.requestRange(within, from, Math.min(within.limit(), from + Math.min(bytes, ReadAhead.WINDOW_LENGTH)));
     }
 
     /**
@@ -138,7 +138,7 @@ public final class LogCursor implements AutoCloseable {
     public boolean seek(final long index) {
         checkOpen();
         unpin();
-        refresh();
+        refreshAppended();
         compacted = index < log.firstIndex();
         if (compacted || index > appendedIndex + 1) {
             return false;
@@ -157,20 +157,20 @@ public final class LogCursor implements AutoCloseable {
     public boolean next() {
         final long index = nextIndex;
         if (index > appendedIndex) {
-            refresh();
+            refreshAppended();
             if (index > appendedIndex) {
                 return false;
             }
         }
-        if (faulty.mayHold(index) && faulty.find(index) != null) {
+        if (faultyRanges.mayContain(index) && faultyRanges.find(index) != null) {
             return false;
         }
         if (segment == null || index > segment.lastIndex()) {
-            if (!enter(index)) {
+            if (!enterSegment(index)) {
                 return false;
             }
         }
-        if (!isRecord(index)) {
+        if (!isNextRecordValid(index)) {
             return isTruncatedMeanwhile(nextOffset) && next();
         }
         move(index);
@@ -178,7 +178,7 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /** Returns true if a readable record with the given index starts at {@code nextOffset}. */
-    private boolean isRecord(final long index) {
+    private boolean isNextRecordValid(final long index) {
         final long at = address + nextOffset;
         final boolean isRecordReadable = isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) &&
             RecordDescriptor.isLengthPossible(UnsafeApi.getInt(at), limit - nextOffset) &&
@@ -186,22 +186,22 @@ public final class LogCursor implements AutoCloseable {
         if (!isRecordReadable || UnsafeApi.getLong(at + RecordDescriptor.INDEX_OFFSET) != index) {
             return false;
         }
-        return !cold || isHeaderGood(at);
+        return !verifiesHeaders || verifyHeader(at);
     }
 
     /** Returns true if a range of the mapping is safe to access. The range must not start before the point where the cursor entered the segment. */
     private boolean isReadable(final int from, final int length) {
-        return from + length <= readableUntil || isReadNow(from, length);
+        return from + length <= readableUntil || checkReadable(from, length);
     }
 
     /** Reads a range with {@code pread} before it is accessed through the mapping, where an unreadable sector would crash the process. */
-    private boolean isReadNow(final int from, final int length) {
+    private boolean checkReadable(final int from, final int length) {
         try {
             if (bytes.isReadable(from, length)) {
                 readableUntil = bytes.readableUntil(from);
                 return true;
             }
-            unread = bytes.problem(from, length);
+            unreadableReason = bytes.describeUnreadable(from, length);
         } catch (final StorageException failure) {
             readFailure = failure;
         }
@@ -211,7 +211,7 @@ public final class LogCursor implements AutoCloseable {
     private void move(final long index) {
         offset = nextOffset;
         nextOffset += UnsafeApi.getInt(address + offset) + RecordDescriptor.ALIGNMENT - 1 & -RecordDescriptor.ALIGNMENT;
-        STANDS_AT.setRelease(this, index);
+        CURRENT_INDEX.setRelease(this, index);
         nextIndex = index + 1;
     }
 
@@ -245,8 +245,8 @@ public final class LogCursor implements AutoCloseable {
         final int length = UnsafeApi.getInt(address + nextOffset);
         return RecordDescriptor.isLengthPossible(length, limit - nextOffset) &&
             nextOffset - runOffset + RecordDescriptor.alignedLength(length - RecordDescriptor.HEADER_LENGTH) <= bytesMax &&
-            !(faulty.mayHold(index) && faulty.find(index) != null) &&
-            isRecord(index);
+            !(faultyRanges.mayContain(index) && faultyRanges.find(index) != null) &&
+            isNextRecordValid(index);
     }
 
     /**
@@ -259,7 +259,7 @@ public final class LogCursor implements AutoCloseable {
         final boolean isFirst = peekedIndex < nextIndex;
         final long index = isFirst ? nextIndex : peekedIndex + 1;
         if (index > appendedIndex) {
-            refresh();
+            refreshAppended();
         }
         if (segment == null || index > appendedIndex || index > segment.lastIndex()) {
             return -1;
@@ -311,7 +311,7 @@ public final class LogCursor implements AutoCloseable {
         return segment.id();
     }
 
-    private boolean isHeaderGood(final long at) {
+    private boolean verifyHeader(final long at) {
         final int crcState = segment.crcState();
         if (!RecordDescriptor.isHeaderValid(at, crcState)) {
             return false;
@@ -324,7 +324,7 @@ public final class LogCursor implements AutoCloseable {
         return true;
     }
 
-    private void refresh() {
+    private void refreshAppended() {
         appendedPosition = positions.appended();
         appendedIndex = LogPositions.index(appendedPosition);
     }
@@ -333,7 +333,7 @@ public final class LogCursor implements AutoCloseable {
      * Pins the segment that holds an index and positions the cursor before that entry. It publishes the pin with a full fence, and then checks that
      * the segment has not been retired in the meantime.
      */
-    private boolean enter(final long index) {
+    private boolean enterSegment(final long index) {
         Segment found = segment != null && index == segment.lastIndex() + 1 ? segment.next() : null;
         final boolean isNext = found != null;
         while (true) {
@@ -345,7 +345,7 @@ public final class LogCursor implements AutoCloseable {
                 compacted = true;
                 return false;
             }
-            STANDS_AT.setRelease(this, index);
+            CURRENT_INDEX.setRelease(this, index);
             pinned = found;
             if (!found.isRetired()) {
                 break;
@@ -356,21 +356,21 @@ public final class LogCursor implements AutoCloseable {
         peekedIndex = 0;
         address = found.address();
         limit = found.limit();
-        cold = found.isCold();
-        isFromDisk = cold || found.isSealed() || found.isAnyUnreadable();
+        verifiesHeaders = found.isLoadedFromFooter();
+        isFromDisk = verifiesHeaders || found.isSealed() || found.isAnyUnreadable();
         readableUntil = isFromDisk ? 0 : Integer.MAX_VALUE;
-        unread = null;
+        unreadableReason = null;
         readFailure = null;
         if (isFromDisk) {
             bytes.open(found.file(), found.length());
         }
         buffer.wrap(address, found.length());
-        if (cold) {
-            found.warm();
+        if (verifiesHeaders) {
+            found.prefetchWithNext();
         }
         if (isNext && index == found.baseIndex()) {
             // The chain checksum is tracked only in segments loaded from disk, so it becomes unknown in any other segment.
-            isChainKnown &= cold;
+            isChainKnown &= verifiesHeaders;
             nextOffset = SegmentDescriptor.RECORDS_OFFSET;
             return true;
         }
@@ -382,17 +382,17 @@ public final class LogCursor implements AutoCloseable {
                 unpin();
                 return false;
             }
-            if (isFromDisk && unread == null) {
-                unread = bytes.problem(SegmentDescriptor.RECORDS_OFFSET, limit - SegmentDescriptor.RECORDS_OFFSET);
+            if (isFromDisk && unreadableReason == null) {
+                unreadableReason = bytes.describeUnreadable(SegmentDescriptor.RECORDS_OFFSET, limit - SegmentDescriptor.RECORDS_OFFSET);
             }
-            throw damaged(index, SegmentDescriptor.RECORDS_OFFSET);
+            throw damageException(index, SegmentDescriptor.RECORDS_OFFSET);
         }
         return true;
     }
 
     private int offsetIn(final Segment found, final long index) {
         try {
-            return found.offsetOf(index, faulty, isFromDisk ? bytes : null);
+            return found.offsetOf(index, faultyRanges, isFromDisk ? bytes : null);
         } catch (final StorageException failure) {
             readFailure = failure;
             return -1;
@@ -405,20 +405,20 @@ public final class LogCursor implements AutoCloseable {
      */
     private boolean isTruncatedMeanwhile(final int at) {
         final long before = appendedPosition;
-        refresh();
+        refreshAppended();
         if (LogPositions.generation(before) == LogPositions.generation(appendedPosition)) {
             if (log.isMember()) {
                 repairs.suspect(nextIndex);
                 unpin();
                 return false;
             }
-            throw damaged(nextIndex, at);
+            throw damageException(nextIndex, at);
         }
         unpin();
         return nextIndex <= appendedIndex;
     }
 
-    private WalException damaged(final long index, final int at) {
+    private WalException damageException(final long index, final int at) {
         final StorageException failure = readFailure;
         if (failure != null) {
             readFailure = null;
@@ -427,7 +427,7 @@ public final class LogCursor implements AutoCloseable {
         return new WalException(
             WalException.Kind.CORRUPT,
             segment.path() + ": offset " + at + ": the record of index " + index +
-                " is damaged" + (unread == null ? "" : ", " + unread) +
+                " is damaged" + (unreadableReason == null ? "" : ", " + unreadableReason) +
                 "; restore the file from a copy, or the node from a snapshot taken after that index");
     }
 
@@ -438,7 +438,7 @@ public final class LogCursor implements AutoCloseable {
 
     /** Returns true if the next entry is damaged or is being checked for damage. {@link #next()} can read it once it is repaired. */
     public boolean isFaulty() {
-        return faulty.find(nextIndex) != null || repairs.isSuspect(nextIndex);
+        return faultyRanges.find(nextIndex) != null || repairs.isSuspect(nextIndex);
     }
 
     /** Returns true if the log belongs to a cluster member, which can repair damaged entries from its peers. */
@@ -589,7 +589,7 @@ public final class LogCursor implements AutoCloseable {
             closed = true;
             unpin();
             registry.remove(this);
-            bytes.release();
+            bytes.freeBuffer();
         }
     }
 }

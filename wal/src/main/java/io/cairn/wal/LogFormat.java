@@ -52,14 +52,14 @@ public final class LogFormat {
         }
         final List<String> names = storageIo.list(dir);
         for (final String name : names) {
-            checkBlank(storageIo, dir, name);
+            checkUnformatted(storageIo, dir, name);
         }
         for (final String name : names) {
             if (isLeftByFormatting(name)) {
                 storageIo.delete(dir.resolve(name));
             }
         }
-        StableFile.format(storageIo, dir, StableStore.blank(), LogMetadata.blank(1));
+        StableFile.format(storageIo, dir, StableStore.newRecord(), LogMetadata.newRecord(1));
         storageIo.forceDirectory(dir);
         final long wanted = context.clusterId() != 0 ? context.clusterId() : context.newClusterId();
         final LogIdentity created = new LogIdentity(
@@ -79,7 +79,7 @@ public final class LogFormat {
         }
         try {
             for (final String name : storageIo.list(dir)) {
-                checkBlank(storageIo, dir, name);
+                checkUnformatted(storageIo, dir, name);
             }
             return true;
         } catch (final WalException refusal) {
@@ -95,7 +95,7 @@ public final class LogFormat {
      * Checks one file of a directory that has no identity. Only the leftovers of an interrupted format are allowed. A named segment or hard state
      * means that the identity was lost, and any other file means that this is not a log directory.
      */
-    private static void checkBlank(final StorageIo storageIo, final Path dir, final String name) {
+    private static void checkUnformatted(final StorageIo storageIo, final Path dir, final String name) {
         if (SegmentNames.isActive(name) || name.equals(StableFile.FILE_NAME) && StableFile.isUsed(storageIo, dir)) {
             throw new WalException(
                 WalException.Kind.LOST,

@@ -55,7 +55,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         page.putLong(CLUSTER_ID_OFFSET, clusterId);
         page.putLong(CREATED_OFFSET, createdMs);
         page.putLong(INCARNATION_OFFSET, incarnation);
-        SegmentDescriptor.sealSector(page.addressOffset());
+        SegmentDescriptor.putSectorCrc(page.addressOffset());
         try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
             file.write(0, page, 0, FILE_LENGTH);
             file.force();
@@ -87,10 +87,11 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         final int length;
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
             length = (int)Math.min(FILE_LENGTH, file.size());
-            final FileBytes bytes = FileBytes.ofLog(FILE_LENGTH, storageIo, dir).open(file, FILE_LENGTH);
-            page.putBytes(0, new UnsafeBuffer(bytes.at(0, FILE_LENGTH), FILE_LENGTH), 0, FILE_LENGTH);
-            if (bytes.problem(0, FILE_LENGTH) != null) {
-                throw new WalException(WalException.Kind.CORRUPT, path + ": " + bytes.problem(0, FILE_LENGTH), "restore the file from a copy");
+            final ChunkedFileReader bytes = ChunkedFileReader.forRecovery(FILE_LENGTH, storageIo, dir).open(file, FILE_LENGTH);
+            page.putBytes(0, new UnsafeBuffer(bytes.addressOf(0, FILE_LENGTH), FILE_LENGTH), 0, FILE_LENGTH);
+            if (bytes.describeUnreadable(0, FILE_LENGTH) != null) {
+                throw new WalException(
+                    WalException.Kind.CORRUPT, path + ": " + bytes.describeUnreadable(0, FILE_LENGTH), "restore the file from a copy");
             }
         }
         final boolean isUnrecognised = page.getLong(0) != MAGIC && !SegmentDescriptor.isSectorValid(page.addressOffset());

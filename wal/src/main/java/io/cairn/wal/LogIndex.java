@@ -23,9 +23,9 @@ final class LogIndex {
     /**
      * {@link #sparseCount} pairs of an index, relative to {@link #baseIndex}, and its offset, in ascending order. Null once the segment is sealed.
      */
-    private volatile int[] sparse;
+    private volatile int[] sparseEntries;
     private volatile int sparseCount;
-    /** The address of the mapped footer, or 0 until the segment is sealed. Written before {@link #sparse} becomes null. */
+    /** The address of the mapped footer, or 0 until the segment is sealed. Written before {@link #sparseEntries} becomes null. */
     private volatile long footerAddress;
     /** The first index in this segment of each of the {@link #termCount} terms in {@link #terms}, in ascending order. */
     private long[] termIndexes = new long[CAPACITY_INITIAL];
@@ -35,7 +35,7 @@ final class LogIndex {
     private long[] configurationIndexes = new long[CAPACITY_INITIAL];
     private int[] configurationOffsets = new int[CAPACITY_INITIAL];
     private volatile int configurationCount;
-    /** The first record at or after this offset is added to {@link #sparse}. */
+    /** The first record at or after this offset is added to {@link #sparseEntries}. */
     private int nextSparseOffset = SegmentDescriptor.RECORDS_OFFSET;
     /** The last of {@link #terms}, or -1 if there is none. */
     private long lastTerm = -1;
@@ -43,7 +43,7 @@ final class LogIndex {
     LogIndex(final int segmentBytes) {
         stride = SegmentDescriptor.stride(segmentBytes);
         sparseMax = SegmentDescriptor.sparseMax(segmentBytes);
-        sparse = new int[2 * sparseMax];
+        sparseEntries = new int[2 * sparseMax];
     }
 
     /** Sets the segment's base index. Must be called before any record is added. */
@@ -65,14 +65,14 @@ final class LogIndex {
     }
 
     /** Returns true if {@link #add} must be called for this record. Most records are not indexed, and cost only these three comparisons. */
-    boolean isNoted(final int type, final long term, final int offset) {
+    boolean needsEntry(final int type, final long term, final int offset) {
         return offset >= nextSparseOffset || term != lastTerm || type == RecordDescriptor.CONFIGURATION;
     }
 
     void add(final int type, final long index, final long term, final int offset) {
         if (offset >= nextSparseOffset && sparseCount < sparseMax) {
             final int count = sparseCount;
-            final int[] entries = sparse;
+            final int[] entries = sparseEntries;
             entries[2 * count] = (int)(index - baseIndex);
             entries[2 * count + 1] = offset;
             sparseCount = count + 1;
@@ -111,7 +111,7 @@ final class LogIndex {
 
     /** Removes the records after {@code lastIndex} from the index. Allowed only during recovery, with no readers, before the segment is sealed. */
     void truncateAfter(final long lastIndex) {
-        while (sparseCount > 0 && baseIndex + sparse[2 * sparseCount - 2] > lastIndex) {
+        while (sparseCount > 0 && baseIndex + sparseEntries[2 * sparseCount - 2] > lastIndex) {
             sparseCount--;
         }
         while (termCount > 0 && termIndexes[termCount - 1] > lastIndex) {
@@ -120,14 +120,14 @@ final class LogIndex {
         while (configurationCount > 0 && configurationIndexes[configurationCount - 1] > lastIndex) {
             configurationCount--;
         }
-        nextSparseOffset = sparseCount == 0 ? SegmentDescriptor.RECORDS_OFFSET : sparse[2 * sparseCount - 1] + stride;
+        nextSparseOffset = sparseCount == 0 ? SegmentDescriptor.RECORDS_OFFSET : sparseEntries[2 * sparseCount - 1] + stride;
         lastTerm = termCount == 0 ? -1 : terms[termCount - 1];
     }
 
     /** Returns the offset of the nearest indexed record at or before {@code index}, from which the caller scans forward. */
     int offsetBefore(final long index) {
         final int count = sparseCount;
-        final int[] entries = sparse;
+        final int[] entries = sparseEntries;
         final long address = footerAddress + SegmentDescriptor.FOOTER_FIXED_LENGTH;
         final int wanted = (int)(index - baseIndex);
         int low = 0;
@@ -181,7 +181,7 @@ final class LogIndex {
     /** Writes the index after the footer's fixed part, and the element counts into the fixed part. The footer must have been zeroed. */
     void writeTo(final long footer) {
         long at = footer + SegmentDescriptor.FOOTER_FIXED_LENGTH;
-        final int[] entries = sparse;
+        final int[] entries = sparseEntries;
         for (int i = 0; i < 2 * sparseCount; i++) {
             UnsafeApi.putInt(at, entries[i]);
             at += 4;
@@ -203,9 +203,9 @@ final class LogIndex {
     }
 
     /** Switches to reading the sparse offsets from the footer and drops the heap array. The footer must be valid and must stay mapped. */
-    void sealed(final long footer) {
+    void onSealed(final long footer) {
         footerAddress = footer;
-        sparse = null;
+        sparseEntries = null;
     }
 
     /**
@@ -228,6 +228,6 @@ final class LogIndex {
             addConfiguration(UnsafeApi.getLong(at), (int)UnsafeApi.getLong(at + 8));
             at += 16;
         }
-        sealed(mapped);
+        onSealed(mapped);
     }
 }

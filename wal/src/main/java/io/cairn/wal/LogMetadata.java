@@ -24,15 +24,15 @@ final class LogMetadata {
     private static final int RECORD = 1;
     static final int GENERATION_OFFSET = StableFile.FIELDS_OFFSET;
     static final int FIRST_INDEX_OFFSET = 32;
-    static final int FLOOR_OFFSET = 40;
-    static final int CUT_INDEX_OFFSET = 48;
+    static final int DURABLE_INDEX_OFFSET = 40;
+    static final int TRUNCATE_FROM_OFFSET = 48;
     static final int RESET_INDEX_OFFSET = 56;
     private static final int RESET_TERM_OFFSET = 64;
     private static final int RESET_CHAIN_OFFSET = 72;
-    static final int USE_OFFSET = 76;
+    static final int OPEN_STATE_OFFSET = 76;
     private static final int IN_USE = 0;
     static final int CLOSED = 1;
-    private static final int IN_USE_UNFORCED = 2;
+    private static final int IN_USE_UNSYNCED = 2;
     static final int ACTIVE_BASE_OFFSET = 80;
     static final int ACTIVE_SEGMENT_ID_OFFSET = 88;
     private static final int SEGMENT_ID_LIMIT_OFFSET = 96;
@@ -62,15 +62,15 @@ final class LogMetadata {
     /** Rejects invalid fields even if the checksum matches. */
     private static void check(final UnsafeBuffer record, final StableFile file) {
         boolean isPossible = isIndex(record.getLong(FIRST_INDEX_OFFSET), 1) &&
-            isIndex(record.getLong(FLOOR_OFFSET), 0) &&
-            isIndex(record.getLong(CUT_INDEX_OFFSET), NONE) &&
+            isIndex(record.getLong(DURABLE_INDEX_OFFSET), 0) &&
+            isIndex(record.getLong(TRUNCATE_FROM_OFFSET), NONE) &&
             isIndex(record.getLong(RESET_INDEX_OFFSET), NONE) &&
             isIndex(record.getLong(ACTIVE_BASE_OFFSET), NONE) &&
             isIndex(record.getLong(ACTIVE_SEGMENT_ID_OFFSET), 0) &&
             isIndex(record.getLong(SEGMENT_ID_LIMIT_OFFSET), 1) &&
             isIndex(record.getLong(GENERATION_OFFSET), 0);
         for (int i = 0; i < UNDECIDED_MAX; i++) {
-            isPossible &= isIndex(record.getLong(undecidedAt(i)), 0) && isIndex(record.getLong(undecidedAt(i) + 8), 0);
+            isPossible &= isIndex(record.getLong(undecidedOffset(i)), 0) && isIndex(record.getLong(undecidedOffset(i) + 8), 0);
         }
         if (!isPossible) {
             throw new WalException(
@@ -84,21 +84,21 @@ final class LogMetadata {
         return index >= min && index <= LogPositions.INDEX_MASK;
     }
 
-    static UnsafeBuffer blank(final long firstIndex) {
+    static UnsafeBuffer newRecord(final long firstIndex) {
         final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
         record.putLong(FIRST_INDEX_OFFSET, firstIndex);
-        record.putLong(FLOOR_OFFSET, firstIndex - 1);
-        record.putLong(CUT_INDEX_OFFSET, NONE);
+        record.putLong(DURABLE_INDEX_OFFSET, firstIndex - 1);
+        record.putLong(TRUNCATE_FROM_OFFSET, NONE);
         record.putLong(RESET_INDEX_OFFSET, NONE);
-        record.putInt(USE_OFFSET, CLOSED);
+        record.putInt(OPEN_STATE_OFFSET, CLOSED);
         record.putLong(ACTIVE_BASE_OFFSET, NONE);
         record.putLong(SEGMENT_ID_LIMIT_OFFSET, 1);
         return record;
     }
 
     /** Returns true if the log has not been opened since it was formatted. */
-    static boolean isBlank(final UnsafeBuffer record) {
-        return record.getLong(ACTIVE_BASE_OFFSET) == NONE && record.getInt(USE_OFFSET) == CLOSED && record.getLong(GENERATION_OFFSET) == 0;
+    static boolean isUnused(final UnsafeBuffer record) {
+        return record.getLong(ACTIVE_BASE_OFFSET) == NONE && record.getInt(OPEN_STATE_OFFSET) == CLOSED && record.getLong(GENERATION_OFFSET) == 0;
     }
 
     synchronized long generation() {
@@ -109,12 +109,12 @@ final class LogMetadata {
         return record.getLong(FIRST_INDEX_OFFSET);
     }
 
-    synchronized long floor() {
-        return record.getLong(FLOOR_OFFSET);
+    synchronized long durableIndex() {
+        return record.getLong(DURABLE_INDEX_OFFSET);
     }
 
-    synchronized long cutIndex() {
-        return record.getLong(CUT_INDEX_OFFSET);
+    synchronized long truncateFromIndex() {
+        return record.getLong(TRUNCATE_FROM_OFFSET);
     }
 
     synchronized long resetIndex() {
@@ -130,12 +130,12 @@ final class LogMetadata {
     }
 
     synchronized boolean isClean() {
-        return record.getInt(USE_OFFSET) == CLOSED;
+        return record.getInt(OPEN_STATE_OFFSET) == CLOSED;
     }
 
     /** Returns true if the log is marked as in use with a durability level that acknowledges entries before their fsync. */
-    synchronized boolean wasUnforced() {
-        return record.getInt(USE_OFFSET) == IN_USE_UNFORCED;
+    synchronized boolean acknowledgedBeforeSync() {
+        return record.getInt(OPEN_STATE_OFFSET) == IN_USE_UNSYNCED;
     }
 
     synchronized long activeBase() {
@@ -153,31 +153,31 @@ final class LogMetadata {
     }
 
     /** Durably marks the log as in use, replacing the record of a clean close. */
-    synchronized void opened(final long floor, final String bootId, final boolean acknowledgesUnforced) {
-        if (wasUnforced()) {
+    synchronized void recordOpen(final long durable, final String bootId, final boolean acknowledgesUnforced) {
+        if (acknowledgedBeforeSync()) {
             record.putInt(UNVERIFIED_OFFSET, 1);
         }
-        record.putLong(FLOOR_OFFSET, floor);
-        record.putInt(USE_OFFSET, acknowledgesUnforced ? IN_USE_UNFORCED : IN_USE);
+        record.putLong(DURABLE_INDEX_OFFSET, durable);
+        record.putInt(OPEN_STATE_OFFSET, acknowledgesUnforced ? IN_USE_UNSYNCED : IN_USE);
         record.setMemory(BOOT_ID_OFFSET, 4 + BOOT_ID_LENGTH_MAX, (byte)0);
-        record.putStringUtf8(BOOT_ID_OFFSET, shorten(bootId));
+        record.putStringUtf8(BOOT_ID_OFFSET, truncateBootId(bootId));
         file.store(RECORD, record);
     }
 
-    synchronized void closed(final long floor) {
-        record.putLong(FLOOR_OFFSET, floor);
-        record.putInt(USE_OFFSET, CLOSED);
+    synchronized void recordCleanClose(final long durable) {
+        record.putLong(DURABLE_INDEX_OFFSET, durable);
+        record.putInt(OPEN_STATE_OFFSET, CLOSED);
         file.store(RECORD, record);
     }
 
-    synchronized void activated(final long floor, final long base, final long segmentId) {
-        record.putLong(FLOOR_OFFSET, floor);
+    synchronized void recordActiveSegment(final long durable, final long base, final long segmentId) {
+        record.putLong(DURABLE_INDEX_OFFSET, durable);
         record.putLong(ACTIVE_BASE_OFFSET, base);
         record.putLong(ACTIVE_SEGMENT_ID_OFFSET, segmentId);
         file.store(RECORD, record);
     }
 
-    synchronized void released(final long firstIndex) {
+    synchronized void recordFirstIndex(final long firstIndex) {
         record.putLong(FIRST_INDEX_OFFSET, firstIndex);
         file.store(RECORD, record);
     }
@@ -187,7 +187,7 @@ final class LogMetadata {
         return record.getInt(END_LOST_OFFSET) != 0;
     }
 
-    synchronized void endLost(final boolean isLost) {
+    synchronized void recordEndLost(final boolean isLost) {
         if (isLost != isEndLost()) {
             record.putInt(END_LOST_OFFSET, isLost ? 1 : 0);
             file.store(RECORD, record);
@@ -202,7 +202,7 @@ final class LogMetadata {
         return record.getInt(UNVERIFIED_OFFSET) != 0;
     }
 
-    synchronized void verified() {
+    synchronized void recordVerified() {
         if (isUnverified()) {
             record.putInt(UNVERIFIED_OFFSET, 0);
             file.store(RECORD, record);
@@ -215,8 +215,8 @@ final class LogMetadata {
      */
     synchronized boolean isUndecided(final long index) {
         for (int i = 0; i < UNDECIDED_MAX; i++) {
-            final long first = record.getLong(undecidedAt(i));
-            if (first != 0 && index >= first && index <= record.getLong(undecidedAt(i) + 8)) {
+            final long first = record.getLong(undecidedOffset(i));
+            if (first != 0 && index >= first && index <= record.getLong(undecidedOffset(i) + 8)) {
                 return true;
             }
         }
@@ -227,7 +227,7 @@ final class LogMetadata {
     synchronized boolean isUndecided() {
         boolean isAny = false;
         for (int i = 0; i < UNDECIDED_MAX; i++) {
-            isAny |= record.getLong(undecidedAt(i)) != 0;
+            isAny |= record.getLong(undecidedOffset(i)) != 0;
         }
         return isAny;
     }
@@ -236,11 +236,11 @@ final class LogMetadata {
      * Durably records a range as undecided. If all four slots are taken, the range counts as corrupt from now on, which is the safe choice because
      * corrupt entries are never dropped.
      */
-    synchronized void undecided(final long first, final long last) {
+    synchronized void recordUndecided(final long first, final long last) {
         for (int i = 0; i < UNDECIDED_MAX; i++) {
-            if (record.getLong(undecidedAt(i)) == 0) {
-                record.putLong(undecidedAt(i), first);
-                record.putLong(undecidedAt(i) + 8, last);
+            if (record.getLong(undecidedOffset(i)) == 0) {
+                record.putLong(undecidedOffset(i), first);
+                record.putLong(undecidedOffset(i) + 8, last);
                 file.store(RECORD, record);
                 return;
             }
@@ -248,63 +248,63 @@ final class LogMetadata {
     }
 
     /** Durably clears the undecided ranges that start within [from, to], once no damage is left in them. */
-    synchronized void decided(final long from, final long to) {
-        if (forgetUndecided(from, to)) {
+    synchronized void clearUndecided(final long from, final long to) {
+        if (removeUndecided(from, to)) {
             file.store(RECORD, record);
         }
     }
 
-    private boolean forgetUndecided(final long from, final long to) {
+    private boolean removeUndecided(final long from, final long to) {
         boolean isAny = false;
         for (int i = 0; i < UNDECIDED_MAX; i++) {
-            final long first = record.getLong(undecidedAt(i));
+            final long first = record.getLong(undecidedOffset(i));
             if (first != 0 && first >= from && first <= to) {
-                record.putLong(undecidedAt(i), 0);
-                record.putLong(undecidedAt(i) + 8, 0);
+                record.putLong(undecidedOffset(i), 0);
+                record.putLong(undecidedOffset(i) + 8, 0);
                 isAny = true;
             }
         }
         return isAny;
     }
 
-    private static int undecidedAt(final int position) {
+    private static int undecidedOffset(final int position) {
         return UNDECIDED_OFFSET + 16 * position;
     }
 
     /**
-     * Durably records the intent to truncate from {@code cutIndex}. This starts a new generation, which invalidates all older marks, and sets the
-     * durable index to {@code cutIndex - 1}. The caller must have fsynced the entries below {@code cutIndex}.
+     * Durably records the intent to truncate from {@code truncateFromIndex}. This starts a new generation, which invalidates all older marks, and
+     * sets the durable index to {@code truncateFromIndex - 1}. The caller must have fsynced the entries below {@code truncateFromIndex}.
      */
-    synchronized void cutting(final long cutIndex) {
+    synchronized void beginTruncation(final long truncateFrom) {
         record.putLong(GENERATION_OFFSET, generation() + 1);
-        record.putLong(CUT_INDEX_OFFSET, cutIndex);
-        record.putLong(FLOOR_OFFSET, cutIndex - 1);
-        forgetUndecided(cutIndex, Long.MAX_VALUE);
+        record.putLong(TRUNCATE_FROM_OFFSET, truncateFrom);
+        record.putLong(DURABLE_INDEX_OFFSET, truncateFrom - 1);
+        removeUndecided(truncateFrom, Long.MAX_VALUE);
         file.store(RECORD, record);
     }
 
-    synchronized void cut(final long floor, final long activeBase, final long activeSegmentId) {
-        record.putLong(CUT_INDEX_OFFSET, NONE);
-        activated(floor, activeBase, activeSegmentId);
+    synchronized void endTruncation(final long durable, final long activeBase, final long activeSegmentId) {
+        record.putLong(TRUNCATE_FROM_OFFSET, NONE);
+        recordActiveSegment(durable, activeBase, activeSegmentId);
     }
 
     /** Durably records the intent to discard the entire log after a snapshot has been installed. */
-    synchronized void resetting(final long index, final long term, final int chain) {
+    synchronized void beginReset(final long index, final long term, final int chain) {
         record.putLong(GENERATION_OFFSET, generation() + 1);
         record.putLong(RESET_INDEX_OFFSET, index);
         record.putLong(RESET_TERM_OFFSET, term);
         record.putInt(RESET_CHAIN_OFFSET, chain);
-        record.putLong(FLOOR_OFFSET, index);
+        record.putLong(DURABLE_INDEX_OFFSET, index);
         record.putLong(FIRST_INDEX_OFFSET, index + 1);
-        record.putLong(CUT_INDEX_OFFSET, NONE);
+        record.putLong(TRUNCATE_FROM_OFFSET, NONE);
         record.putLong(ACTIVE_BASE_OFFSET, NONE);
-        forgetUndecided(0, Long.MAX_VALUE);
+        removeUndecided(0, Long.MAX_VALUE);
         file.store(RECORD, record);
     }
 
-    synchronized void reset(final long activeBase, final long activeSegmentId) {
+    synchronized void endReset(final long activeBase, final long activeSegmentId) {
         record.putLong(RESET_INDEX_OFFSET, NONE);
-        activated(floor(), activeBase, activeSegmentId);
+        recordActiveSegment(durableIndex(), activeBase, activeSegmentId);
     }
 
     /** Returns a segment id that this directory has never used. Ids are reserved durably, in blocks, before they are used. */
@@ -323,7 +323,7 @@ final class LogMetadata {
         }
     }
 
-    private static String shorten(final String bootId) {
+    private static String truncateBootId(final String bootId) {
         final byte[] bytes = bootId.getBytes(StandardCharsets.UTF_8);
         return bytes.length <= BOOT_ID_LENGTH_MAX ? bootId : bootId.substring(0, BOOT_ID_LENGTH_MAX / 4);
     }

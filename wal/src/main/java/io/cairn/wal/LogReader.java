@@ -37,8 +37,8 @@ public final class LogReader implements AutoCloseable {
     /** The highest index known to be fsynced, from the metadata and the records read so far. It never decreases. */
     private long floor;
     private final boolean isClosedInOrder;
-    private final long releasedBelow;
-    private final long cutIndex;
+    private final long storedFirstIndex;
+    private final long truncateFromIndex;
     /** The first index of the last segment that the metadata knows, and that segment's file. */
     private final long activeBase;
     private final Path activeSegment;
@@ -71,10 +71,10 @@ public final class LogReader implements AutoCloseable {
                 dir + ": a snapshot was being installed up to entry " + metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) +
                     " when the member stopped, and the log before it is to go: start the member once, so that it finishes");
         }
-        floor = metadata.getLong(LogMetadata.FLOOR_OFFSET);
-        isClosedInOrder = metadata.getInt(LogMetadata.USE_OFFSET) == LogMetadata.CLOSED;
-        releasedBelow = metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET);
-        cutIndex = metadata.getLong(LogMetadata.CUT_INDEX_OFFSET);
+        floor = metadata.getLong(LogMetadata.DURABLE_INDEX_OFFSET);
+        isClosedInOrder = metadata.getInt(LogMetadata.OPEN_STATE_OFFSET) == LogMetadata.CLOSED;
+        storedFirstIndex = metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET);
+        truncateFromIndex = metadata.getLong(LogMetadata.TRUNCATE_FROM_OFFSET);
         activeBase = metadata.getLong(LogMetadata.ACTIVE_BASE_OFFSET);
         activeSegment = dir.resolve(SegmentNames.active(activeBase, metadata.getLong(LogMetadata.ACTIVE_SEGMENT_ID_OFFSET)));
         findSegments(metadata.getLong(LogMetadata.GENERATION_OFFSET));
@@ -101,13 +101,13 @@ public final class LogReader implements AutoCloseable {
     private UnsafeBuffer newestMetadata() {
         final UnsafeBuffer newest = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.PAGE_LENGTH, 64));
         final UnsafeBuffer copy = new UnsafeBuffer(0, 0);
-        final FileBytes bytes = new FileBytes(StableFile.PAGE_LENGTH);
+        final ChunkedFileReader bytes = new ChunkedFileReader(StableFile.PAGE_LENGTH);
         final Path path = dir.resolve(StableFile.FILE_NAME);
         long sequence = -1;
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
             bytes.open(file, StableFile.FILE_LENGTH);
             for (int page = 0; page < StableFile.PAGES_PER_RECORD; page++) {
-                copy.wrap(bytes.at(StableFile.offset(METADATA_RECORD, page % 2, page / 2), StableFile.PAGE_LENGTH), StableFile.PAGE_LENGTH);
+                copy.wrap(bytes.addressOf(StableFile.offset(METADATA_RECORD, page % 2, page / 2), StableFile.PAGE_LENGTH), StableFile.PAGE_LENGTH);
                 if (StableFile.isValid(copy, METADATA_RECORD) &&
                     copy.getLong(StableFile.SEQUENCE_OFFSET) > sequence) {
                     sequence = copy.getLong(StableFile.SEQUENCE_OFFSET);
@@ -140,7 +140,7 @@ public final class LogReader implements AutoCloseable {
 
     /** Returns the lowest readable index. If the log is empty, that is one past the last index. */
     public long firstIndex() {
-        return segments.isEmpty() ? releasedBelow : Math.max(releasedBelow, baseIndex(0));
+        return segments.isEmpty() ? storedFirstIndex : Math.max(storedFirstIndex, baseIndex(0));
     }
 
     private long baseIndex(final int segment) {
@@ -176,7 +176,7 @@ public final class LogReader implements AutoCloseable {
         }
         openSegment();
         if (reader.problem() != null) {
-            throw damaged(fromIndex, reader.problem());
+            throw damageException(fromIndex, reader.problem());
         }
         index = reader.baseIndex() - 1;
         term = reader.prevTerm();
@@ -194,9 +194,9 @@ public final class LogReader implements AutoCloseable {
             if (reader.recordProblem() == null) {
                 if (reader.index() >= fromIndex) {
                     throw new WalException(
-                        WalException.Kind.CORRUPT, where(reader.offset()) + "the entry before " + fromIndex + " is damaged; see cairn wal verify");
+                        WalException.Kind.CORRUPT, location(reader.offset()) + "the entry before " + fromIndex + " is damaged; see cairn wal verify");
                 }
-                take();
+                acceptRecord();
             }
         }
     }
@@ -209,18 +209,18 @@ public final class LogReader implements AutoCloseable {
      */
     public boolean next() {
         while (end == null) {
-            if (index + 1 == cutIndex) {
-                end = "a truncation at entry " + cutIndex + " was started";
+            if (index + 1 == truncateFromIndex) {
+                end = "a truncation at entry " + truncateFromIndex + " was started";
             } else if (reader == null) {
                 end = "";
             } else if (reader.next()) {
-                return isRecord();
+                return acceptIfIntact();
             } else {
                 nextReader();
             }
         }
-        if (index < floor && cutIndex == LogMetadata.NONE) {
-            throw damaged(index + 1, end.isEmpty() ? "the log ends before it" : end);
+        if (index < floor && truncateFromIndex == LogMetadata.NONE) {
+            throw damageException(index + 1, end.isEmpty() ? "the log ends before it" : end);
         }
         return false;
     }
@@ -231,31 +231,31 @@ public final class LogReader implements AutoCloseable {
      * @throws WalException of kind {@link WalException.Kind#LOST} if it did.
      */
     public void checkLastSegment() {
-        if (activeBase != LogMetadata.NONE && cutIndex == LogMetadata.NONE && index < activeBase && !segments.contains(activeSegment)) {
+        if (activeBase != LogMetadata.NONE && truncateFromIndex == LogMetadata.NONE && index < activeBase && !segments.contains(activeSegment)) {
             throw new WalException(WalException.Kind.LOST, activeSegment + ": the segment is missing", "restore the file from a copy");
         }
     }
 
-    private boolean isRecord() {
+    private boolean acceptIfIntact() {
         final String problem = reader.recordProblem();
         if (problem != null) {
-            end = where(reader.offset()) + problem;
-            lookForEvidence();
+            end = location(reader.offset()) + problem;
+            scanForDurableIndex();
             return next();
         }
-        take();
+        acceptRecord();
         return true;
     }
 
-    private void take() {
+    private void acceptRecord() {
         index = reader.index();
-        term = UnsafeApi.getLong(at() + RecordDescriptor.TERM_OFFSET);
+        term = UnsafeApi.getLong(recordAddress() + RecordDescriptor.TERM_OFFSET);
         chain = reader.expectedChain();
         floor = Math.max(floor, index - floorLag());
     }
 
     /** Scans the records after a damaged one. They are not returned, but their floorLag shows how far the log had been fsynced. */
-    private void lookForEvidence() {
+    private void scanForDurableIndex() {
         while (reader != null) {
             while (reader.next()) {
                 if (reader.recordProblem() == null) {
@@ -270,7 +270,7 @@ public final class LogReader implements AutoCloseable {
     }
 
     private int floorLag() {
-        return UnsafeApi.getInt(at() + RecordDescriptor.FLOOR_LAG_OFFSET);
+        return UnsafeApi.getInt(recordAddress() + RecordDescriptor.DURABLE_LAG_OFFSET);
     }
 
     private void nextReader() {
@@ -285,8 +285,8 @@ public final class LogReader implements AutoCloseable {
             // A spare that does not continue the log is a crash leftover, not damage.
             end = "";
         } else if (!continues) {
-            end = where(0) + (reader.problem() == null ? "the segment does not continue the one before" : reader.problem());
-            lookForEvidence();
+            end = location(0) + (reader.problem() == null ? "the segment does not continue the one before" : reader.problem());
+            scanForDurableIndex();
         }
     }
 
@@ -295,11 +295,11 @@ public final class LogReader implements AutoCloseable {
         reader = new SegmentReader(storageIo, segments.get(nextSegment++));
     }
 
-    private String where(final int offset) {
+    private String location(final int offset) {
         return reader.path() + ": offset " + offset + ": ";
     }
 
-    private WalException damaged(final long at, final String problem) {
+    private WalException damageException(final long at, final String problem) {
         return new WalException(
             WalException.Kind.CORRUPT,
             dir + ": entry " + at + " was fsynced (the durable index is " + floor + ") but is damaged: " + problem + "; see cairn wal verify");
@@ -331,17 +331,17 @@ public final class LogReader implements AutoCloseable {
 
     /** Returns the current entry's type, one of the constants in {@link RecordDescriptor}. */
     public int type() {
-        return UnsafeApi.getShort(at() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
+        return UnsafeApi.getShort(recordAddress() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's flags, whose meaning depends on its type. */
     public int flags() {
-        return UnsafeApi.getShort(at() + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
+        return UnsafeApi.getShort(recordAddress() + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's timestamp (log time) in milliseconds since the epoch. */
     public long timestampMs() {
-        return UnsafeApi.getLong(at() + RecordDescriptor.TIMESTAMP_OFFSET);
+        return UnsafeApi.getLong(recordAddress() + RecordDescriptor.TIMESTAMP_OFFSET);
     }
 
     /** Returns the current entry's payload, starting at offset 0. The buffer is valid until the reader moves. */
@@ -349,8 +349,8 @@ public final class LogReader implements AutoCloseable {
         return reader.payload();
     }
 
-    private long at() {
-        return reader.at();
+    private long recordAddress() {
+        return reader.recordAddress();
     }
 
     private void closeReader() {

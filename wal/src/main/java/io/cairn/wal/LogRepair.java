@@ -50,10 +50,10 @@ public final class LogRepair {
     private final LongFunction<Segment> segmentOf;
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
-    private final LogForcer forcer;
+    private final LogSyncer syncer;
     private final LogPositions positions;
     private final LogHealth health;
-    private final FaultyRanges faulty;
+    private final FaultyRanges faultyRanges;
     /** The entry that waits to be checked, or {@link #NO_SUSPECT}. Any thread may overwrite it, and only the Syncer clears it. */
     private volatile long suspect = NO_SUSPECT;
     /** The first new range of the last check that found one, or null. Syncer only. */
@@ -64,18 +64,18 @@ public final class LogRepair {
         final LongFunction<Segment> segmentOf,
         final LogMetadata metadata,
         final SegmentAllocator allocator,
-        final LogForcer forcer,
+        final LogSyncer syncer,
         final LogPositions positions,
         final LogHealth health,
-        final FaultyRanges faulty) {
+        final FaultyRanges faultyRanges) {
         this.context = context;
         this.segmentOf = segmentOf;
         this.positions = positions;
         this.metadata = metadata;
         this.allocator = allocator;
-        this.forcer = forcer;
+        this.syncer = syncer;
         this.health = health;
-        this.faulty = faulty;
+        this.faultyRanges = faultyRanges;
     }
 
     /** Reports an entry that could not be read or failed its checksum, for {@link #examineSuspect()} to check. Any thread may call this. */
@@ -107,7 +107,7 @@ public final class LogRepair {
         final long index = suspect;
         final long durable = LogPositions.index(positions.durable());
         final Segment segment = index == NO_SUSPECT || index > durable ? null : segmentOf.apply(index);
-        final boolean isNew = segment != null && examine(segment, durable);
+        final boolean isNew = segment != null && rescan(segment, durable);
         suspect = NO_SUSPECT;
         return isNew;
     }
@@ -122,12 +122,12 @@ public final class LogRepair {
 
     /** Returns the first faulty range that ends at or after {@code index}, or null if there is none. Any thread may call this. */
     public FaultyRange from(final long index) {
-        return faulty.from(index);
+        return faultyRanges.firstAtOrAfter(index);
     }
 
     /** Returns the number of faulty ranges. Any thread may call this. */
     public int count() {
-        return faulty.count();
+        return faultyRanges.count();
     }
 
     /**
@@ -143,7 +143,7 @@ public final class LogRepair {
      * has every acknowledged entry that is still needed. Syncer only.
      */
     public void endFound() {
-        metadata.endLost(false);
+        metadata.recordEndLost(false);
     }
 
     /**
@@ -156,7 +156,7 @@ public final class LogRepair {
 
     /** Records that the log again holds every entry that it may have acknowledged. Syncer only. */
     public void verified() {
-        metadata.verified();
+        metadata.recordVerified();
     }
 
     /**
@@ -171,8 +171,8 @@ public final class LogRepair {
      * @throws WalException of kind {@link WalException.Kind#IO} if a write or fsync fails. The log must then be reopened.
      */
     public int repair(final long index, final DirectBuffer record, final int offset, final int length) {
-        forcer.checkUsable();
-        final FaultyRange range = faulty.find(index);
+        syncer.checkUsable();
+        final FaultyRange range = faultyRanges.find(index);
         if (range == null || range.first() != index) {
             return NOT_DUE;
         }
@@ -193,7 +193,7 @@ public final class LogRepair {
             return MISMATCH;
         }
         try {
-            return put(range, from, recordLength, alignedLength, term, chain);
+            return placeRecord(range, from, recordLength, alignedLength, term, chain);
         } catch (final StorageException failure) {
             health.fail();
             throw new WalException(
@@ -214,7 +214,7 @@ public final class LogRepair {
         return UnsafeApi.getLong(address + RecordDescriptor.INDEX_OFFSET) == index && RecordDescriptor.isPayloadValid(address);
     }
 
-    private int put(
+    private int placeRecord(
         final FaultyRange range, final long from, final int recordLength, final int alignedLength, final long term, final long chain) {
         final long index = range.first();
         final long behind = range.last() - index;
@@ -226,7 +226,7 @@ public final class LogRepair {
                 return MISMATCH;
             }
         } else if (alignedLength > room) {
-            segment = splitAt(range);
+            segment = replaceLostSegment(range);
             if (segment == null) {
                 return NO_SPACE;
             }
@@ -238,11 +238,11 @@ public final class LogRepair {
         }
         final int type = UnsafeApi.getShort(from + RecordDescriptor.TYPE_OFFSET);
         if (type == RecordDescriptor.CONFIGURATION && segment.isIndexIncomplete()) {
-            faulty.configurationRepaired(index);
+            faultyRanges.onConfigurationRepaired(index);
         }
-        faulty.replace(range, behind == 0 ? null : range.behindFirst(segment, at + alignedLength, term, chain));
+        faultyRanges.replace(range, behind == 0 ? null : range.withoutFirst(segment, at + alignedLength, term, chain));
         if (behind == 0) {
-            onRangeGone(segment, at + alignedLength, index, term, (int)chain);
+            onRangeRepaired(segment, at + alignedLength, index, term, (int)chain);
         }
         return REPAIRED;
     }
@@ -253,9 +253,9 @@ public final class LogRepair {
         UnsafeApi.putLong(target + alignedLength - 8, 0L);
         UnsafeApi.copyMemory(from, target, recordLength);
         final int chain = RecordDescriptor.chain(UnsafeApi.getInt(from + RecordDescriptor.PREV_CHAIN_OFFSET), from);
-        UnsafeApi.putInt(target + RecordDescriptor.FLOOR_LAG_OFFSET, RecordDescriptor.FLOOR_UNKNOWN);
+        UnsafeApi.putInt(target + RecordDescriptor.DURABLE_LAG_OFFSET, RecordDescriptor.DURABLE_LAG_UNKNOWN);
         UnsafeApi.putInt(
-            target + RecordDescriptor.CHAIN_OFFSET, chain ^ Crc32c.finish(segment.crcState(), RecordDescriptor.FLOOR_UNKNOWN));
+            target + RecordDescriptor.CHAIN_OFFSET, chain ^ Crc32c.finish(segment.crcState(), RecordDescriptor.DURABLE_LAG_UNKNOWN));
         segment.region().force(at, alignedLength);
     }
 
@@ -268,12 +268,12 @@ public final class LogRepair {
     }
 
     /** Creates a segment to replace the lost one that held the range, and links it into the log. Returns null if that is not possible now. */
-    private Segment splitAt(final FaultyRange range) {
+    private Segment replaceLostSegment(final FaultyRange range) {
         if (range.prevChain() == FaultyRange.UNKNOWN || range.prevTerm() == FaultyRange.UNKNOWN) {
             return null;
         }
         final Segment before = range.segment();
-        final Segment fresh = allocator.prepareApart();
+        final Segment fresh = allocator.createReplacement();
         if (fresh == null) {
             return null;
         }
@@ -290,14 +290,14 @@ public final class LogRepair {
         fresh.next(before.next());
         before.lastIndex(range.first() - 1);
         before.next(fresh);
-        if (!before.isSealed() && !isAnyOther(before, range)) {
-            forcer.seal(before, scan(before, range.first() - 1));
+        if (!before.isSealed() && !hasOtherRange(before, range)) {
+            syncer.seal(before, scan(before, range.first() - 1));
         }
         return fresh;
     }
 
-    private boolean isAnyOther(final Segment segment, final FaultyRange one) {
-        for (final FaultyRange range : faulty.all()) {
+    private boolean hasOtherRange(final Segment segment, final FaultyRange one) {
+        for (final FaultyRange range : faultyRanges.all()) {
             if (range != one && range.segment() == segment) {
                 return true;
             }
@@ -306,68 +306,68 @@ public final class LogRepair {
     }
 
     private SegmentScan scan(final Segment segment, final long last) {
-        return SegmentScan.of(segment, metadata.generation(), last);
+        return SegmentScan.scanOpenSegment(segment, metadata.generation(), last);
     }
 
-    private void onRangeGone(final Segment segment, final int end, final long last, final long term, final int chain) {
+    private void onRangeRepaired(final Segment segment, final int end, final long last, final long term, final int chain) {
         final Segment next = segment.next();
         if (next != null && last == next.baseIndex() - 1 && !next.isPrevKnown()) {
-            next.prev(term, chain);
+            next.setPredecessor(term, chain);
             next.replaceUnreadable(context.storageIo(), 0, SegmentDescriptor.PAGE_LENGTH);
             next.rebuildHeader(allocator.clusterId(), metadata.generation(), context.epochClockMs().getAsLong());
-            final FaultyRange behind = faulty.find(next.baseIndex());
+            final FaultyRange behind = faultyRanges.find(next.baseIndex());
             if (behind != null) {
-                faulty.replace(behind, behind.continuing(term, chain & 0xFFFF_FFFFL));
+                faultyRanges.replace(behind, behind.withPredecessor(term, chain & 0xFFFF_FFFFL));
             }
         }
         if (next != null) {
-            resealIfWhole(segment);
+            resealIfIntact(segment);
         }
         boolean isAnyUndecided = false;
-        for (final FaultyRange range : faulty.all()) {
+        for (final FaultyRange range : faultyRanges.all()) {
             isAnyUndecided |= range.isUndecided();
         }
         if (!isAnyUndecided) {
-            metadata.decided(0, Long.MAX_VALUE);
+            metadata.clearUndecided(0, Long.MAX_VALUE);
         }
     }
 
     /** Writes the footer of a full segment if all its records are intact and fsynced. */
-    void resealIfWhole(final Segment segment) {
+    void resealIfIntact(final Segment segment) {
         final Segment next = segment.next();
-        if (segment.isSealed() || faulty.isAnyIn(segment) || next == null || !next.isActivated()) {
+        if (segment.isSealed() || faultyRanges.isAnyIn(segment) || next == null || !next.isActivated()) {
             return;
         }
         final SegmentScan scan = scan(segment, next.baseIndex() - 1);
         if (scan.end().index() == next.baseIndex() - 1 && scan.ranges().isEmpty()) {
-            forcer.seal(segment, scan);
+            syncer.seal(segment, scan);
         }
     }
 
     /** Scans the durable records of a segment and updates its faulty ranges. Returns true if it finds damage that was not known before. */
-    private boolean examine(final Segment segment, final long durable) {
+    private boolean rescan(final Segment segment, final long durable) {
         final long lastOfSegment = segment.lastIndex();
         final long bound = Math.min(durable, lastOfSegment);
         final SegmentScan scan = scan(segment, bound);
         final List<FaultyRange> found = new ArrayList<>();
         for (final FaultyRange range : scan.ranges()) {
-            found.add(named(segment, range));
+            found.add(withKnownDetails(segment, range));
         }
         if (scan.end().index() < bound) {
             final Segment next = segment.next();
             final FaultyRange rest = bound == lastOfSegment && next != null ?
-                scan.trailing(bound, segment.limit(), false, next.prevTerm(), next.prevChainIfKnown()) :
-                scan.trailing(bound, forcer.offset(), true, forcer.lastTerm(), forcer.lastChain() & 0xFFFF_FFFFL);
-            found.add(named(segment, rest));
+                scan.trailingRange(bound, segment.limit(), false, next.prevTerm(), next.prevChainIfKnown()) :
+                scan.trailingRange(bound, syncer.offset(), true, syncer.lastTerm(), syncer.lastChain() & 0xFFFF_FFFFL);
+            found.add(withKnownDetails(segment, rest));
         }
         FaultyRange unknown = null;
         for (final FaultyRange range : found) {
-            if (unknown == null && isAnyNew(range)) {
+            if (unknown == null && hasNewDamage(range)) {
                 unknown = range;
             }
         }
         newlyFound = unknown == null ? newlyFound : unknown;
-        faulty.replaceIn(segment, found);
+        faultyRanges.replaceIn(segment, found);
         if (segment.isSealed()) {
             replaceUnreadable(segment, found);
         }
@@ -385,10 +385,10 @@ public final class LogRepair {
     }
 
     /** Returns true if any entry of the range is not yet known to be faulty. Compares by index, because a rescan may split or merge ranges. */
-    private boolean isAnyNew(final FaultyRange range) {
+    private boolean hasNewDamage(final FaultyRange range) {
         long index = range.first();
         while (index <= range.last()) {
-            final FaultyRange known = faulty.find(index);
+            final FaultyRange known = faultyRanges.find(index);
             if (known == null) {
                 return true;
             }
@@ -401,8 +401,8 @@ public final class LogRepair {
      * Adds to a range whether it is undecided, and its term if known. The segment's index still has the terms, because it was built while the records
      * were intact or was loaded from the footer.
      */
-    private FaultyRange named(final Segment segment, final FaultyRange range) {
-        final FaultyRange kind = range.undecided(metadata.isUndecided(range.first()));
+    private FaultyRange withKnownDetails(final Segment segment, final FaultyRange range) {
+        final FaultyRange kind = range.withUndecided(metadata.isUndecided(range.first()));
         final boolean isOneTerm = segment.index().termStart(range.last()) <= range.first();
         return !segment.isIndexIncomplete() && isOneTerm ? kind.withTerm(segment.index().termAt(range.last())) : kind;
     }

@@ -29,26 +29,26 @@ final class LogTruncation {
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
     private final LogAppender appender;
-    private final LogForcer forcer;
+    private final LogSyncer syncer;
     private final LogPositions positions;
     private final LogHealth health;
-    private final FaultyRanges faulty;
+    private final FaultyRanges faultyRanges;
 
     LogTruncation(
         final WalContext context,
         final LogMetadata metadata,
         final SegmentAllocator allocator,
         final LogAppender appender,
-        final LogForcer forcer,
+        final LogSyncer syncer,
         final LogPositions positions,
         final LogHealth health,
-        final FaultyRanges faulty) {
-        this.faulty = faulty;
+        final FaultyRanges faultyRanges) {
+        this.faultyRanges = faultyRanges;
         this.context = context;
         this.metadata = metadata;
         this.allocator = allocator;
         this.appender = appender;
-        this.forcer = forcer;
+        this.syncer = syncer;
         this.positions = positions;
         this.health = health;
         storageIo = context.storageIo();
@@ -60,29 +60,29 @@ final class LogTruncation {
      * @param from the first index to remove, between the log's first and last index inclusive.
      */
     void truncateSuffix(final Segment first, final long from) {
-        forcer.force(false);
-        Segment cut = first;
-        for (Segment next = cut.next(); next != null && next.baseIndex() <= from; next = cut.next()) {
-            cut = next;
+        syncer.sync(false);
+        Segment newTail = first;
+        for (Segment next = newTail.next(); next != null && next.baseIndex() <= from; next = newTail.next()) {
+            newTail = next;
         }
-        final SegmentScan kept = scanUpTo(cut, from - 1);
+        final SegmentScan kept = scanUpTo(newTail, from - 1);
         health.check(from - 1 <= LogPositions.index(positions.durable()), "a truncation would record entries as durable before their fsync");
         try {
-            metadata.cutting(from);
+            metadata.beginTruncation(from);
             positions.appendedVolatile(LogPositions.position(metadata.generation(), from - 1));
             positions.durable(LogPositions.position(metadata.generation(), from - 1));
-            unlinkBehind(cut);
-            cut.index(kept.index());
-            cut.indexIncomplete(!kept.ranges().isEmpty() || cut.isIndexIncomplete());
-            faulty.removeFrom(from);
-            zeroFrom(cut, kept.end().offset());
+            unlinkAfter(newTail);
+            newTail.index(kept.index());
+            newTail.indexIncomplete(!kept.ranges().isEmpty() || newTail.isIndexIncomplete());
+            faultyRanges.removeFrom(from);
+            zeroFrom(newTail, kept.end().offset());
             // If the part that stays is damaged, cursors must keep verifying its headers, even though the segment is appended to again.
-            cut.cold(cut.isCold() && !kept.ranges().isEmpty());
-            appender.standAt(cut, kept.end().offset(), from, kept.end().term(), (int)kept.end().chain(), metadata.generation());
-            forcer.standAt(cut, kept.end().offset(), from - 1, kept.end().term(), (int)kept.end().chain(), metadata.generation());
-            metadata.cut(from - 1, cut.baseIndex(), cut.id());
+            newTail.setLoadedFromFooter(newTail.isLoadedFromFooter() && !kept.ranges().isEmpty());
+            appender.positionAt(newTail, kept.end().offset(), from, kept.end().term(), (int)kept.end().chain(), metadata.generation());
+            syncer.positionAt(newTail, kept.end().offset(), from - 1, kept.end().term(), (int)kept.end().chain(), metadata.generation());
+            metadata.endTruncation(from - 1, newTail.baseIndex(), newTail.id());
         } catch (final StorageException failure) {
-            throw failed("the suffix from index " + from + " could not be removed", failure);
+            throw failLog("the suffix from index " + from + " could not be removed", failure);
         } catch (final RuntimeException failure) {
             // Fail the log, so that the entries being removed are never published again and nothing more is fsynced.
             health.fail();
@@ -90,14 +90,14 @@ final class LogTruncation {
         }
     }
 
-    private void unlinkBehind(final Segment cut) {
+    private void unlinkAfter(final Segment newTail) {
         // Unlink the newest first, so that a crash never leaves a gap. The quadratic search is fine: the list is short and truncation is rare.
-        Segment last = lastOf(cut);
-        final boolean isAny = last != cut;
-        while (last != cut) {
+        Segment last = lastOf(newTail);
+        final boolean isAny = last != newTail;
+        while (last != newTail) {
             storageIo.delete(last.path());
             last.path(null);
-            Segment before = cut;
+            Segment before = newTail;
             while (before.next() != last) {
                 before = before.next();
             }
@@ -108,7 +108,7 @@ final class LogTruncation {
         if (isAny) {
             storageIo.forceDirectory(context.dir());
         }
-        cut.lastIndex(Long.MAX_VALUE);
+        newTail.lastIndex(Long.MAX_VALUE);
     }
 
     private static Segment lastOf(final Segment from) {
@@ -119,64 +119,64 @@ final class LogTruncation {
         return last;
     }
 
-    private void zeroFrom(final Segment cut, final int offset) {
-        cut.zero(context.storageIo(), offset, cut.length());
-        cut.zero(context.storageIo(), SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
-        cut.region().force(0, cut.length());
-        cut.sealed(false);
-        cut.markSequence(0);
+    private void zeroFrom(final Segment newTail, final int offset) {
+        newTail.zero(context.storageIo(), offset, newTail.length());
+        newTail.zero(context.storageIo(), SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
+        newTail.region().force(0, newTail.length());
+        newTail.sealed(false);
+        newTail.markSequence(0);
     }
 
     /** Scans the segment up to the last entry that stays, which must be intact. Earlier damage is tolerated only in a cluster member's log. */
-    private SegmentScan scanUpTo(final Segment cut, final long last) {
-        final SegmentScan scan = SegmentScan.of(cut, metadata.generation(), last);
-        final boolean isLastDamaged = scan.end().index() != last || faulty.find(last) != null;
+    private SegmentScan scanUpTo(final Segment newTail, final long last) {
+        final SegmentScan scan = SegmentScan.scanOpenSegment(newTail, metadata.generation(), last);
+        final boolean isLastDamaged = scan.end().index() != last || faultyRanges.find(last) != null;
         final boolean hasUnrepairableDamage = !scan.ranges().isEmpty() && context.singleMember();
         if (isLastDamaged || hasUnrepairableDamage) {
             throw new WalException(
                 WalException.Kind.CORRUPT,
-                damageBelowCut(cut, scan) + "; nothing was removed",
+                describeKeptDamage(newTail, scan) + "; nothing was removed",
                 "restore the file from a copy");
         }
         return scan;
     }
 
-    private static String damageBelowCut(final Segment cut, final SegmentScan scan) {
+    private static String describeKeptDamage(final Segment newTail, final SegmentScan scan) {
         final FaultyRange range = scan.ranges().isEmpty() ? null : scan.ranges().get(0);
-        return cut.path() + ": offset " + (range == null ? scan.end().offset() : range.offset()) + ": index " +
-            (range == null ? scan.end().index() + 1 : range.first()) + ": " + (range == null ? scan.reason() : range);
+        return newTail.path() + ": offset " + (range == null ? scan.end().offset() : range.offset()) + ": index " +
+            (range == null ? scan.end().index() + 1 : range.first()) + ": " + (range == null ? scan.endReason() : range);
     }
 
     /**
      * Durably compacts the segments that lie entirely below an index.
      *
-     * @param isRelief true if the disk is full: at most one segment is released, and no trailing bytes are kept for lagging followers.
+     * @param isDiskFull true if the disk is full: at most one segment is released, and no trailing bytes are kept for lagging followers.
      * @return the log's new first segment.
      */
-    Segment releasePrefix(final Segment first, final long below, final boolean isRelief) {
-        final int countMax = isRelief ? Math.min(1, allocator.retirable()) : allocator.retirable();
-        final long trailingBytes = isRelief ? 0 : context.trailingBytes();
+    Segment compactPrefix(final Segment first, final long below, final boolean isDiskFull) {
+        final int countMax = isDiskFull ? Math.min(1, allocator.retireCapacity()) : allocator.retireCapacity();
+        final long trailingBytes = isDiskFull ? 0 : context.trailingBytes();
         Segment newFirst = first;
         int count = 0;
-        long held = 0;
+        long removableBytes = 0;
         final long bound = Math.min(below, LogPositions.index(positions.durable()) + 1);
         for (Segment segment = first; segment.next() != null && segment.next().baseIndex() <= bound; segment = segment.next()) {
-            held += segment.length();
+            removableBytes += segment.length();
         }
         for (Segment next = newFirst.next(); next != null && next.baseIndex() <= bound; next = newFirst.next()) {
-            final boolean leavesTrailingBytes = held - newFirst.length() >= trailingBytes;
-            final boolean mayRemove = leavesTrailingBytes && isReleasable(newFirst) && next.isActivated();
+            final boolean leavesTrailingBytes = removableBytes - newFirst.length() >= trailingBytes;
+            final boolean mayRemove = leavesTrailingBytes && isCompactable(newFirst) && next.isActivated();
             if (!mayRemove || count >= countMax) {
                 break;
             }
-            held -= newFirst.length();
+            removableBytes -= newFirst.length();
             newFirst = next;
             count++;
         }
         if (newFirst != first) {
             health.check(newFirst.baseIndex() <= below, "a compaction would remove an entry that must be kept");
             health.check(newFirst.baseIndex() - 1 <= LogPositions.index(positions.durable()), "a compaction would pass the durable index");
-            metadata.released(newFirst.baseIndex());
+            metadata.recordFirstIndex(newFirst.baseIndex());
         }
         return newFirst;
     }
@@ -185,8 +185,8 @@ final class LogTruncation {
      * Returns true if the segment may be compacted. Its footer proves that it is fully fsynced. If damage prevents sealing it, the name of the next
      * segment proves that instead.
      */
-    private boolean isReleasable(final Segment segment) {
-        return segment.isSealed() || faulty.isAnyIn(segment);
+    private boolean isCompactable(final Segment segment) {
+        return segment.isSealed() || faultyRanges.isAnyIn(segment);
     }
 
     /** Passes the segments before {@code newFirst} to the allocator, which marks them as retired so that cursors no longer enter them. */
@@ -205,31 +205,31 @@ final class LogTruncation {
      * @return the new segment, which is the log's only one.
      */
     Segment reset(final Segment first, final long index, final long term, final int chain) {
-        forcer.checkUsable();
+        syncer.checkUsable();
         try {
-            final FaultyRange range = faulty.find(index);
+            final FaultyRange range = faultyRanges.find(index);
             if (range != null && range.term() == FaultyRange.UNKNOWN && index < LogPositions.index(positions.appended())) {
                 // The later entries may have been acknowledged, but must be discarded because it is unknown whether they continue the snapshot.
-                metadata.endLost(true);
+                metadata.recordEndLost(true);
             }
-            metadata.resetting(index, term, chain);
+            metadata.beginReset(index, term, chain);
             positions.discardedBelow(index + 1);
             final long position = LogPositions.position(metadata.generation(), index);
             positions.appendedVolatile(position);
             positions.durable(position);
-            unlinkBehind(first);
+            unlinkAfter(first);
             storageIo.delete(first.path());
             first.path(null);
             storageIo.forceDirectory(context.dir());
-            final Segment fresh = begin(index + 1, term, chain);
-            appender.standAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index + 1, term, chain, metadata.generation());
-            forcer.standAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index, term, chain, metadata.generation());
+            final Segment fresh = createFirstSegment(index + 1, term, chain);
+            appender.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index + 1, term, chain, metadata.generation());
+            syncer.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index, term, chain, metadata.generation());
             first.next(fresh);
-            metadata.reset(fresh.baseIndex(), fresh.id());
+            metadata.endReset(fresh.baseIndex(), fresh.id());
             allocator.retire(first);
             return fresh;
         } catch (final StorageException failure) {
-            throw failed("the log could not be reset to index " + index, failure);
+            throw failLog("the log could not be reset to index " + index, failure);
         } catch (final RuntimeException failure) {
             // Fail the log, so that the discarded entries are never published again and nothing more is fsynced.
             health.fail();
@@ -238,7 +238,7 @@ final class LogTruncation {
     }
 
     /** Prepares, initialises and durably names the first segment of a log that has none. */
-    Segment begin(final long base, final long prevTerm, final int prevChain) {
+    Segment createFirstSegment(final long base, final long prevTerm, final int prevChain) {
         final Segment fresh = allocator.takeOrPrepare();
         if (fresh == null) {
             throw new WalException(
@@ -249,7 +249,7 @@ final class LogTruncation {
         boolean isActive = false;
         try {
             fresh.begin(base, prevTerm, prevChain, metadata.generation());
-            forcer.activate(fresh);
+            syncer.activate(fresh);
             isActive = true;
             return fresh;
         } finally {
@@ -259,7 +259,7 @@ final class LogTruncation {
         }
     }
 
-    private WalException failed(final String what, final StorageException failure) {
+    private WalException failLog(final String what, final StorageException failure) {
         health.fail();
         return new WalException(
             WalException.Kind.IO, failure.getMessage() + "; " + what + ": reopen the log to complete the operation", failure);

@@ -30,13 +30,13 @@ final class MemberRecovery {
     private final SegmentAllocator allocator;
     private final SegmentDirectory directory;
     private final RecoveryReport report;
-    private final FaultyRanges faulty;
+    private final FaultyRanges faultyRanges;
     private final RecoveredLog log;
-    private final Evidence evidence;
+    private final SyncEvidence evidence;
     /** The faulty ranges that will stay in the log, in index order. */
-    private final List<FaultyRange> found = new ArrayList<>();
+    private final List<FaultyRange> damagedRanges = new ArrayList<>();
     /** True if the header or file length of the last segment is damaged. */
-    private boolean isTailBroken;
+    private boolean isTailHeaderDamaged;
 
     MemberRecovery(
         final WalContext context,
@@ -44,7 +44,7 @@ final class MemberRecovery {
         final SegmentAllocator allocator,
         final SegmentDirectory directory,
         final RecoveryReport report,
-        final FaultyRanges faulty,
+        final FaultyRanges faultyRanges,
         final RecoveredLog log) {
         this.log = log;
         this.context = context;
@@ -52,7 +52,7 @@ final class MemberRecovery {
         this.allocator = allocator;
         this.directory = directory;
         this.report = report;
-        this.faulty = faulty;
+        this.faultyRanges = faultyRanges;
         evidence = log.evidence;
     }
 
@@ -63,46 +63,46 @@ final class MemberRecovery {
      * @return false if this call recorded a truncation or reset, which must be carried out before recovery continues.
      */
     boolean run(final WalException refusal) {
-        log.chain.clear();
+        log.linkedSegments.clear();
         log.end = new LogEnd(0, 0, 0, 0);
-        log.dropReleased();
-        evidence.marked(-1);
-        if (log.active.isEmpty()) {
+        log.dropCompacted();
+        evidence.markedIndex(-1);
+        if (log.namedFiles.isEmpty()) {
             throw refusal;
         }
-        if (SegmentNames.baseIndex(log.active.get(0)) > log.firstIndex) {
-            replaceFirst();
+        if (SegmentNames.baseIndex(log.namedFiles.get(0)) > log.firstIndex) {
+            replaceLostFirstSegment();
         }
-        evidence.named(SegmentNames.baseIndex(log.active.get(log.active.size() - 1)));
+        evidence.onNamedSegment(SegmentNames.baseIndex(log.namedFiles.get(log.namedFiles.size() - 1)));
         final List<SegmentScan> scans = openAll(refusal);
         for (int i = 0; i < scans.size(); i++) {
             append(scans.get(i), i + 1 < scans.size() ? scans.get(i + 1).segment() : null, refusal);
         }
         final long activeBase = metadata.activeBase();
-        if (activeBase != LogMetadata.NONE && metadata.cutIndex() == LogMetadata.NONE && log.tail().baseIndex() < activeBase) {
-            loseEnd(activeBase - 1, "the segment that begins at index " + activeBase + " is missing");
+        if (activeBase != LogMetadata.NONE && metadata.truncateFromIndex() == LogMetadata.NONE && log.tail().baseIndex() < activeBase) {
+            recordEndLost(activeBase - 1, "the segment that begins at index " + activeBase + " is missing");
         }
-        passCovered();
+        skipCoveredRanges();
         if (log.end.chain() == FaultyRange.UNKNOWN && truncateBeforeUnknown()) {
             return false;
         }
-        decide();
-        settle();
+        classifyRanges();
+        applyToSegments();
         return true;
     }
 
     private List<SegmentScan> openAll(final WalException refusal) {
         final List<SegmentScan> scans = new ArrayList<>();
         int length = context.segmentBytes();
-        for (final String name : log.active) {
+        for (final String name : log.namedFiles) {
             SegmentScan scan = log.open(name);
             if (scan == null) {
-                if (directory.isOfAnother(name)) {
+                if (directory.isHeaderForeign(name)) {
                     throw refusal;
                 }
                 scan = log.openDamaged(name, length);
-                isTailBroken = scans.size() == log.active.size() - 1;
-                report.finding(
+                isTailHeaderDamaged = scans.size() == log.namedFiles.size() - 1;
+                report.addFinding(
                     new WalFinding(scan.segment().path(), 0, scan.segment().baseIndex(), log.problem() + "; it is rebuilt from its neighbours"));
             }
             length = Math.max(length, scan.segment().length());
@@ -116,32 +116,33 @@ final class MemberRecovery {
         final LogEnd before = log.end;
         if (!segment.isPrevKnown()) {
             if (segment.baseIndex() > log.firstIndex && before.chain() != FaultyRange.UNKNOWN && before.term() != FaultyRange.UNKNOWN) {
-                segment.prev(before.term(), (int)before.chain());
+                segment.setPredecessor(before.term(), (int)before.chain());
             } else if (segment.baseIndex() == 1) {
-                segment.prev(0, 0);
-            } else if (continuesCovered(segment)) {
-                segment.prev(context.coveredTerm(), (int)context.coveredChain());
+                segment.setPredecessor(0, 0);
+            } else if (continuesSnapshot(segment)) {
+                segment.setPredecessor(context.coveredTerm(), (int)context.coveredChain());
             }
         }
-        if (segment.isPrevKnown() && !log.chain.isEmpty() && before.chain() != FaultyRange.UNKNOWN && (int)before.chain() != segment.prevChain()) {
+        if (segment.isPrevKnown() && !log.linkedSegments.isEmpty() && before.chain() != FaultyRange.UNKNOWN && (
+            int)before.chain() != segment.prevChain()) {
             throw refusal;
         }
-        final long last = next == null ? evidence.cutLimit() : next.baseIndex() - 1;
+        final long last = next == null ? evidence.truncationLimit() : next.baseIndex() - 1;
         log.append(scan, last);
         log.end = scan.end();
-        final int foundBefore = found.size();
+        final int foundBefore = damagedRanges.size();
         if (next != null) {
-            found.addAll(scan.ranges());
+            damagedRanges.addAll(scan.ranges());
             if (log.end.index() < last) {
-                found.add(missingUntil(scan, next));
+                damagedRanges.add(missingRangeBefore(scan, next));
                 log.end = new LogEnd(last, next.prevTerm(), next.prevChainIfKnown(), log.end.offset());
             }
         } else if (!segment.isSealed()) {
-            judgeTail(scan);
+            findLogEnd(scan);
         }
         if (!segment.isSealed()) {
             segment.markSequence(scan.marks().sequence());
-            segment.indexIncomplete(found.size() > foundBefore);
+            segment.indexIncomplete(damagedRanges.size() > foundBefore);
         }
     }
 
@@ -149,12 +150,12 @@ final class MemberRecovery {
      * Returns the faulty range between a segment's last intact record and the base index of {@code next}. Those entries were either at the end of the
      * segment or in a segment file that is lost.
      */
-    private static FaultyRange missingUntil(final SegmentScan scan, final Segment next) {
+    private static FaultyRange missingRangeBefore(final SegmentScan scan, final Segment next) {
         final Segment segment = scan.segment();
         final LogEnd end = scan.end();
         final long last = next.baseIndex() - 1;
         if (!segment.isSealed()) {
-            return scan.trailing(last, segment.limit(), false, next.prevTerm(), next.prevChainIfKnown());
+            return scan.trailingRange(last, segment.limit(), false, next.prevTerm(), next.prevChainIfKnown());
         }
         final boolean isTermKnown = next.prevTerm() == end.term() || last == end.index() + 1;
         return new FaultyRange(segment, end.index() + 1, last, segment.limit(), segment.limit(), false, end.term(), end.chain(),
@@ -171,17 +172,17 @@ final class MemberRecovery {
      */
     private boolean truncateBeforeUnknown() {
         final String why = "the predecessor of entry " + (log.end.index() + 1) + " is unknown";
-        if (found.isEmpty()) {
-            loseEnd(log.end.index(), why);
+        if (damagedRanges.isEmpty()) {
+            recordEndLost(log.end.index(), why);
             return false;
         }
-        final long first = found.get(found.size() - 1).first();
-        final boolean isAfresh = first <= context.coveredIndex() && context.coveredTerm() != FaultyRange.UNKNOWN;
-        loseEnd(log.end.index(), why + ", so the log ends at index " + (isAfresh ? context.coveredIndex() : first - 1));
-        if (isAfresh) {
-            metadata.resetting(context.coveredIndex(), context.coveredTerm(), (int)context.coveredChain());
+        final long first = damagedRanges.get(damagedRanges.size() - 1).first();
+        final boolean resetsToSnapshot = first <= context.coveredIndex() && context.coveredTerm() != FaultyRange.UNKNOWN;
+        recordEndLost(log.end.index(), why + ", so the log ends at index " + (resetsToSnapshot ? context.coveredIndex() : first - 1));
+        if (resetsToSnapshot) {
+            metadata.beginReset(context.coveredIndex(), context.coveredTerm(), (int)context.coveredChain());
         } else {
-            metadata.cutting(first);
+            metadata.beginTruncation(first);
         }
         return true;
     }
@@ -194,22 +195,22 @@ final class MemberRecovery {
      * renamed and the directory is fsynced. A crash before (3) leaves a spare, and the next open repeats these steps. A crash after (3) leaves a
      * segment whose records are missing.
      */
-    private void replaceFirst() {
-        final List<String> active = log.active;
+    private void replaceLostFirstSegment() {
+        final List<String> active = log.namedFiles;
         final long next = SegmentNames.baseIndex(active.get(0));
         final Path behind = directory.resolve(active.get(0));
         final long covered = Math.min(context.coveredIndex(), next - 1);
         if (covered >= log.firstIndex) {
-            report.finding(new WalFinding(behind, 0, log.firstIndex, "the segment that held the entries before it is missing; a valid snapshot" +
+            report.addFinding(new WalFinding(behind, 0, log.firstIndex, "the segment that held the entries before it is missing; a valid snapshot" +
                 " covers those up to " + covered + ", so the log begins at index " + (covered + 1)));
-            log.release(covered + 1);
+            log.raiseFirstIndex(covered + 1);
         }
         if (log.firstIndex == next) {
             return;
         }
-        report.finding(new WalFinding(behind, 0, log.firstIndex, "the segment that held entries " + log.firstIndex + " to " + (next - 1) +
+        report.addFinding(new WalFinding(behind, 0, log.firstIndex, "the segment that held entries " + log.firstIndex + " to " + (next - 1) +
             " is missing; an empty one takes its place"));
-        final Segment empty = allocator.prepareApart();
+        final Segment empty = allocator.createReplacement();
         if (empty == null) {
             throw new WalException(
                 WalException.Kind.NO_SPACE,
@@ -229,33 +230,33 @@ final class MemberRecovery {
         final Path path = empty.path();
         empty.close();
         context.storageIo().rename(path, directory.resolve(name));
-        directory.force();
+        directory.syncDirectory();
         active.add(0, name);
     }
 
     /** Moves the first index past the faulty ranges that a valid snapshot covers, because those need no repair. */
-    private void passCovered() {
+    private void skipCoveredRanges() {
         long newFirst = log.firstIndex;
-        for (final FaultyRange range : List.copyOf(found)) {
-            if (evidence.verdict(range.first(), range.last()).done(false) == Verdict.Done.PASSED) {
+        for (final FaultyRange range : List.copyOf(damagedRanges)) {
+            if (evidence.verdict(range.first(), range.last()).action(false) == Verdict.RecoveryAction.PASSED) {
                 newFirst = range.last() + 1;
-                found.remove(range);
-                report.finding(new WalFinding(range.segment().path(), range.offset(), range.first(),
+                damagedRanges.remove(range);
+                report.addFinding(new WalFinding(range.segment().path(), range.offset(), range.first(),
                     range + "; a valid snapshot covers it, so the log begins at index " + newFirst));
                 if (range.isEndExact()) {
-                    range.segment().firstRecord(newFirst, range.endOffset());
+                    range.segment().setFirstRecord(newFirst, range.endOffset());
                 }
             }
         }
         if (newFirst > log.firstIndex) {
-            log.release(newFirst);
+            log.raiseFirstIndex(newFirst);
         }
     }
 
     /** Returns true if the segment directly follows the snapshot. If its first record header is valid, the chain checksum must match as well. */
-    private boolean continuesCovered(final Segment segment) {
+    private boolean continuesSnapshot(final Segment segment) {
         final long first = log.bytes.open(segment.file(), segment.length())
-            .at(SegmentDescriptor.RECORDS_OFFSET, RecordDescriptor.HEADER_LENGTH);
+            .addressOf(SegmentDescriptor.RECORDS_OFFSET, RecordDescriptor.HEADER_LENGTH);
         if (segment.baseIndex() != context.coveredIndex() + 1 || context.coveredTerm() == FaultyRange.UNKNOWN) {
             return false;
         }
@@ -272,39 +273,39 @@ final class MemberRecovery {
      * <li>If neither the records nor a mark reach the durable index, "end lost" is set.</li>
      * </ol>
      */
-    private void judgeTail(final SegmentScan scan) {
+    private void findLogEnd(final SegmentScan scan) {
         final Segment tail = scan.segment();
-        evidence.marked(scan.marks().index());
-        final long mark = evidence.marked();
-        final long promised = Math.max(evidence.floor(), mark);
+        evidence.markedIndex(scan.marks().index());
+        final long mark = evidence.markedIndex();
+        final long promised = Math.max(evidence.durableIndex(), mark);
         FaultyRange beyond = null;
         for (final FaultyRange range : scan.ranges()) {
             if (beyond == null && evidence.verdict(range.first(), range.last()) != Verdict.TORN) {
-                found.add(range);
+                damagedRanges.add(range);
             } else if (beyond == null) {
                 beyond = range;
             }
         }
-        final FaultyRange lastFound = found.isEmpty() ? null : found.get(found.size() - 1);
+        final FaultyRange lastFound = damagedRanges.isEmpty() ? null : damagedRanges.get(damagedRanges.size() - 1);
         if (beyond != null) {
             log.end = LogEnd.before(beyond);
         }
         final boolean hasRangeInTail = lastFound != null && lastFound.segment() == tail;
         final boolean isMarkInsideRange = hasRangeInTail && mark >= lastFound.first() && mark < lastFound.last();
         if (isMarkInsideRange && mark == promised) {
-            found.set(found.size() - 1, clipped(lastFound, mark));
-            endsAtMark();
-        } else if (log.end.index() < promised && mark == promised && metadata.cutIndex() == LogMetadata.NONE) {
-            found.add(scan.trailing(mark, scan.marks().end(), true, scan.marks().term(), scan.marks().chain()));
-            endsAtMark();
+            damagedRanges.set(damagedRanges.size() - 1, clipToMark(lastFound, mark));
+            endLogAtMark();
+        } else if (log.end.index() < promised && mark == promised && metadata.truncateFromIndex() == LogMetadata.NONE) {
+            damagedRanges.add(scan.trailingRange(mark, scan.marks().endOffset(), true, scan.marks().term(), scan.marks().chain()));
+            endLogAtMark();
         } else if (log.end.index() < promised) {
-            loseEnd(promised, scan.reason());
+            recordEndLost(promised, scan.endReason());
         } else if (mayHaveLostMarks(scan, beyond != null)) {
-            loseEnd(promised, "header and marks of the last segment are lost");
+            recordEndLost(promised, "header and marks of the last segment are lost");
         }
-        if (scan.marks().announcesEndMarks(metadata.floor()) &&
+        if (scan.marks().announcesEndMarks(metadata.durableIndex()) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset())) {
-            loseEnd(promised, "a single node wrote this log, and it does not end at an end mark");
+            recordEndLost(promised, "a single node wrote this log, and it does not end at an end mark");
         }
     }
 
@@ -316,59 +317,59 @@ final class MemberRecovery {
         if (scan.marks().index() >= 0 || metadata.isClean()) {
             return false;
         }
-        if (isTailBroken) {
+        if (isTailHeaderDamaged) {
             return true;
         }
-        final boolean hasBytesAfterEnd = hasTornRange || scan.isDirtyAfterEnd();
-        return scan.marks().isLost() && hasBytesAfterEnd;
+        final boolean hasBytesAfterEnd = hasTornRange || scan.hasBytesAfterEnd();
+        return scan.marks().isUnreadable() && hasBytesAfterEnd;
     }
 
-    private FaultyRange clipped(final FaultyRange range, final long last) {
+    private FaultyRange clipToMark(final FaultyRange range, final long last) {
         final SegmentMarks marks = log.last().marks();
-        return new FaultyRange(range.segment(), range.first(), last, range.offset(), marks.end(), true, range.prevTerm(), range.prevChain(),
+        return new FaultyRange(range.segment(), range.first(), last, range.offset(), marks.endOffset(), true, range.prevTerm(), range.prevChain(),
             marks.term() == range.prevTerm() || range.first() == last ? marks.term() : FaultyRange.UNKNOWN, marks.chain(), false, "torn");
     }
 
-    private void endsAtMark() {
+    private void endLogAtMark() {
         final SegmentMarks marks = log.last().marks();
-        log.end = new LogEnd(marks.index(), marks.term(), marks.chain(), marks.end());
+        log.end = new LogEnd(marks.index(), marks.term(), marks.chain(), marks.endOffset());
     }
 
-    private void loseEnd(final long promised, final String why) {
-        metadata.endLost(true);
-        report.finding(new WalFinding(log.tail().path(), log.end.offset(), log.end.index() + 1, why + ", and entries up to " + promised +
+    private void recordEndLost(final long promised, final String why) {
+        metadata.recordEndLost(true);
+        report.addFinding(new WalFinding(log.tail().path(), log.end.offset(), log.end.index() + 1, why + ", and entries up to " + promised +
             " or further may have been acknowledged: this member does not vote or campaign until it has caught up with a leader"));
     }
 
     /** Classifies each faulty range as corrupt or undecided. A range recorded as undecided stays so, regardless of the floorLag of later entries. */
-    private void decide() {
+    private void classifyRanges() {
         final List<FaultyRange> decided = new ArrayList<>();
-        for (final FaultyRange range : found) {
+        for (final FaultyRange range : damagedRanges) {
             final boolean isKnown = metadata.isUndecided(range.first());
             final boolean isUndecided = isKnown || evidence.verdict(range.first(), range.last()) != Verdict.CORRUPT;
             if (isUndecided && !isKnown) {
-                metadata.undecided(range.first(), range.last());
+                metadata.recordUndecided(range.first(), range.last());
             }
-            final FaultyRange kind = range.undecided(isUndecided && metadata.isUndecided(range.first()));
+            final FaultyRange kind = range.withUndecided(isUndecided && metadata.isUndecided(range.first()));
             decided.add(kind);
-            report.finding(new WalFinding(kind.segment().path(), kind.offset(), kind.first(), kind + "; to be repaired from the other members"));
+            report.addFinding(new WalFinding(kind.segment().path(), kind.offset(), kind.first(), kind + "; to be repaired from the other members"));
         }
-        found.clear();
-        found.addAll(decided);
+        damagedRanges.clear();
+        damagedRanges.addAll(decided);
     }
 
-    private void settle() {
-        for (final SegmentScan scan : log.chain) {
+    private void applyToSegments() {
+        for (final SegmentScan scan : log.linkedSegments) {
             final Segment segment = scan.segment();
             final List<FaultyRange> within = new ArrayList<>();
-            for (final FaultyRange range : found) {
+            for (final FaultyRange range : damagedRanges) {
                 if (range.segment() == segment) {
                     within.add(range);
                 }
             }
-            faulty.replaceIn(segment, within);
+            faultyRanges.replaceIn(segment, within);
             if (!segment.isSealed()) {
-                log.repairable.add(segment);
+                log.repairableSegments.add(segment);
             }
             segment.replaceUnreadable(context.storageIo(), within);
             if (segment.isHeaderDamaged() && segment.isPrevKnown()) {
@@ -381,7 +382,7 @@ final class MemberRecovery {
                 log.tail().zero(context.storageIo(), SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
             }
         }
-        for (final Segment segment : log.repairable) {
+        for (final Segment segment : log.repairableSegments) {
             segment.markDirty(segment.length());
             segment.region().force(0, segment.length());
         }

@@ -14,7 +14,7 @@ final class PreTouch {
     /** Null until recovery is complete, and constant afterwards. */
     private LogAppender appender;
     /** The segment whose pages were made writable up to {@link #touchedUntil}, and prefetched up to {@link #prefetchedUntil}. */
-    private Segment touched;
+    private Segment touchedSegment;
     private int touchedUntil;
     private int prefetchedUntil;
 
@@ -28,7 +28,7 @@ final class PreTouch {
         return context.preTouchPages() > 0 && context.forceMethod() == ForceMethod.MSYNC_RANGE;
     }
 
-    void follow(final LogAppender logAppender) {
+    void attach(final LogAppender logAppender) {
         appender = logAppender;
     }
 
@@ -39,11 +39,11 @@ final class PreTouch {
 
     /** Returns the segment that is being appended to, or null before an appender has been set. */
     Segment tail() {
-        return appender == null ? null : appender.touchSegment();
+        return appender == null ? null : appender.sharedTail();
     }
 
     int doWork() {
-        return (isEnabled ? touchTail() : 0) + cursors.touchAhead();
+        return (isEnabled ? touchTail() : 0) + cursors.prefetch();
     }
 
     /** Makes the pages ahead of the appender writable. It atomically adds zero to each page, which cannot corrupt a concurrent append. */
@@ -53,8 +53,8 @@ final class PreTouch {
             return 0;
         }
         final int page = segment.publishedEnd() & -SegmentDescriptor.PAGE_LENGTH;
-        if (segment != touched) {
-            touched = segment;
+        if (segment != touchedSegment) {
+            touchedSegment = segment;
             touchedUntil = page;
             prefetchedUntil = page;
         }

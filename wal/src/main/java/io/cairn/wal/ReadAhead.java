@@ -18,7 +18,7 @@ import org.agrona.UnsafeApi;
 final class ReadAhead {
     static final int WINDOW_LENGTH = 4 << 20;
     private static final int SLICE_LENGTH = 1 << 20;
-    private static final int PIECE_LENGTH = 128 << 10;
+    private static final int CHUNK_LENGTH = 128 << 10;
     private static final int NEAR_MAX_LENGTH = 16 << 20;
     private static final int NEAR_SHARE = 4;
     private static final int OFFSET_BITS = 31;
@@ -28,17 +28,17 @@ final class ReadAhead {
     private final int nearLength;
     private final AppendAlarm allocatorAlarm;
     /** The segment id and offset that the cursor will read next, or 0 before its first request. Written by the cursor's thread. */
-    private volatile long wanted;
+    private volatile long requestedPosition;
     /** The segment id and offset up to which pages have been prefetched. Written by the allocator thread. */
-    private volatile long reached;
+    private volatile long prefetchedPosition;
     /** The offset at which the current prefetched range starts. Allocator thread only. */
     private int touchedFrom;
     /** Reads pages with {@code pread} before they are touched through the mapping, to detect unreadable sectors. Allocator thread only. */
-    private final FileBytes bytes = FileBytes.withoutRetries(PIECE_LENGTH);
+    private final ChunkedFileReader bytes = ChunkedFileReader.withoutRetries(CHUNK_LENGTH);
     /** The id of the segment that {@link #bytes} has open. Allocator thread only. */
-    private long bytesId;
+    private long openSegmentId;
     /** The sum of the touched bytes, stored so that the JIT compiler cannot eliminate the reads. */
-    private long sum;
+    private long touchedSum;
 
     ReadAhead(final WalContext context, final AppendAlarm allocatorAlarm) {
         this.allocatorAlarm = allocatorAlarm;
@@ -58,7 +58,7 @@ final class ReadAhead {
             segment.limit() - from + following.publishedEnd() - SegmentDescriptor.RECORDS_OFFSET < nearLength;
     }
 
-    private static long place(final Segment segment, final int offset) {
+    private static long encodePosition(final Segment segment, final int offset) {
         return segment.id() << OFFSET_BITS | offset;
     }
 
@@ -66,12 +66,12 @@ final class ReadAhead {
      * Requests a prefetch of a range, and returns true if it has completed. Called by the cursor's thread, with that segment or its predecessor
      * pinned.
      */
-    boolean covers(final Segment segment, final int from, final int until) {
-        wanted = place(segment, from);
-        final long mark = reached;
+    boolean requestRange(final Segment segment, final int from, final int until) {
+        requestedPosition = encodePosition(segment, from);
+        final long mark = prefetchedPosition;
         final boolean isCovered = mark >>> OFFSET_BITS == segment.id() && (mark & OFFSET_MASK) >= until;
         if (!isCovered) {
-            allocatorAlarm.ring();
+            allocatorAlarm.wakeWaiter();
         }
         return isCovered;
     }
@@ -81,8 +81,8 @@ final class ReadAhead {
      *
      * @param pinned the segment that the cursor has pinned, or null.
      */
-    int touch(final Segment pinned) {
-        final long place = wanted;
+    int prefetchSlice(final Segment pinned) {
+        final long place = requestedPosition;
         if (place == 0 || pinned == null) {
             return 0;
         }
@@ -91,8 +91,8 @@ final class ReadAhead {
             return 0;
         }
         final int from = (int)(place & OFFSET_MASK);
-        int at = (int)(reached & OFFSET_MASK);
-        if (reached >>> OFFSET_BITS != segment.id() || at < from || from < touchedFrom) {
+        int at = (int)(prefetchedPosition & OFFSET_MASK);
+        if (prefetchedPosition >>> OFFSET_BITS != segment.id() || at < from || from < touchedFrom) {
             touchedFrom = from;
             at = from;
         }
@@ -104,24 +104,24 @@ final class ReadAhead {
         if (!segment.isRetired()) {
             touchPages(segment, at, until);
         }
-        reached = place(segment, until);
+        prefetchedPosition = encodePosition(segment, until);
         return 1;
     }
 
     private void touchPages(final Segment segment, final int from, final int until) {
-        if (bytesId != segment.id()) {
-            bytesId = segment.id();
+        if (openSegmentId != segment.id()) {
+            openSegmentId = segment.id();
             bytes.open(segment.file(), segment.length());
         }
         if (!isReadable(from, until)) {
             return;
         }
         final long address = segment.address();
-        long read = sum;
+        long read = touchedSum;
         for (int at = from & -SegmentDescriptor.PAGE_LENGTH; at < until; at += SegmentDescriptor.PAGE_LENGTH) {
             read += UnsafeApi.getByte(address + at);
         }
-        sum = read;
+        touchedSum = read;
     }
 
     /** Returns false on a read error without reporting it. The cursor reports the error when it reaches those pages. */
@@ -131,7 +131,7 @@ final class ReadAhead {
         } catch (final StorageException failure) {
             return false;
         } finally {
-            bytes.release();
+            bytes.freeBuffer();
         }
     }
 }

@@ -11,16 +11,16 @@ import java.util.Map;
  */
 final class RecoveredLog {
     /** The file names of the named segments, in index order. */
-    final List<String> active = new ArrayList<>();
+    final List<String> namedFiles = new ArrayList<>();
     /** The file names of the spares that have not been recycled yet. */
-    final List<String> spares = new ArrayList<>();
+    final List<String> spareFiles = new ArrayList<>();
     /** The segments that have been linked into the log so far, in index order. */
-    final List<SegmentScan> chain = new ArrayList<>();
+    final List<SegmentScan> linkedSegments = new ArrayList<>();
     /** The segments of a damaged log that have no valid footer, and that member recovery has scanned and fsynced. */
-    final List<Segment> repairable = new ArrayList<>();
-    final FileBytes bytes;
+    final List<Segment> repairableSegments = new ArrayList<>();
+    final ChunkedFileReader bytes;
     /** The evidence of the current recovery pass. Each pass starts with a new one. */
-    Evidence evidence;
+    SyncEvidence evidence;
     /** The log's first index. Between the steps of recovery it equals the one in the metadata. */
     long firstIndex;
     /** The last entry of the log as recovered so far. */
@@ -30,7 +30,7 @@ final class RecoveredLog {
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
     private final SegmentDirectory directory;
-    /** The open segments by file name, including all of {@link #chain}. */
+    /** The open segments by file name, including all of {@link #linkedSegments}. */
     private final Map<String, SegmentScan> opened = new HashMap<>();
     private final String[] problem = new String[1];
 
@@ -39,7 +39,7 @@ final class RecoveredLog {
         this.metadata = metadata;
         this.allocator = allocator;
         this.directory = directory;
-        bytes = FileBytes.ofLog(FileBytes.PIECE_LENGTH, context.storageIo(), context.dir());
+        bytes = ChunkedFileReader.forRecovery(ChunkedFileReader.CHUNK_LENGTH, context.storageIo(), context.dir());
     }
 
     /** Opens a segment. Returns null if its header or file length is damaged, in which case {@link #problem()} describes the damage. */
@@ -61,62 +61,62 @@ final class RecoveredLog {
 
     /** Links a segment to the end of the log, scans it up to {@code lastIndexMax}, and adds the durable index that it proves to the evidence. */
     void append(final SegmentScan scan, final long lastIndexMax) {
-        if (!chain.isEmpty()) {
+        if (!linkedSegments.isEmpty()) {
             tail().lastIndex(end.index());
             tail().next(scan.segment());
         }
         scan.segment().lastIndex(Long.MAX_VALUE);
         scan.segment().next(null);
-        chain.add(scan);
-        scan.load(evidence.cutLimit(), lastIndexMax);
-        evidence.forced(scan.floor());
+        linkedSegments.add(scan);
+        scan.load(evidence.truncationLimit(), lastIndexMax);
+        evidence.onSynced(scan.durableIndex());
     }
 
     /**
      * Durably raises the first index. This must precede the removal of any file, so that a crash leaves surplus files, which the next recovery
      * discards, and never a gap.
      */
-    void release(final long newFirst) {
+    void raiseFirstIndex(final long newFirst) {
         firstIndex = newFirst;
-        metadata.released(newFirst);
+        metadata.recordFirstIndex(newFirst);
     }
 
     /** Recycles the segments that lie entirely below the first index. They have been compacted, so their contents do not matter. */
-    void dropReleased() {
-        while (active.size() > 1 && SegmentNames.baseIndex(active.get(1)) <= firstIndex) {
-            recycle(active.get(0));
+    void dropCompacted() {
+        while (namedFiles.size() > 1 && SegmentNames.baseIndex(namedFiles.get(1)) <= firstIndex) {
+            recycle(namedFiles.get(0));
         }
     }
 
     /** Recycles the first {@code count} segments of the log. */
     void dropFirst(final int count) {
         for (int i = 0; i < count; i++) {
-            recycle(nameOf(chain.remove(0)));
+            recycle(nameOf(linkedSegments.remove(0)));
         }
     }
 
     /** Removes a file from the log, and either passes it to the allocator for reuse or deletes it. */
     void recycle(final String name) {
         close(name);
-        active.remove(name);
-        spares.remove(name);
-        final SpareFile leftover = directory.setAside(name, context.segmentBytesMin(), context.segmentBytes());
+        namedFiles.remove(name);
+        spareFiles.remove(name);
+        final SpareFile leftover = directory.recycleOrDelete(name, context.segmentBytesMin(), context.segmentBytes());
         if (leftover != null) {
-            allocator.leftover(leftover);
+            allocator.addLeftover(leftover);
         }
     }
 
     /** Recycles the unused spares, closes the segments that are not part of the log, and removes entries past the end from the segment indexes. */
     void finish() {
-        for (final SegmentScan scan : chain) {
+        for (final SegmentScan scan : linkedSegments) {
             if (!scan.segment().isSealed()) {
                 scan.index().truncateAfter(Math.min(scan.segment().lastIndex(), end.index()));
             }
-            spares.remove(nameOf(scan));
+            spareFiles.remove(nameOf(scan));
         }
-        List.copyOf(spares).forEach(this::recycle);
-        active.stream().filter(name -> !chain.contains(opened.get(name))).forEach(this::close);
-        bytes.release();
+        List.copyOf(spareFiles).forEach(this::recycle);
+        namedFiles.stream().filter(name -> !linkedSegments.contains(opened.get(name))).forEach(this::close);
+        bytes.freeBuffer();
     }
 
     private static String nameOf(final SegmentScan scan) {
@@ -133,26 +133,26 @@ final class RecoveredLog {
     /** Closes all opened segments, but keeps the lists of file names. */
     void close() {
         List.copyOf(opened.keySet()).forEach(this::close);
-        chain.clear();
-        bytes.release();
+        linkedSegments.clear();
+        bytes.freeBuffer();
     }
 
     SegmentScan last() {
-        return chain.get(chain.size() - 1);
+        return linkedSegments.get(linkedSegments.size() - 1);
     }
 
     Segment first() {
-        return chain.isEmpty() ? null : chain.get(0).segment();
+        return linkedSegments.isEmpty() ? null : linkedSegments.get(0).segment();
     }
 
     /** Returns the last segment, or null if there is none and a new one must be created. */
     Segment tail() {
-        return chain.isEmpty() ? null : last().segment();
+        return linkedSegments.isEmpty() ? null : last().segment();
     }
 
     /** Returns the first segment that must still be fsynced and sealed, or null if there is none. */
     Segment firstUnsealed() {
-        return chain.stream().map(SegmentScan::segment).filter(segment -> !segment.isSealed() && !repairable.contains(segment))
+        return linkedSegments.stream().map(SegmentScan::segment).filter(segment -> !segment.isSealed() && !repairableSegments.contains(segment))
             .findFirst().orElse(null);
     }
 }

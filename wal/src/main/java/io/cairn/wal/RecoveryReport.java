@@ -10,8 +10,8 @@ public final class RecoveryReport {
     /** Like all fields here, written only while the log is being opened. The accessors give their meanings. */
     private boolean formatted;
     private boolean unclean;
-    private boolean otherBoot;
-    private boolean unforced;
+    private boolean hasRebooted;
+    private boolean acknowledgedBeforeSync;
     private long firstIndex;
     private long lastIndex;
     private long floor;
@@ -38,7 +38,7 @@ public final class RecoveryReport {
 
     /** Returns true if the log was not closed cleanly and the machine has rebooted since. Entries that were not fsynced may then be gone. */
     public boolean isUncleanOtherBoot() {
-        return unclean && otherBoot;
+        return unclean && hasRebooted;
     }
 
     /**
@@ -46,7 +46,7 @@ public final class RecoveryReport {
      * machine has rebooted since. The directory then has a new incarnation.
      */
     public boolean mayHaveForgotten() {
-        return unclean && otherBoot && unforced;
+        return unclean && hasRebooted && acknowledgedBeforeSync;
     }
 
     /** Returns the first index after recovery. If the log is empty, that is {@link #lastIndex()} + 1. */
@@ -109,28 +109,28 @@ public final class RecoveryReport {
         formatted = isFormatted;
     }
 
-    void stopped(final boolean isUnclean, final boolean isOtherBoot, final boolean wasUnforced) {
+    void recordShutdown(final boolean isUnclean, final boolean isOtherBoot, final boolean wasUnforced) {
         unclean = isUnclean;
-        otherBoot = isOtherBoot;
-        unforced = wasUnforced;
+        hasRebooted = isOtherBoot;
+        acknowledgedBeforeSync = wasUnforced;
     }
 
-    void range(final long first, final long last, final long knownFloor, final boolean isEndLost) {
+    void recordRange(final long first, final long last, final long knownFloor, final boolean isEndLost) {
         endLost = isEndLost;
         firstIndex = first;
         lastIndex = last;
         floor = knownFloor;
     }
 
-    void torn(final long index) {
+    void recordTorn(final long index) {
         tornIndex = index;
     }
 
-    void undecided(final long index) {
+    void recordUndecided(final long index) {
         undecidedIndex = index;
     }
 
-    void segments(final int count, final int scanned) {
+    void recordSegmentCounts(final int count, final int scanned) {
         segmentCount = count;
         scannedCount = scanned;
     }
@@ -139,7 +139,7 @@ public final class RecoveryReport {
         durationNs = duration;
     }
 
-    void finding(final WalFinding finding) {
+    void addFinding(final WalFinding finding) {
         findings.add(finding);
     }
 

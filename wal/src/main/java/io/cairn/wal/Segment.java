@@ -67,9 +67,9 @@ final class Segment {
     /** True while the segment has a valid footer, which is written only after all its records are durable. Only a truncation clears it. */
     private boolean sealed;
     /** True if the segment was loaded from its footer, so that recovery has not verified its records. */
-    private boolean cold;
+    private boolean loadedFromFooter;
     /** True once a prefetch has been requested. Cursors may race to set it, which only repeats the request. */
-    private boolean warmed;
+    private boolean isPrefetched;
     /** The sequence number of the last mark written, or 0 if there is none. Syncer only. */
     private long markSequence;
     /** Added to an offset in this segment, gives the bytes appended up to there since the log was opened. */
@@ -120,7 +120,7 @@ final class Segment {
         UnsafeApi.putLong(address + SegmentDescriptor.BASE_INDEX_OFFSET, SegmentDescriptor.NOT_BEGUN);
         UnsafeApi.putInt(address + SegmentDescriptor.FOOTER_LENGTH_OFFSET, length - limit);
         UnsafeApi.putLong(address + SegmentDescriptor.CREATED_OFFSET, createdMs);
-        SegmentDescriptor.sealSector(address);
+        SegmentDescriptor.putSectorCrc(address);
     }
 
     /** Puts a spare into use by writing the header fields that link it to the end of the log. */
@@ -128,24 +128,24 @@ final class Segment {
         if (baseIndex != SegmentDescriptor.NOT_BEGUN) {
             throw new IllegalStateException(path + ": begun twice, at " + baseIndex + " and " + base);
         }
-        putBegun(base, term, chain, generation);
+        putBaseFields(base, term, chain, generation);
         baseIndex = base;
         prevTerm = term;
         prevChain = chain;
         index.baseIndex(base);
     }
 
-    private void putBegun(final long base, final long term, final int chain, final long generation) {
+    private void putBaseFields(final long base, final long term, final int chain, final long generation) {
         UnsafeApi.putLong(address + SegmentDescriptor.BASE_INDEX_OFFSET, base);
         UnsafeApi.putLong(address + SegmentDescriptor.PREV_INDEX_OFFSET, base - 1);
         UnsafeApi.putLong(address + SegmentDescriptor.PREV_TERM_OFFSET, term);
         UnsafeApi.putInt(address + SegmentDescriptor.PREV_CHAIN_OFFSET, chain);
         UnsafeApi.putLong(address + SegmentDescriptor.GENERATION_OFFSET, generation);
-        SegmentDescriptor.sealSector(address);
+        SegmentDescriptor.putSectorCrc(address);
     }
 
     /** Initialises this segment's fields from the valid header at the given address. */
-    void adopt(final long header) {
+    void loadHeader(final long header) {
         version = UnsafeApi.getInt(header + SegmentDescriptor.VERSION_OFFSET);
         baseIndex = UnsafeApi.getLong(header + SegmentDescriptor.BASE_INDEX_OFFSET);
         prevTerm = UnsafeApi.getLong(header + SegmentDescriptor.PREV_TERM_OFFSET);
@@ -157,7 +157,7 @@ final class Segment {
      * Initialises a segment whose header is damaged, with the base index from its file name. The header is rebuilt once the previous entry's term and
      * chain checksum are known.
      */
-    void adoptDamaged(final long base) {
+    void initWithoutHeader(final long base) {
         baseIndex = base;
         prevTerm = FaultyRange.UNKNOWN;
         prevKnown = false;
@@ -166,7 +166,7 @@ final class Segment {
     }
 
     /** Sets the term and chain checksum of the entry that precedes the segment's base index. */
-    void prev(final long term, final int chain) {
+    void setPredecessor(final long term, final int chain) {
         prevTerm = term;
         prevChain = chain;
         prevKnown = true;
@@ -187,7 +187,7 @@ final class Segment {
     /** Rewrites a damaged header and fsyncs it. A crash leaves either the damaged header or the new one. */
     void rebuildHeader(final long clusterId, final long generation, final long createdMs) {
         putHeaderFields(clusterId, createdMs);
-        putBegun(baseIndex, prevTerm, prevChain, generation);
+        putBaseFields(baseIndex, prevTerm, prevChain, generation);
         UnsafeApi.setMemory(address + SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH - SegmentDescriptor.SECTOR_LENGTH, (byte)0);
         region.force(0, SegmentDescriptor.PAGE_LENGTH);
         headerDamaged = false;
@@ -376,12 +376,12 @@ final class Segment {
     }
 
     /** Returns true if the segment was loaded from disk, in which case cursors verify its record headers as they read them. */
-    boolean isCold() {
-        return cold;
+    boolean isLoadedFromFooter() {
+        return loadedFromFooter;
     }
 
-    void cold(final boolean isCold) {
-        cold = isCold;
+    void setLoadedFromFooter(final boolean isCold) {
+        loadedFromFooter = isCold;
     }
 
     /**
@@ -390,23 +390,23 @@ final class Segment {
      *
      * <p>The next segment is not pinned and may be unmapped concurrently. That is safe, because advice about an unmapped address has no effect.
      */
-    void warm() {
-        warmOne();
+    void prefetchWithNext() {
+        prefetchOnce();
         final Segment following = next;
         if (following != null && !following.retired) {
-            following.warmOne();
+            following.prefetchOnce();
         }
     }
 
-    private void warmOne() {
-        if (cold && !warmed) {
-            warmed = true;
+    private void prefetchOnce() {
+        if (loadedFromFooter && !isPrefetched) {
+            isPrefetched = true;
             region.advise(Advice.WILL_NEED);
         }
     }
 
     /** Sets the first usable record of the segment. The records before it are damaged, and a snapshot covers them. */
-    void firstRecord(final long recordIndex, final int recordOffset) {
+    void setFirstRecord(final long recordIndex, final int recordOffset) {
         firstRecordIndex = recordIndex;
         firstRecordOffset = recordOffset;
     }
@@ -448,8 +448,8 @@ final class Segment {
         return lastIndex;
     }
 
-    void lastIndex(final long index1) {
-        lastIndex = index1;
+    void lastIndex(final long newLastIndex) {
+        lastIndex = newLastIndex;
     }
 
     Segment next() {
@@ -484,18 +484,18 @@ final class Segment {
      * @param bytes a reader of this segment's file, which checks that each page is readable before it is accessed; null if the pages were just
      *     written or read.
      */
-    int offsetOf(final long wanted, final FaultyRanges damaged, final FileBytes bytes) {
+    int offsetOf(final long wanted, final FaultyRanges damaged, final ChunkedFileReader bytes) {
         final int indexed = bytes == null || bytes.isReadable(limit, length - limit) ? index.offsetBefore(wanted) : firstRecordOffset;
-        int offset = indexed < SegmentDescriptor.RECORDS_OFFSET ? -1 : walk(indexed, wanted, bytes);
-        if (offset < 0 && damaged.mayHold(wanted)) {
+        int offset = indexed < SegmentDescriptor.RECORDS_OFFSET ? -1 : findRecordFrom(indexed, wanted, bytes);
+        if (offset < 0 && damaged.mayContain(wanted)) {
             for (final FaultyRange range : damaged.all()) {
                 if (offset < 0 && range.segment() == this && range.last() < wanted && range.isEndExact()) {
-                    offset = walk(range.endOffset(), wanted, bytes);
+                    offset = findRecordFrom(range.endOffset(), wanted, bytes);
                 }
             }
         }
         // Retry from the first record: the sparse index may have come from a footer that a concurrent truncation of later entries is zeroing.
-        return offset < 0 && indexed != firstRecordOffset ? walk(firstRecordOffset, wanted, bytes) : offset;
+        return offset < 0 && indexed != firstRecordOffset ? findRecordFrom(firstRecordOffset, wanted, bytes) : offset;
     }
 
     /**
@@ -532,14 +532,14 @@ final class Segment {
         return start;
     }
 
-    private boolean isHeaderReadable(final int offset, final FileBytes bytes) {
+    private boolean isHeaderReadable(final int offset, final ChunkedFileReader bytes) {
         if (offset > limit - RecordDescriptor.HEADER_LENGTH || isUnreadable(offset)) {
             return false;
         }
         return bytes == null || bytes.isReadable(offset, RecordDescriptor.HEADER_LENGTH);
     }
 
-    private int walk(final int from, final long wanted, final FileBytes bytes) {
+    private int findRecordFrom(final int from, final long wanted, final ChunkedFileReader bytes) {
         int offset = from;
         while (isHeaderReadable(offset, bytes)) {
             final int recordLength = UnsafeApi.getInt(address + offset);

@@ -28,11 +28,11 @@ public final class SegmentAllocator implements Agent {
      * The maximum number of duty cycles between two checks of a full disk. It also limits how long appends on a full disk wait for a reader to
      * release a recyclable segment, so that a stalled reader cannot block them forever.
      */
-    static final int FULL_CYCLES = 256;
+    static final int DISK_FULL_CYCLES_MAX = 256;
     /** This many spare and prepared segments may always be kept. More are kept only if the write rate needs them and free space is ample. */
-    private static final int SPARES_ON_ANY_VOLUME = 8;
-    private static final long MEASURE_FULL_MS = 20;
-    private static final long MEASURE_MS = 1_000;
+    private static final int SMALL_POOL_MAX = 8;
+    private static final long FULL_SPACE_CHECK_MS = 20;
+    private static final long SPACE_CHECK_MS = 1_000;
     private static final long PARK_BUSY_NS = 5_000_000L;
     private static final long PARK_PINNED_NS = 200_000_000L;
     private static final long PARK_IDLE_NS = 1_000_000_000L;
@@ -47,44 +47,44 @@ public final class SegmentAllocator implements Agent {
     private final LogHealth health;
     /** The prepared segments. The appender takes them from the head, and the allocator takes oversized ones back. */
     private final Queue<Segment> ready = new ConcurrentLinkedQueue<>();
-    /** The segments that have left the log, on their way from the Syncer to {@link #waiting}. */
+    /** The segments that have left the log, on their way from the Syncer to {@link #awaitingUnpin}. */
     private final ManyToOneConcurrentArrayQueue<Segment> retired = new ManyToOneConcurrentArrayQueue<>(RETIRED_CAPACITY);
     /** The retired segments that a cursor may still have pinned, and that therefore stay mapped. */
-    private final Deque<Segment> waiting = new ArrayDeque<>();
+    private final Deque<Segment> awaitingUnpin = new ArrayDeque<>();
     /** The files that can be recycled. No cursor has one pinned. */
-    private final Deque<SpareFile> pool = new ArrayDeque<>();
+    private final Deque<SpareFile> sparePool = new ArrayDeque<>();
     private final AtomicLong diskBytes = new AtomicLong();
     private final SegmentSizing sizing;
     private final GradualRemoval removal;
     private final IoBudget budget = new IoBudget();
     private final AppendAlarm alarm = new AppendAlarm();
     private final PreTouch preTouch;
-    private final PreparationPace pace;
+    private final PreparationThrottle throttle;
     private final SegmentFactory factory;
-    /** With {@link #logBytes}, set once by {@link #follow} when recovery is complete. */
+    /** With {@link #logBytes}, set once by {@link #attach} when recovery is complete. */
     private LogAppender appender;
     private LongSupplier logBytes = () -> 0;
     /** The last published index at the previous call of {@link #parkNs}. */
     private long parkedAtIndex;
-    /** The wall clock at the start of this duty cycle. {@link #measuredMs} is its value when the free space was last queried. */
+    /** The wall clock at the start of this duty cycle. {@link #spaceCheckedMs} is its value when the free space was last queried. */
     private long nowMs;
-    private long measuredMs;
+    private long spaceCheckedMs;
     /** An upper bound on the length of the prepared segments. */
     private int readyLengthMax;
     /** True from a failure or refusal to create a file until there is space again. Meanwhile segments are only recycled. */
     private boolean diskFull;
     /** True from an open that found no file descriptor until the next retry. Meanwhile the disk counts as full, and the pool is not used. */
     private boolean lacksDescriptors;
-    /** The attempts to prepare a segment since a full disk was last checked. Below {@link #FULL_CYCLES}. */
-    private int fullCycles;
+    /** The attempts to prepare a segment since a full disk was last checked. Below {@link #DISK_FULL_CYCLES_MAX}. */
+    private int diskFullCycles;
     /** The consecutive duty cycles in which the disk was full and only pinned segments were left to recycle. */
     private int pinnedCycles;
-    /** The duty cycles for which a shrink has waited for cursors to unpin segments, at most {@link #FULL_CYCLES}. */
+    /** The duty cycles for which a shrink has waited for cursors to unpin segments, at most {@link #DISK_FULL_CYCLES_MAX}. */
     private int waitingCycles;
     private boolean closed;
     /** This field and the next three hold the values last passed to {@link #leaveFree}, {@link #spareMemory}, {@link #trim} and {@link #shrink}. */
     private volatile long reservedBytes;
-    private volatile boolean isSparingMemory;
+    private volatile boolean isMemoryShort;
     private volatile boolean isTrimming;
     private volatile boolean isShrinking;
     /** The number of shrinks started. {@link #shrinksSeen} trails it until the allocator has cleared {@link #isTrimmed} for the latest one. */
@@ -95,7 +95,7 @@ public final class SegmentAllocator implements Agent {
     /** True if the last duty cycle was asked to free space and left nothing to free. */
     private volatile boolean isTrimmed;
     /** True if no segment is prepared and none can be prepared, so that an append that needs one fails instead of waiting. */
-    private volatile boolean exhausted;
+    private volatile boolean isSpaceExhausted;
     /** A copy of {@link #lacksDescriptors} for other threads, as of the last duty cycle. */
     private volatile boolean isOutOfDescriptors;
 
@@ -110,32 +110,32 @@ public final class SegmentAllocator implements Agent {
         removal = new GradualRemoval(storageIo, dir);
         sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
-        pace = new PreparationPace(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
-        factory = new SegmentFactory(context, clusterId, metadata, health, pace, diskBytes, () -> diskFull = true, this::onNoDescriptor);
+        throttle = new PreparationThrottle(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
+        factory = new SegmentFactory(context, clusterId, metadata, health, throttle, diskBytes, () -> diskFull = true, this::onNoDescriptor);
     }
 
     private void onNoDescriptor(final SpareFile unopened) {
         diskFull = true;
         lacksDescriptors = true;
         if (unopened != null) {
-            pool.add(unopened);
+            sparePool.add(unopened);
         }
     }
 
     /** Attaches the allocator to the appender, and initializes the disk usage. Called once recovery is complete. */
-    synchronized void follow(final LogAppender logAppender, final LongSupplier logSizeBytes, final long otherBytes) {
+    synchronized void attach(final LogAppender logAppender, final LongSupplier logSizeBytes, final long otherBytes) {
         appender = logAppender;
         logBytes = logSizeBytes;
-        preTouch.follow(logAppender);
+        preTouch.attach(logAppender);
         diskBytes.set(otherBytes + logSizeBytes.getAsLong());
         ready.forEach(segment -> diskBytes.addAndGet(segment.length()));
-        pool.forEach(file -> diskBytes.addAndGet(file.length()));
-        sizing.start(context.epochClockMs().getAsLong(), appender.publishedBytes(), appender.touchSegment().length());
+        sparePool.forEach(file -> diskBytes.addAndGet(file.length()));
+        sizing.start(context.epochClockMs().getAsLong(), appender.publishedBytes(), appender.sharedTail().length());
     }
 
     /** Adds a file from an earlier run to the pool for recycling. The file has the name of a segment in preparation, so its contents are ignored. */
-    synchronized void leftover(final SpareFile file) {
-        pool.add(file);
+    synchronized void addLeftover(final SpareFile file) {
+        sparePool.add(file);
     }
 
     @Override
@@ -147,16 +147,16 @@ public final class SegmentAllocator implements Agent {
             throw new WalException(
                 WalException.Kind.IO, dir + ": an earlier operation failed; no segment is prepared until the log is opened again");
         }
-        observe();
-        int work = collect();
+        updateSizing();
+        int work = collectRetired();
         if (ready.size() < context.segmentsAhead()) {
             work += prepareOne(false);
         }
         if (ready.size() >= context.segmentsAhead()) {
-            work += trimOne();
+            work += deleteOneSpare();
         }
         work += deleteSurplus();
-        work += takeBackOversized();
+        work += replaceOversized();
         work += preTouch.doWork();
         if (isShrinking && context.acknowledgesUnforced()) {
             // Delete at full speed, because a compaction is waiting for the space and no commit waits for an fsync.
@@ -164,49 +164,49 @@ public final class SegmentAllocator implements Agent {
         }
         work += freeDeleted();
         oversizedTail = findOversizedTail();
-        waitingCycles = isShrinking && !waiting.isEmpty() ? Math.min(FULL_CYCLES, waitingCycles + 1) : 0;
-        isTrimmed = isGivingBack() && hasFreedAll();
+        waitingCycles = isShrinking && !awaitingUnpin.isEmpty() ? Math.min(DISK_FULL_CYCLES_MAX, waitingCycles + 1) : 0;
+        isTrimmed = isFreeingSpace() && hasFreedAll();
         final boolean isNothingLeft = diskFull && ready.isEmpty() && !mayRecycle() && retired.isEmpty();
-        pinnedCycles = isNothingLeft && !waiting.isEmpty() ? pinnedCycles + 1 : 0;
+        pinnedCycles = isNothingLeft && !awaitingUnpin.isEmpty() ? pinnedCycles + 1 : 0;
         isOutOfDescriptors = lacksDescriptors;
-        exhausted = isNothingLeft && (waiting.isEmpty() || pinnedCycles >= FULL_CYCLES);
+        isSpaceExhausted = isNothingLeft && (awaitingUnpin.isEmpty() || pinnedCycles >= DISK_FULL_CYCLES_MAX);
         return work;
     }
 
-    private void observe() {
+    private void updateSizing() {
         nowMs = context.epochClockMs().getAsLong();
-        sizing.update(nowMs, appender == null ? 0 : appender.publishedBytes(), reservedBytes, isGivingBack());
+        sizing.update(nowMs, appender == null ? 0 : appender.publishedBytes(), reservedBytes, isFreeingSpace());
         final int requested = shrinksRequested;
         if (requested != shrinksSeen) {
-            sizing.forgetLoad();
-            measure();
+            sizing.resetWriteRate();
+            measureSpace();
             isTrimmed = false;
             shrinksSeen = requested;
         }
-        if (!diskFull && Math.abs(nowMs - measuredMs) >= MEASURE_MS) {
-            measure();
+        if (!diskFull && Math.abs(nowMs - spaceCheckedMs) >= SPACE_CHECK_MS) {
+            measureSpace();
         }
     }
 
-    private boolean isGivingBack() {
+    private boolean isFreeingSpace() {
         return isTrimming || isShrinking;
     }
 
     /** Returns true if no segment is oversized, and no file is left to delete or being deleted. */
     private boolean hasFreedAll() {
         final boolean isEarlyRollPending = oversizedTail != null || appender.isSealDue();
-        if (isEarlyRollPending || !retired.isEmpty() || !pool.isEmpty()) {
+        if (isEarlyRollPending || !retired.isEmpty() || !sparePool.isEmpty()) {
             return false;
         }
         return !sizing.isOversized(readyLengthMax) && !removal.isFreeing() && !isWaitingForReaders();
     }
 
     private boolean mayRecycle() {
-        return !pool.isEmpty() && !lacksDescriptors;
+        return !sparePool.isEmpty() && !lacksDescriptors;
     }
 
     private boolean isWaitingForReaders() {
-        return waitingCycles > 0 && waitingCycles < FULL_CYCLES;
+        return waitingCycles > 0 && waitingCycles < DISK_FULL_CYCLES_MAX;
     }
 
     /**
@@ -214,16 +214,16 @@ public final class SegmentAllocator implements Agent {
      * much free. An empty segment is never rolled, because its successor would have the same base index.
      */
     private Segment findOversizedTail() {
-        final Segment tail = appender.touchSegment();
+        final Segment tail = appender.sharedTail();
         final Segment next = ready.peek();
-        if (!isGivingBack() || !sizing.exceedsLoad(tail.length())) {
+        if (!isFreeingSpace() || !sizing.exceedsLoad(tail.length())) {
             return null;
         }
         if (next == null || sizing.isOversized(next.length())) {
             return null;
         }
         final boolean hasRecords = tail.publishedEnd() > SegmentDescriptor.RECORDS_OFFSET;
-        final boolean isDue = hasRecords && sizing.roomBytes() >= tail.limit() - tail.publishedEnd();
+        final boolean isDue = hasRecords && sizing.availableBytes() >= tail.limit() - tail.publishedEnd();
         return isDue ? tail : null;
     }
 
@@ -232,8 +232,8 @@ public final class SegmentAllocator implements Agent {
         return oversizedTail;
     }
 
-    private void measure() {
-        measuredMs = nowMs;
+    private void measureSpace() {
+        spaceCheckedMs = nowMs;
         sizing.measure(logBytes.getAsLong());
     }
 
@@ -248,7 +248,7 @@ public final class SegmentAllocator implements Agent {
         if (!alarm.set(preTouch.isEnabled() ? index + WAKING_ENTRIES : LogPositions.INDEX_MASK)) {
             return PARK_BUSY_NS;
         }
-        return waiting.isEmpty() ? PARK_IDLE_NS : PARK_PINNED_NS;
+        return awaitingUnpin.isEmpty() ? PARK_IDLE_NS : PARK_PINNED_NS;
     }
 
     private boolean hasPendingWork() {
@@ -274,7 +274,7 @@ public final class SegmentAllocator implements Agent {
         if (value != isTrimming) {
             isTrimming = value;
             isTrimmed = false;
-            alarm.ring();
+            alarm.wakeWaiter();
         }
     }
 
@@ -291,7 +291,7 @@ public final class SegmentAllocator implements Agent {
         if (value != isShrinking) {
             isShrinking = value;
             shrinksRequested += value ? 1 : 0;
-            alarm.ring();
+            alarm.wakeWaiter();
         }
     }
 
@@ -301,7 +301,7 @@ public final class SegmentAllocator implements Agent {
      * call this.
      */
     public void spareMemory(final boolean value) {
-        isSparingMemory = value;
+        isMemoryShort = value;
     }
 
     /**
@@ -313,18 +313,18 @@ public final class SegmentAllocator implements Agent {
     }
 
     private boolean hasSpaceToFree() {
-        return isGivingBack() || !retired.isEmpty() || removal.isFreeing();
+        return isFreeingSpace() || !retired.isEmpty() || removal.isFreeing();
     }
 
     /** Deletes one spare file that will not be recycled. */
-    private int trimOne() {
-        for (int i = pool.size(); i > 0; i--) {
-            final SpareFile file = pool.poll();
-            if (isGivingBack() || !isWorthKeeping(file.length())) {
+    private int deleteOneSpare() {
+        for (int i = sparePool.size(); i > 0; i--) {
+            final SpareFile file = sparePool.poll();
+            if (isFreeingSpace() || !isWorthKeeping(file.length())) {
                 delete(file);
                 return 1;
             }
-            pool.add(file);
+            sparePool.add(file);
         }
         return 0;
     }
@@ -334,32 +334,32 @@ public final class SegmentAllocator implements Agent {
      * segments at once, and a steady load needs as many again before the next snapshot.
      */
     private boolean fitsInPool(final int length) {
-        final int count = pool.size() + ready.size();
+        final int count = sparePool.size() + ready.size();
         if (count >= context.recycledMax()) {
             return false;
         }
-        if (count < SPARES_ON_ANY_VOLUME) {
+        if (count < SMALL_POOL_MAX) {
             return true;
         }
-        return isLargePoolUseful() && sizing.suits(length);
+        return isLargePoolUseful() && sizing.isRecyclable(length);
     }
 
     private boolean isLargePoolUseful() {
-        return !isGivingBack() && !diskFull && !prefersNewFiles() && sizing.hasRoomForSpares(diskBytes.get());
+        return !isFreeingSpace() && !diskFull && !prefersNewFiles() && sizing.hasSpaceForSpares(diskBytes.get());
     }
 
     private boolean prefersNewFiles() {
-        return factory.canCreateUntouched() && (isSparingMemory || !sizing.isFast());
+        return factory.canCreateUntouched() && (isMemoryShort || !sizing.isWriteRateHigh());
     }
 
     /**
-     * Deletes the spare files beyond {@link #SPARES_ON_ANY_VOLUME} if a large pool is no longer useful or free space is short. Unlike
-     * {@link #trimOne}, this does not wait until enough segments are prepared.
+     * Deletes the spare files beyond {@link #SMALL_POOL_MAX} if a large pool is no longer useful or free space is short. Unlike
+     * {@link #deleteOneSpare}, this does not wait until enough segments are prepared.
      */
     private int deleteSurplus() {
         int count = 0;
-        while (pool.size() > SPARES_ON_ANY_VOLUME && !isLargePoolUseful()) {
-            delete(pool.pollLast());
+        while (sparePool.size() > SMALL_POOL_MAX && !isLargePoolUseful()) {
+            delete(sparePool.pollLast());
             count++;
         }
         return count;
@@ -377,7 +377,7 @@ public final class SegmentAllocator implements Agent {
      * Replaces an oversized prepared segment with a shorter one. The old file goes into the pool first, so that it can be recycled if the disk is
      * full.
      */
-    private int takeBackOversized() {
+    private int replaceOversized() {
         if (!sizing.isOversized(readyLengthMax)) {
             return 0;
         }
@@ -392,7 +392,7 @@ public final class SegmentAllocator implements Agent {
         if (!sizing.isOversized(readyLengthMax) || !ready.remove(longest)) {
             return 1;
         }
-        pool.add(SpareFile.of(longest));
+        sparePool.add(SpareFile.of(longest));
         return 1 + prepareOne(false);
     }
 
@@ -403,7 +403,7 @@ public final class SegmentAllocator implements Agent {
 
     /** Finishes the segment in preparation without pauses, because the log is about to close. Any thread may call this. */
     public void hurry() {
-        pace.hurry();
+        throttle.unthrottle();
     }
 
     AppendAlarm alarm() {
@@ -424,7 +424,7 @@ public final class SegmentAllocator implements Agent {
      * prepared, and none can be recycled or a reader has pinned the recyclable ones for too long.
      */
     public boolean isOutOfSpace() {
-        return exhausted;
+        return isSpaceExhausted;
     }
 
     /** Returns true if the last attempt to open a segment failed because no file descriptor was left. */
@@ -437,12 +437,12 @@ public final class SegmentAllocator implements Agent {
      * a full disk instead of waiting.
      */
     public synchronized boolean hasRoom() {
-        if (ready.isEmpty() && pool.isEmpty() && retired.isEmpty() && waiting.isEmpty() &&
+        if (ready.isEmpty() && sparePool.isEmpty() && retired.isEmpty() && awaitingUnpin.isEmpty() &&
             storageIo.usableSpaceBytes(dir) < context.segmentBytesMin()) {
             diskFull = true;
-            exhausted = true;
+            isSpaceExhausted = true;
         }
-        return !exhausted;
+        return !isSpaceExhausted;
     }
 
     /** Returns the number of prepared segments. */
@@ -468,23 +468,23 @@ public final class SegmentAllocator implements Agent {
      * Creates a segment to replace a lost one, as long as the free space allows. Returns null if the disk is full. The Syncer calls this while the
      * Sequencer keeps running.
      */
-    synchronized Segment prepareApart() {
+    synchronized Segment createReplacement() {
         if (closed || health.isFailed()) {
             return null;
         }
-        measure();
-        return create(sizing.lengthForRoom(), true, true);
+        measureSpace();
+        return create(sizing.lengthForFreeSpace(), true, true);
     }
 
     /** Returns the next prepared segment, or null. Called by the Sequencer, or by the Syncer while the Sequencer is paused. */
     Segment take() {
         final Segment segment = ready.poll();
-        alarm.ring();
+        alarm.wakeWaiter();
         return segment;
     }
 
     /** Returns how many more segments {@link #retire} can accept now. */
-    int retirable() {
+    int retireCapacity() {
         return RETIRED_CAPACITY - retired.size();
     }
 
@@ -497,24 +497,24 @@ public final class SegmentAllocator implements Agent {
         if (!retired.offer(segment)) {
             throw new IllegalStateException("more than " + RETIRED_CAPACITY + " segments wait to be recycled");
         }
-        exhausted = false;
+        isSpaceExhausted = false;
         isTrimmed = false;
-        alarm.ring();
+        alarm.wakeWaiter();
     }
 
-    private int collect() {
+    private int collectRetired() {
         int work = 0;
         if (!retired.isEmpty()) {
             isTrimmed = false;
         }
         for (Segment segment = retired.poll(); segment != null; segment = retired.poll()) {
             waitingCycles = 0;
-            waiting.add(segment);
+            awaitingUnpin.add(segment);
         }
-        for (int i = waiting.size(); i > 0; i--) {
-            final Segment segment = waiting.poll();
+        for (int i = awaitingUnpin.size(); i > 0; i--) {
+            final Segment segment = awaitingUnpin.poll();
             if (cursors.isPinned(segment)) {
-                waiting.add(segment);
+                awaitingUnpin.add(segment);
                 continue;
             }
             work++;
@@ -522,7 +522,7 @@ public final class SegmentAllocator implements Agent {
                 segment.close();
                 diskBytes.addAndGet(-segment.length());
             } else if (segment.length() >= context.segmentBytesMin() && fitsInPool(segment.length())) {
-                pool.add(SpareFile.of(segment));
+                sparePool.add(SpareFile.of(segment));
                 // This file is still open, so recycling it needs no descriptor.
                 lacksDescriptors = false;
             } else {
@@ -536,14 +536,14 @@ public final class SegmentAllocator implements Agent {
      * Checks whether a full disk has space again. It polls the file system only occasionally, and requires space for two segments so that a nearly
      * full disk does not flap.
      */
-    private boolean hasRoomAgain() {
-        fullCycles++;
-        if (fullCycles < FULL_CYCLES && Math.abs(nowMs - measuredMs) < MEASURE_FULL_MS) {
+    private boolean hasSpaceAgain() {
+        diskFullCycles++;
+        if (diskFullCycles < DISK_FULL_CYCLES_MAX && Math.abs(nowMs - spaceCheckedMs) < FULL_SPACE_CHECK_MS) {
             return false;
         }
-        fullCycles = 0;
+        diskFullCycles = 0;
         lacksDescriptors = false;
-        measure();
+        measureSpace();
         diskFull = sizing.usableBytes() < 2L * context.segmentBytesMin() || !sizing.mayCreate(context.segmentBytesMin());
         return !diskFull;
     }
@@ -556,8 +556,8 @@ public final class SegmentAllocator implements Agent {
         Segment segment = take();
         diskFull = false;
         for (int i = 0; segment == null && i < 3; i++) {
-            observe();
-            collect();
+            updateSizing();
+            collectRetired();
             diskFull = false;
             prepareOne(true);
             segment = take();
@@ -584,17 +584,17 @@ public final class SegmentAllocator implements Agent {
     }
 
     private int prepareOne(final boolean ignoresReservation) {
-        final boolean mayCreate = !diskFull || hasRoomAgain();
+        final boolean mayCreate = !diskFull || hasSpaceAgain();
         if (!mayCreate && !mayRecycle()) {
             return 0;
         }
-        measure();
+        measureSpace();
         final int length = sizing.nextLength();
         final boolean isUntouched = prefersNewFiles();
         SpareFile spare = isUntouched ? null : pollSuitable();
         Segment segment = spare == null && mayCreate ? create(length, !isUntouched, ignoresReservation) : null;
         if (segment == null && spare == null) {
-            spare = pool.poll();
+            spare = sparePool.poll();
         }
         if (spare != null) {
             segment = factory.recycle(spare, sizing.isOversized(spare.length()) ? length : spare.length());
@@ -602,19 +602,19 @@ public final class SegmentAllocator implements Agent {
         if (segment == null) {
             return 0;
         }
-        exhausted = false;
+        isSpaceExhausted = false;
         readyLengthMax = Math.max(readyLengthMax, segment.length());
         ready.add(segment);
         return 1;
     }
 
     private SpareFile pollSuitable() {
-        for (int i = pool.size(); i > 0; i--) {
-            final SpareFile file = pool.poll();
-            if (sizing.suits(file.length())) {
+        for (int i = sparePool.size(); i > 0; i--) {
+            final SpareFile file = sparePool.poll();
+            if (sizing.isRecyclable(file.length())) {
                 return file;
             }
-            pool.add(file);
+            sparePool.add(file);
         }
         return null;
     }
@@ -640,7 +640,7 @@ public final class SegmentAllocator implements Agent {
      * Unmaps all prepared, spare and retired segments, whose files are reused by the next run. Unused spare files from an earlier run are deleted.
      */
     void close() {
-        pace.hurry();
+        throttle.unthrottle();
         closeAll();
     }
 
@@ -653,15 +653,15 @@ public final class SegmentAllocator implements Agent {
             for (Segment segment = ready.poll(); segment != null; segment = ready.poll()) {
                 closing.step(segment::close);
             }
-            for (final SpareFile file : pool) {
+            for (final SpareFile file : sparePool) {
                 closing.step(file.segment() == null ? () -> delete(file) : file::close);
             }
-            for (final Segment segment : waiting) {
+            for (final Segment segment : awaitingUnpin) {
                 closing.step(segment::close);
             }
             removal.close();
-            pool.clear();
-            waiting.clear();
+            sparePool.clear();
+            awaitingUnpin.clear();
         }
     }
 }

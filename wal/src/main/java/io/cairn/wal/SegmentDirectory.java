@@ -20,13 +20,13 @@ final class SegmentDirectory {
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;
-    private final FileBytes head;
+    private final ChunkedFileReader headerReader;
 
     SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId) {
         this.storageIo = storageIo;
         this.dir = dir;
         this.clusterId = clusterId;
-        head = FileBytes.ofLog(SegmentDescriptor.PAGE_LENGTH, storageIo, dir);
+        headerReader = ChunkedFileReader.forRecovery(SegmentDescriptor.PAGE_LENGTH, storageIo, dir);
     }
 
     long clusterId() {
@@ -35,11 +35,11 @@ final class SegmentDirectory {
 
     /** Reads a file's header sector and returns its address. An unreadable or incomplete sector yields bytes that are not a valid header. */
     private long headerOf(final StorageFile file) {
-        return head.open(file, SegmentDescriptor.RECORDS_OFFSET).at(0, SegmentDescriptor.SECTOR_LENGTH);
+        return headerReader.open(file, SegmentDescriptor.RECORDS_OFFSET).addressOf(0, SegmentDescriptor.SECTOR_LENGTH);
     }
 
     /** Returns true if the file's header is valid but names another segment or cluster. Files have then been swapped, which an operator must fix. */
-    boolean isOfAnother(final String name) {
+    boolean isHeaderForeign(final String name) {
         try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
             final long address = headerOf(file);
             if (!SegmentDescriptor.isHeaderValid(address)) {
@@ -76,7 +76,7 @@ final class SegmentDirectory {
     }
 
     private static void refuseNewer(final Path path, final long address) {
-        if (SegmentDescriptor.isNewer(address)) {
+        if (SegmentDescriptor.isNewerVersion(address)) {
             throw new WalException(
                 WalException.Kind.NEWER_VERSION,
                 path + ": offset " + SegmentDescriptor.VERSION_OFFSET + ": the segment has format version " +
@@ -108,7 +108,7 @@ final class SegmentDirectory {
             }
             region = file.map(0, (int)size, true);
             region.advise(Advice.RANDOM);
-            segment = adopt(name, path, file, region, reason);
+            segment = loadSegment(name, path, file, region, reason);
             return segment;
         } finally {
             if (segment == null && region != null) {
@@ -133,10 +133,10 @@ final class SegmentDirectory {
         MappedRegion region = null;
         final long address;
         try {
-            fit(file, lengthIn(path, file, length));
+            resize(file, chooseLength(path, file, length));
             // Read the mark page too, so that either page is recorded if it is unreadable and can be rewritten later.
-            head.open(file, SegmentDescriptor.RECORDS_OFFSET).isReadable(0, SegmentDescriptor.RECORDS_OFFSET);
-            address = head.at(0, SegmentDescriptor.SECTOR_LENGTH);
+            headerReader.open(file, SegmentDescriptor.RECORDS_OFFSET).isReadable(0, SegmentDescriptor.RECORDS_OFFSET);
+            address = headerReader.addressOf(0, SegmentDescriptor.SECTOR_LENGTH);
             region = file.map(0, (int)file.size(), true);
             region.advise(Advice.RANDOM);
         } finally {
@@ -145,12 +145,12 @@ final class SegmentDirectory {
             }
         }
         final Segment segment = new Segment(file, region, path, SegmentNames.segmentId(name));
-        segment.unreadable(head.unreadable());
+        segment.unreadable(headerReader.unreadablePages());
         if (checkHeader(path, address, region.buffer().capacity(), segment.id()) == null &&
             UnsafeApi.getLong(address + SegmentDescriptor.BASE_INDEX_OFFSET) == SegmentNames.baseIndex(name)) {
-            segment.adopt(address);
+            segment.loadHeader(address);
         } else {
-            segment.adoptDamaged(SegmentNames.baseIndex(name));
+            segment.initWithoutHeader(SegmentNames.baseIndex(name));
         }
         segment.activated(true);
         return segment;
@@ -159,24 +159,24 @@ final class SegmentDirectory {
     /**
      * Returns the length to which a damaged segment is resized: the first valid one of the header's length, the file's size and {@code otherwise}.
      */
-    private int lengthIn(final Path path, final StorageFile file, final int otherwise) {
+    private int chooseLength(final Path path, final StorageFile file, final int otherwise) {
         final long address = headerOf(file);
         refuseNewer(path, address);
         if (SegmentDescriptor.isHeaderValid(address)) {
             final int named = UnsafeApi.getInt(address + SegmentDescriptor.SEGMENT_BYTES_OFFSET);
-            if (isPossible(named)) {
+            if (isValidLength(named)) {
                 return named;
             }
         }
         final long size = file.size();
-        return isPossible(size) ? (int)size : otherwise;
+        return isValidLength(size) ? (int)size : otherwise;
     }
 
-    private static boolean isPossible(final long length) {
+    private static boolean isValidLength(final long length) {
         return length >= SegmentDescriptor.SEGMENT_BYTES_MIN && length <= SEGMENT_BYTES_MAX && length % SegmentDescriptor.PAGE_LENGTH == 0;
     }
 
-    private void fit(final StorageFile file, final int length) {
+    private void resize(final StorageFile file, final int length) {
         if (file.size() > length) {
             file.truncate(length);
         } else if (file.size() < length) {
@@ -184,7 +184,7 @@ final class SegmentDirectory {
         }
     }
 
-    private Segment adopt(final String name, final Path path, final StorageFile file, final MappedRegion region, final String[] reason) {
+    private Segment loadSegment(final String name, final Path path, final StorageFile file, final MappedRegion region, final String[] reason) {
         final long address = headerOf(file);
         final long id = SegmentNames.segmentId(name);
         reason[0] = checkHeader(path, address, region.buffer().capacity(), id);
@@ -197,7 +197,7 @@ final class SegmentDirectory {
             return null;
         }
         final Segment segment = new Segment(file, region, path, id);
-        segment.adopt(address);
+        segment.loadHeader(address);
         segment.activated(SegmentNames.isActive(name));
         return segment;
     }
@@ -205,7 +205,7 @@ final class SegmentDirectory {
     private String checkHeader(final Path path, final long address, final long size, final long id) {
         refuseNewer(path, address);
         if (!SegmentDescriptor.isHeaderValid(address)) {
-            final String problem = head.problem(0, SegmentDescriptor.SECTOR_LENGTH);
+            final String problem = headerReader.describeUnreadable(0, SegmentDescriptor.SECTOR_LENGTH);
             return problem != null ? problem : "the header's checksum does not match";
         }
         if (UnsafeApi.getInt(address + SegmentDescriptor.SEGMENT_BYTES_OFFSET) != size) {
@@ -239,12 +239,12 @@ final class SegmentDirectory {
      *
      * @return the file to recycle, or null if it was deleted.
      */
-    SpareFile setAside(final String name, final int lengthMin, final int lengthMax) {
+    SpareFile recycleOrDelete(final String name, final int lengthMin, final int lengthMax) {
         final long size;
         try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
             size = file.size();
         }
-        if (size < lengthMin || size > lengthMax || !isPossible(size) || SegmentNames.isTemporary(name)) {
+        if (size < lengthMin || size > lengthMax || !isValidLength(size) || SegmentNames.isTemporary(name)) {
             delete(name);
             return null;
         }
@@ -254,7 +254,7 @@ final class SegmentDirectory {
     }
 
     /** Returns the total size in bytes of the log's files other than segments. */
-    long otherBytes() {
+    long nonSegmentBytes() {
         long bytes = LogIdentity.FILE_LENGTH + StableFile.FILE_LENGTH;
         for (final String name : storageIo.list(dir)) {
             if (name.startsWith(UNDECIDED_PREFIX)) {
@@ -276,7 +276,7 @@ final class SegmentDirectory {
         }
     }
 
-    void force() {
+    void syncDirectory() {
         storageIo.forceDirectory(dir);
     }
 }

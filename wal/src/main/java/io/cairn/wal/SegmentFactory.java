@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-import static io.cairn.wal.PreparationPace.SLICE_LENGTH;
+import static io.cairn.wal.PreparationThrottle.SLICE_LENGTH;
 
 /**
  * Prepares empty segments from new or recycled files. Its methods return null if they cannot produce a segment. Runs on the thread of the
@@ -49,12 +49,12 @@ final class SegmentFactory {
     private final long clusterId;
     private final LogMetadata metadata;
     private final LogHealth health;
-    private final PreparationPace pace;
+    private final PreparationThrottle throttle;
     private final AtomicLong diskBytes;
     private final Runnable onDiskFull;
     /** Called if no file descriptor is left, with the spare file that could not be reopened, or with null for a new file. */
     private final Consumer<SpareFile> onNoDescriptor;
-    private final FileBytes bytes = new FileBytes(SLICE_LENGTH);
+    private final ChunkedFileReader bytes = new ChunkedFileReader(SLICE_LENGTH);
     private final Span span = new Span(Operation.SEGMENT_PREPARATION);
     private final boolean isKeptClean;
     /** False if each commit syncs a store through the mapping, because that would write back an entire large folio. */
@@ -65,7 +65,7 @@ final class SegmentFactory {
         final long clusterId,
         final LogMetadata metadata,
         final LogHealth health,
-        final PreparationPace pace,
+        final PreparationThrottle throttle,
         final AtomicLong diskBytes,
         final Runnable onDiskFull,
         final Consumer<SpareFile> onNoDescriptor) {
@@ -73,7 +73,7 @@ final class SegmentFactory {
         this.clusterId = clusterId;
         this.metadata = metadata;
         this.health = health;
-        this.pace = pace;
+        this.throttle = throttle;
         this.diskBytes = diskBytes;
         this.onDiskFull = onDiskFull;
         this.onNoDescriptor = onNoDescriptor;
@@ -96,7 +96,7 @@ final class SegmentFactory {
     Segment create(final int length, final boolean isTouched) {
         Segment segment = null;
         span.begin();
-        pace.beginSegment(length);
+        throttle.beginSegment(length);
         diskBytes.addAndGet(length);
         try {
             segment = createFile(length, isTouched);
@@ -127,31 +127,31 @@ final class SegmentFactory {
             region.advise(Advice.RANDOM);
             if (!canCreateUntouched()) {
                 // Writing the blocks in advance makes later fsyncs cheaper. That is worth writing the segment twice only if commits wait for fsyncs.
-                dirty(file, region);
+                dirtyPages(file, region);
             }
             final Segment segment = new Segment(file, region, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             region.advise(Advice.DONT_NEED);
             file.force();
             if (isTouched && PreTouch.isEnabled(context) && !isKeptClean) {
-                dirty(file, region);
+                dirtyPages(file, region);
             }
-            return publish(segment) ? segment : null;
+            return renameToSpare(segment) ? segment : null;
         } catch (final StorageException failure) {
             if (file == null && FileRefusal.isOutOfDescriptors(failure.getCause())) {
                 metadata.returnSegmentId(id);
                 onNoDescriptor.accept(null);
                 return null;
             }
-            abandon(region, file, temporary);
-            return refused(failure, "no segment could be prepared");
+            discardFile(region, file, temporary);
+            return onPreparationFailed(failure, "no segment could be prepared");
         } catch (final OutOfMemoryError failure) {
-            abandon(region, file, temporary);
+            discardFile(region, file, temporary);
             throw failure;
         }
     }
 
-    private void dirty(final StorageFile file, final MappedRegion region) {
+    private void dirtyPages(final StorageFile file, final MappedRegion region) {
         final int length = region.buffer().capacity();
         for (int at = 0; at < length; at += SLICE_LENGTH) {
             final int until = Math.min(length, at + SLICE_LENGTH);
@@ -177,18 +177,18 @@ final class SegmentFactory {
     }
 
     private void endSlice(final StorageFile file, final MappedRegion region) {
-        if (pace.endSlice(isKeptClean)) {
+        if (throttle.endSlice(isKeptClean)) {
             region.advise(Advice.DONT_NEED);
             file.force();
         }
-        pace.rest();
+        throttle.pause();
     }
 
     /**
      * Handles a failure to prepare a segment. A full disk is recorded until space is available again, and appends continue while prepared segments
      * last. Any other error fails the log.
      */
-    private Segment refused(final StorageException failure, final String what) {
+    private Segment onPreparationFailed(final StorageException failure, final String what) {
         if (failure.kind() == StorageException.Kind.NO_SPACE) {
             onDiskFull.run();
             return null;
@@ -197,7 +197,7 @@ final class SegmentFactory {
         throw new WalException(WalException.Kind.IO, failure.getMessage() + "; " + what + ", open the log again", failure);
     }
 
-    private void abandon(final MappedRegion region, final StorageFile file, final Path path) {
+    private void discardFile(final MappedRegion region, final StorageFile file, final Path path) {
         if (region != null) {
             region.close();
         }
@@ -227,10 +227,10 @@ final class SegmentFactory {
     }
 
     private Segment recycleSpare(final SpareFile spare, final int length) {
-        pace.beginSegment(length);
+        throttle.beginSegment(length);
         final Segment old = spare.segment();
         if (old != null && length == old.length()) {
-            return recycle(old.file(), old.region(), old.path(), old.isCold() || old.isAnyUnreadable());
+            return recycle(old.file(), old.region(), old.path(), old.isLoadedFromFooter() || old.isAnyUnreadable());
         }
         spare.close();
         return reopen(spare, length);
@@ -273,7 +273,7 @@ final class SegmentFactory {
             recycled = segment;
             return segment;
         } catch (final StorageException failure) {
-            return refused(failure, "a segment could not be recycled");
+            return onPreparationFailed(failure, "a segment could not be recycled");
         } finally {
             if (recycled == null) {
                 // Leave the file for the next open to discard. It must not be retried before then, because an fsync may have failed.
@@ -289,9 +289,9 @@ final class SegmentFactory {
         boolean isReadable = true;
         for (int at = 0; isReadable && at < segmentBytes; at += SLICE_LENGTH) {
             isReadable = bytes.isReadable(at, Math.min(SLICE_LENGTH, segmentBytes - at));
-            pace.rest();
+            throttle.pause();
         }
-        bytes.release();
+        bytes.freeBuffer();
         return isReadable;
     }
 
@@ -318,21 +318,21 @@ final class SegmentFactory {
                 onNoDescriptor.accept(new SpareFile(path, spare.length(), null));
                 return null;
             }
-            abandon(region, file, path);
+            discardFile(region, file, path);
             diskBytes.addAndGet(-length);
-            return refused(failure, "a segment could not be recycled");
+            return onPreparationFailed(failure, "a segment could not be recycled");
         }
         return recycle(file, region, path, true);
     }
 
-    private boolean publish(final Segment segment) {
+    private boolean renameToSpare(final Segment segment) {
         final Path spare = dir.resolve(SegmentNames.spare(segment.id()));
         try {
             storageIo.rename(segment.path(), spare);
             segment.path(spare);
         } catch (final StorageException failure) {
-            abandon(segment.region(), segment.file(), segment.path());
-            refused(failure, "no segment could be prepared");
+            discardFile(segment.region(), segment.file(), segment.path());
+            onPreparationFailed(failure, "no segment could be prepared");
             return false;
         }
         try {

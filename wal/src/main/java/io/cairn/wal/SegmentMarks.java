@@ -6,31 +6,31 @@ import org.agrona.UnsafeApi;
 /** The contents of a segment's mark page. Each mark identifies the last entry of an fsync that had started. */
 final class SegmentMarks {
     /**
-     * The highest index in a valid mark of the current generation, or -1. {@link #term}, {@link #chain} and {@link #end} are valid only if there is
-     * one.
+     * The highest index in a valid mark of the current generation, or -1. {@link #term}, {@link #chain} and {@link #endOffset} are valid only if
+     * there is one.
      */
     private long index;
     private long term;
     private long chain;
-    private int end;
+    private int endOffset;
     /** The highest sequence number of a valid mark of any generation, or 0. */
     private long sequence;
     /** The highest index in a mark that announces end marks, or -1. Never above {@link #index}. */
     private long announcedIndex;
     /** True if the mark page is unreadable. */
-    private boolean lost;
+    private boolean unreadable;
 
     /**
      * Reads the mark page and selects the valid mark with the highest index.
      *
      * @param generation the log's current truncation generation. Marks of other generations are not evidence.
      */
-    void read(final FileBytes bytes, final Segment segment, final long generation) {
+    void read(final ChunkedFileReader bytes, final Segment segment, final long generation) {
         index = -1;
         announcedIndex = -1;
         sequence = 0;
-        final long marks = bytes.at(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH);
-        lost = bytes.problem(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH) != null;
+        final long marks = bytes.addressOf(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH);
+        unreadable = bytes.describeUnreadable(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH) != null;
         for (int i = 0; i < SegmentDescriptor.MARK_COUNT; i++) {
             final long mark = marks + (long)i * SegmentDescriptor.SECTOR_LENGTH;
             if (!SegmentDescriptor.isMarkValid(mark, segment.id(), segment.limit())) {
@@ -48,7 +48,7 @@ final class SegmentMarks {
                 index = covered;
                 term = UnsafeApi.getLong(mark + SegmentDescriptor.MARK_LAST_TERM_OFFSET);
                 chain = UnsafeApi.getInt(mark + SegmentDescriptor.MARK_CHAIN_OFFSET) & 0xFFFF_FFFFL;
-                end = UnsafeApi.getInt(mark + SegmentDescriptor.MARK_END_OFFSET);
+                endOffset = UnsafeApi.getInt(mark + SegmentDescriptor.MARK_END_OFFSET);
             }
         }
     }
@@ -69,8 +69,8 @@ final class SegmentMarks {
     }
 
     /** Returns the offset at which the record of the entry at {@link #index()} ends. */
-    int end() {
-        return end;
+    int endOffset() {
+        return endOffset;
     }
 
     /** Returns the highest sequence number of any valid mark, in any generation. */
@@ -79,16 +79,17 @@ final class SegmentMarks {
     }
 
     /** Returns true if the mark page is unreadable, so that it is unknown which fsyncs had started. */
-    boolean isLost() {
-        return lost;
+    boolean isUnreadable() {
+        return unreadable;
     }
 
     /**
      * Returns true if a mark announces that the records must be followed by an {@link EndMark}.
      *
-     * @param floor the durable index in the metadata. Opening and closing the log raise it to the last index, which cancels earlier announcements.
+     * @param durableIndex the durable index in the metadata. Opening and closing the log raise it to the last index, which cancels earlier
+     * announcements.
      */
-    boolean announcesEndMarks(final long floor) {
-        return announcedIndex > floor;
+    boolean announcesEndMarks(final long durableIndex) {
+        return announcedIndex > durableIndex;
     }
 }

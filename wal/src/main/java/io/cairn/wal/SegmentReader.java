@@ -18,8 +18,8 @@ import java.nio.file.Path;
 final class SegmentReader implements AutoCloseable {
     private final Path path;
     private final StorageFile file;
-    private final FileBytes bytes = new FileBytes(FileBytes.PIECE_LENGTH);
-    private final RecordWalk walk = new RecordWalk(bytes);
+    private final ChunkedFileReader bytes = new ChunkedFileReader(ChunkedFileReader.CHUNK_LENGTH);
+    private final RecordIterator iterator = new RecordIterator(bytes);
     private final int length;
     private final int limit;
     private final long id;
@@ -42,12 +42,12 @@ final class SegmentReader implements AutoCloseable {
     private long lastTerm;
     /** True once no further record with a valid header exists. */
     private boolean isAtEnd;
-    /** The offset at which the last of the {@link #goodCount} intact records read so far ends. */
-    private int goodEnd;
-    private long goodCount;
+    /** The offset at which the last of the {@link #intactCount} intact records read so far ends. */
+    private int intactEnd;
+    private long intactCount;
     private String recordProblem;
     /** A second reader for {@link #indexAt}, which leaves the buffer of the first untouched. Null until it is needed. */
-    private FileBytes sparse;
+    private ChunkedFileReader headerReader;
 
     SegmentReader(final StorageIo storageIo, final Path path) {
         this.path = path;
@@ -60,8 +60,9 @@ final class SegmentReader implements AutoCloseable {
             length = isSized ? (int)size : 0;
             limit = isSized ? length - SegmentDescriptor.footerLength(length) : 0;
             bytes.open(file, length);
-            problem = isSized ? headerProblem(bytes.at(0, SegmentDescriptor.PAGE_LENGTH)) : "the file has " + size + " bytes, which no segment has";
-            id = isSized ? UnsafeApi.getLong(bytes.at(0, SegmentDescriptor.PAGE_LENGTH) + SegmentDescriptor.SEGMENT_ID_OFFSET) : -1;
+            problem = isSized ? headerProblem(
+                bytes.addressOf(0, SegmentDescriptor.PAGE_LENGTH)) : "the file has " + size + " bytes, which no segment has";
+            id = isSized ? UnsafeApi.getLong(bytes.addressOf(0, SegmentDescriptor.PAGE_LENGTH) + SegmentDescriptor.SEGMENT_ID_OFFSET) : -1;
             isRead = true;
         } finally {
             if (!isRead) {
@@ -73,11 +74,11 @@ final class SegmentReader implements AutoCloseable {
     }
 
     private String headerProblem(final long address) {
-        final String unread = bytes.problem(0, SegmentDescriptor.SECTOR_LENGTH);
+        final String unread = bytes.describeUnreadable(0, SegmentDescriptor.SECTOR_LENGTH);
         if (unread != null) {
             return unread;
         }
-        if (SegmentDescriptor.isNewer(address)) {
+        if (SegmentDescriptor.isNewerVersion(address)) {
             return "the format version " + UnsafeApi.getInt(address + SegmentDescriptor.VERSION_OFFSET) + " is newer than this program";
         }
         if (!SegmentDescriptor.isHeaderValid(address)) {
@@ -100,15 +101,15 @@ final class SegmentReader implements AutoCloseable {
     }
 
     void rewind() {
-        goodEnd = SegmentDescriptor.RECORDS_OFFSET;
-        goodCount = 0;
+        intactEnd = SegmentDescriptor.RECORDS_OFFSET;
+        intactCount = 0;
         offset = -1;
         isAtEnd = false;
         if (problem == null) {
             expectedIndex = baseIndex;
             expectedChain = prevChain;
             lastTerm = prevTerm;
-            walk.begin(crcState, limit, goodEnd, baseIndex, prevTerm, prevChain & 0xFFFF_FFFFL, Long.MAX_VALUE);
+            iterator.begin(crcState, limit, intactEnd, baseIndex, prevTerm, prevChain & 0xFFFF_FFFFL, Long.MAX_VALUE);
         }
     }
 
@@ -117,18 +118,18 @@ final class SegmentReader implements AutoCloseable {
         if (problem != null || baseIndex == SegmentDescriptor.NOT_BEGUN || isAtEnd) {
             return false;
         }
-        isAtEnd = !walk.next();
-        offset = walk.offset();
-        recordProblem = RecordWalk.MISSING.equals(walk.problem()) ? "unused bytes are not zero" : walk.problem();
+        isAtEnd = !iterator.next();
+        offset = iterator.offset();
+        recordProblem = RecordIterator.MISSING.equals(iterator.problem()) ? "unused bytes are not zero" : iterator.problem();
         if (isAtEnd) {
             return recordProblem != null && bytes.firstNonZero(skipEndMark(offset), limit) < limit;
         }
         if (recordProblem == null) {
-            expectedIndex = walk.index() + 1;
-            expectedChain = (int)walk.chain();
-            lastTerm = walk.term();
-            goodEnd = walk.end();
-            goodCount++;
+            expectedIndex = iterator.index() + 1;
+            expectedChain = (int)iterator.chain();
+            lastTerm = iterator.term();
+            intactEnd = iterator.end();
+            intactCount++;
         }
         return true;
     }
@@ -138,22 +139,22 @@ final class SegmentReader implements AutoCloseable {
     }
 
     /** Returns the address of the current record's header. The address is valid until the next call on this reader. */
-    long at() {
-        return bytes.at(offset, RecordDescriptor.HEADER_LENGTH);
+    long recordAddress() {
+        return bytes.addressOf(offset, RecordDescriptor.HEADER_LENGTH);
     }
 
     /** Returns the current record's payload, even if the record is invalid. The buffer is valid until the next call on this reader. */
     UnsafeBuffer payload() {
-        final int recordLength = UnsafeApi.getInt(at());
+        final int recordLength = UnsafeApi.getInt(recordAddress());
         final boolean isPossible = RecordDescriptor.isLengthPossible(recordLength, limit - offset);
-        payload.wrap(bytes.at(offset, isPossible ? recordLength : RecordDescriptor.HEADER_LENGTH) + RecordDescriptor.HEADER_LENGTH,
+        payload.wrap(bytes.addressOf(offset, isPossible ? recordLength : RecordDescriptor.HEADER_LENGTH) + RecordDescriptor.HEADER_LENGTH,
             isPossible ? recordLength - RecordDescriptor.HEADER_LENGTH : 0);
         return payload;
     }
 
     RecordSummary record() {
         payload();
-        final long at = at();
+        final long at = recordAddress();
         return new RecordSummary(
             path,
             offset,
@@ -164,7 +165,7 @@ final class SegmentReader implements AutoCloseable {
             UnsafeApi.getLong(at + RecordDescriptor.TIMESTAMP_OFFSET),
             UnsafeApi.getInt(at + RecordDescriptor.PAYLOAD_CRC_OFFSET),
             RecordDescriptor.chainAt(at, crcState),
-            UnsafeApi.getInt(at + RecordDescriptor.FLOOR_LAG_OFFSET),
+            UnsafeApi.getInt(at + RecordDescriptor.DURABLE_LAG_OFFSET),
             payload.capacity(),
             payload,
             recordProblem);
@@ -193,9 +194,9 @@ final class SegmentReader implements AutoCloseable {
             isRead ? id : -1,
             isRead ? baseIndex : -1,
             isRead ? expectedIndex - 1 : -1,
-            goodCount,
+            intactCount,
             length == 0 ? file.size() : length,
-            goodEnd,
+            intactEnd,
             isRead ? generation : -1,
             isRead ? createdMs : -1,
             problem);
@@ -211,10 +212,10 @@ final class SegmentReader implements AutoCloseable {
 
     /** Returns the address of the footer. The address is valid until the next call on this reader. */
     long footer() {
-        return bytes.at(limit, length - limit);
+        return bytes.addressOf(limit, length - limit);
     }
 
-    FileBytes bytes() {
+    ChunkedFileReader bytes() {
         return bytes;
     }
 
@@ -261,24 +262,24 @@ final class SegmentReader implements AutoCloseable {
     }
 
     /** Returns the offset at which the last intact record read so far ends. */
-    int goodEnd() {
-        return goodEnd;
+    int intactEnd() {
+        return intactEnd;
     }
 
-    long goodCount() {
-        return goodCount;
+    long intactCount() {
+        return intactCount;
     }
 
     long index() {
-        return UnsafeApi.getLong(at() + RecordDescriptor.INDEX_OFFSET);
+        return UnsafeApi.getLong(recordAddress() + RecordDescriptor.INDEX_OFFSET);
     }
 
     /** Returns the index field of the record at an arbitrary offset, reading only the pages that hold its header. */
     long indexAt(final int at) {
-        if (sparse == null) {
-            sparse = new FileBytes(SegmentDescriptor.PAGE_LENGTH).open(file, length);
+        if (headerReader == null) {
+            headerReader = new ChunkedFileReader(SegmentDescriptor.PAGE_LENGTH).open(file, length);
         }
-        return UnsafeApi.getLong(sparse.at(at, RecordDescriptor.HEADER_LENGTH) + RecordDescriptor.INDEX_OFFSET);
+        return UnsafeApi.getLong(headerReader.addressOf(at, RecordDescriptor.HEADER_LENGTH) + RecordDescriptor.INDEX_OFFSET);
     }
 
     long expectedIndex() {
@@ -295,7 +296,7 @@ final class SegmentReader implements AutoCloseable {
 
     @Override
     public void close() {
-        bytes.release();
+        bytes.freeBuffer();
         file.close();
     }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 final class SegmentScan {
     private final Segment segment;
     private final long generation;
-    private final FileBytes bytes;
+    private final ChunkedFileReader bytes;
     private final SegmentMarks marks = new SegmentMarks();
     private final List<FaultyRange> ranges = new ArrayList<>();
     /** The index that the last scan built, or null if the records have not been scanned. */
@@ -24,18 +24,18 @@ final class SegmentScan {
     /** The last entry found, including entries after damage. Null until the records are scanned or the footer is loaded. */
     private LogEnd end;
     /** The highest index that the footer or a record proves to be durable. */
-    private long floor;
-    /** Why no record follows {@link #end}. {@link #intactReason} says the same of {@link #intactEnd}. */
-    private String reason = RecordWalk.MISSING;
-    private String intactReason = RecordWalk.MISSING;
+    private long durableIndex;
+    /** Why no record follows {@link #end}. {@link #intactEndReason} says the same of {@link #intactEnd}. */
+    private String endReason = RecordIterator.MISSING;
+    private String intactEndReason = RecordIterator.MISSING;
     /** The offset after the intact prefix and its end mark. */
     private int unusedFrom;
-    /** True if non-zero bytes follow {@link #end} and its end mark. {@link #isDirtyAfterIntactEnd} is true if any follow {@link #unusedFrom}. */
-    private boolean isDirtyAfterEnd;
-    private boolean isDirtyAfterIntactEnd;
+    /** True if non-zero bytes follow {@link #end} and its end mark. {@link #hasBytesAfterIntactEnd} is true if any follow {@link #unusedFrom}. */
+    private boolean hasBytesAfterEnd;
+    private boolean hasBytesAfterIntactEnd;
 
     /** The segment's base index must be known. The term and chain checksum of the preceding entry may be unknown. */
-    SegmentScan(final Segment segment, final long generation, final FileBytes bytes) {
+    SegmentScan(final Segment segment, final long generation, final ChunkedFileReader bytes) {
         this.segment = segment;
         this.generation = generation;
         this.bytes = bytes;
@@ -46,8 +46,8 @@ final class SegmentScan {
      *
      * @throws WalException of kind {@link WalException.Kind#IO} if the device itself fails. Single unreadable sectors count as damage instead.
      */
-    static SegmentScan of(final Segment segment, final long generation, final long lastIndexMax) {
-        final FileBytes bytes = new FileBytes(FileBytes.PIECE_LENGTH);
+    static SegmentScan scanOpenSegment(final Segment segment, final long generation, final long lastIndexMax) {
+        final ChunkedFileReader bytes = new ChunkedFileReader(ChunkedFileReader.CHUNK_LENGTH);
         try {
             final SegmentScan scan = new SegmentScan(segment, generation, bytes);
             scan.scan(lastIndexMax);
@@ -55,7 +55,7 @@ final class SegmentScan {
         } catch (final StorageException failure) {
             throw new WalException(WalException.Kind.IO, failure.getMessage() + "; nothing was changed", failure);
         } finally {
-            bytes.release();
+            bytes.freeBuffer();
         }
     }
 
@@ -63,15 +63,15 @@ final class SegmentScan {
      * Loads the segment's index during recovery, from its footer if that is valid and otherwise by scanning its records. An earlier scan is reused
      * unless it went beyond {@code lastIndexMax}.
      *
-     * @param cutLimit the last index that a truncation in progress keeps. A footer that covers later entries is ignored.
+     * @param truncationLimit the last index that a truncation in progress keeps. A footer that covers later entries is ignored.
      * @param lastIndexMax the last index to read.
      */
-    void load(final long cutLimit, final long lastIndexMax) {
+    void load(final long truncationLimit, final long lastIndexMax) {
         if (segment.isSealed()) {
             return;
         }
-        final long footer = bytes.open(segment.file(), segment.length()).at(segment.limit(), segment.footerLength());
-        if (segment.isFooterValid(footer) && UnsafeApi.getLong(footer + SegmentDescriptor.FOOTER_LAST_INDEX_OFFSET) <= cutLimit) {
+        final long footer = bytes.open(segment.file(), segment.length()).addressOf(segment.limit(), segment.footerLength());
+        if (segment.isFooterValid(footer) && UnsafeApi.getLong(footer + SegmentDescriptor.FOOTER_LAST_INDEX_OFFSET) <= truncationLimit) {
             loadFooter(footer);
             return;
         }
@@ -85,14 +85,14 @@ final class SegmentScan {
     private void loadFooter(final long footer) {
         segment.index().readFrom(footer, segment.address() + segment.limit());
         segment.sealed(true);
-        segment.cold(true);
+        segment.setLoadedFromFooter(true);
         ranges.clear();
         end = new LogEnd(
             UnsafeApi.getLong(footer + SegmentDescriptor.FOOTER_LAST_INDEX_OFFSET),
             UnsafeApi.getLong(footer + SegmentDescriptor.FOOTER_LAST_TERM_OFFSET),
             Integer.toUnsignedLong(UnsafeApi.getInt(footer + SegmentDescriptor.FOOTER_CHAIN_OFFSET)),
             UnsafeApi.getInt(footer + SegmentDescriptor.FOOTER_RECORDS_END_OFFSET));
-        floor = end.index();
+        durableIndex = end.index();
     }
 
     /** Scans the records up to {@code lastIndexMax}. Later records are neither indexed nor reported as damaged. */
@@ -101,7 +101,7 @@ final class SegmentScan {
         ranges.clear();
         marks.read(bytes.open(segment.file(), segment.length()), segment, generation);
         final boolean isFromBase = segment.firstRecordIndex() == segment.baseIndex();
-        final RecordWalk walk = new RecordWalk(bytes);
+        final RecordIterator walk = new RecordIterator(bytes);
         walk.begin(segment.crcState(), segment.limit(), segment.firstRecordOffset(), segment.firstRecordIndex(),
             isFromBase ? segment.prevTerm() : FaultyRange.UNKNOWN, isFromBase ? segment.prevChainIfKnown() : FaultyRange.UNKNOWN, lastIndexMax);
         while (walk.next()) {
@@ -109,33 +109,33 @@ final class SegmentScan {
                 index.add(walk.type(), walk.index(), walk.term(), walk.offset());
             }
             if (walk.problem() != null) {
-                final boolean isTermKnown = !walk.isGap() || walk.termBehind() == walk.termBefore();
-                ranges.add(new FaultyRange(segment, walk.first(), walk.index(), walk.offset(), walk.end(), true, walk.termBefore(),
-                    walk.chainBefore(), isTermKnown ? walk.termBehind() : FaultyRange.UNKNOWN, walk.chain(), false, walk.problem()));
+                final boolean isTermKnown = !walk.isGap() || walk.termAfter() == walk.termBefore();
+                ranges.add(new FaultyRange(segment, walk.startIndex(), walk.index(), walk.offset(), walk.end(), true, walk.termBefore(),
+                    walk.chainBefore(), isTermKnown ? walk.termAfter() : FaultyRange.UNKNOWN, walk.chain(), false, walk.problem()));
             }
         }
         end = new LogEnd(walk.index(), walk.term(), walk.chain(), walk.end());
-        floor = walk.floor();
-        reason = walk.problem() == null ? RecordWalk.MISSING : walk.problem();
-        findDirt(lastIndexMax);
-        segment.unreadable(bytes.unreadable());
+        durableIndex = walk.durableIndex();
+        endReason = walk.problem() == null ? RecordIterator.MISSING : walk.problem();
+        findTrailingBytes(lastIndexMax);
+        segment.unreadable(bytes.unreadablePages());
     }
 
-    private void findDirt(final long lastIndexMax) {
+    private void findTrailingBytes(final long lastIndexMax) {
         final int length = segment.length();
         unusedFrom = EndMark.skip(bytes, segment.crcState(), intactEnd().offset(), segment.limit());
         int dirtyAt = bytes.firstNonZero(unusedFrom, length);
-        isDirtyAfterEnd = ranges.isEmpty() ? dirtyAt < length :
+        hasBytesAfterEnd = ranges.isEmpty() ? dirtyAt < length :
             bytes.firstNonZero(EndMark.skip(bytes, segment.crcState(), end.offset(), segment.limit()), length) < length;
-        intactReason = ranges.isEmpty() ? reason : ranges.get(0).reason();
-        final boolean isEmpty = intactReason.equals(RecordWalk.MISSING);
-        while (isEmpty && dirtyAt < length && bytes.problem(dirtyAt, 1) != null) {
+        intactEndReason = ranges.isEmpty() ? endReason : ranges.get(0).reason();
+        final boolean isEmpty = intactEndReason.equals(RecordIterator.MISSING);
+        while (isEmpty && dirtyAt < length && bytes.describeUnreadable(dirtyAt, 1) != null) {
             // Skip this unreadable page: the log ends before it, so it holds no entries.
             dirtyAt = bytes.firstNonZero((dirtyAt & -SegmentDescriptor.PAGE_LENGTH) + SegmentDescriptor.PAGE_LENGTH, length);
         }
-        isDirtyAfterIntactEnd = dirtyAt < length;
-        if (isDirtyAfterIntactEnd && isEmpty && intactEnd().index() < lastIndexMax) {
-            intactReason = "the length is zero, and bytes that are not zero follow at offset " + dirtyAt;
+        hasBytesAfterIntactEnd = dirtyAt < length;
+        if (hasBytesAfterIntactEnd && isEmpty && intactEnd().index() < lastIndexMax) {
+            intactEndReason = "the length is zero, and bytes that are not zero follow at offset " + dirtyAt;
         }
     }
 
@@ -152,7 +152,7 @@ final class SegmentScan {
 
     /** Makes the segment start after a faulty range, and rebuilds its index from there. */
     void skip(final FaultyRange range, final long lastIndexMax) {
-        segment.firstRecord(range.last() + 1, range.endOffset());
+        segment.setFirstRecord(range.last() + 1, range.endOffset());
         scan(lastIndexMax);
         segment.index(index);
     }
@@ -162,8 +162,8 @@ final class SegmentScan {
         end = newEnd;
         index.truncateAfter(end.index());
         ranges.clear();
-        reason = RecordWalk.MISSING;
-        isDirtyAfterEnd = false;
+        endReason = RecordIterator.MISSING;
+        hasBytesAfterEnd = false;
     }
 
     /**
@@ -173,10 +173,10 @@ final class SegmentScan {
      * @param termThere the term of the entry {@code last}, or {@link FaultyRange#UNKNOWN}.
      * @param chainThere the chain checksum of the entry {@code last}, or {@link FaultyRange#UNKNOWN}.
      */
-    FaultyRange trailing(final long last, final int lastEnd, final boolean isExact, final long termThere, final long chainThere) {
+    FaultyRange trailingRange(final long last, final int lastEnd, final boolean isExact, final long termThere, final long chainThere) {
         final boolean isTermKnown = termThere == end.term() || last == end.index() + 1;
         return new FaultyRange(segment, end.index() + 1, last, end.offset(), lastEnd, isExact, end.term(), end.chain(),
-            isTermKnown ? termThere : FaultyRange.UNKNOWN, chainThere, false, reason);
+            isTermKnown ? termThere : FaultyRange.UNKNOWN, chainThere, false, endReason);
     }
 
     Segment segment() {
@@ -196,8 +196,8 @@ final class SegmentScan {
     }
 
     /** Returns the highest index that the footer, or the floorLag of any record, proves to be durable. */
-    long floor() {
-        return floor;
+    long durableIndex() {
+        return durableIndex;
     }
 
     /**
@@ -208,12 +208,12 @@ final class SegmentScan {
     }
 
     /** Describes why there is no record after {@link #end()}. */
-    String reason() {
-        return reason;
+    String endReason() {
+        return endReason;
     }
 
-    boolean isDirtyAfterEnd() {
-        return isDirtyAfterEnd;
+    boolean hasBytesAfterEnd() {
+        return hasBytesAfterEnd;
     }
 
     /** Returns the last entry before the first damage. */
@@ -222,8 +222,8 @@ final class SegmentScan {
     }
 
     /** Describes why there is no intact record after {@link #intactEnd()}. */
-    String intactReason() {
-        return intactReason;
+    String intactEndReason() {
+        return intactEndReason;
     }
 
     /** Returns the offset after the intact prefix and its end mark, if it has one. */
@@ -232,7 +232,7 @@ final class SegmentScan {
     }
 
     /** Returns true if there are non-zero bytes at or after {@link #unusedFrom()}. */
-    boolean isDirtyAfterIntactEnd() {
-        return isDirtyAfterIntactEnd;
+    boolean hasBytesAfterIntactEnd() {
+        return hasBytesAfterIntactEnd;
     }
 }

@@ -15,10 +15,10 @@ final class SegmentSizing {
     /** The time constant with which the peak write rate decays. Until it has decayed, a burst's segments are kept for the next burst. */
     private static final double PEAK_MS = 15_000;
     /** A segment is at least 1/32 of the log at any write rate, because each segment needs a file descriptor and a mapping. */
-    private static final int LOG_SHARE = 32;
-    private static final int ROOM_SHARE = 16;
+    private static final int LOG_SIZE_DIVISOR = 32;
+    private static final int FREE_SPACE_DIVISOR = 16;
     /** A segment is oversized if it is more than this many times as long as the write rate requires. */
-    private static final int SLACK = 4;
+    private static final int OVERSIZE_FACTOR = 4;
 
     private final WalContext context;
     private final int lengthMin;
@@ -68,7 +68,7 @@ final class SegmentSizing {
         isTrimming = trimming;
     }
 
-    void forgetLoad() {
+    void resetWriteRate() {
         recentBytes = 0;
         peakBytes = 0;
     }
@@ -88,7 +88,7 @@ final class SegmentSizing {
     }
 
     /** Returns the bytes available for new segments: the free space minus the reservation. The result may be negative. */
-    long roomBytes() {
+    long availableBytes() {
         return usableBytes - reservedBytes;
     }
 
@@ -97,37 +97,40 @@ final class SegmentSizing {
      * may get more than the reported usable space.
      */
     boolean mayCreate(final int length) {
-        return reservedBytes == 0 || roomBytes() >= length;
+        return reservedBytes == 0 || availableBytes() >= length;
     }
 
     int nextLength() {
-        return Math.min(lengthFor(recentBytes), lengthForRoom());
+        return Math.min(lengthFor(recentBytes), lengthForFreeSpace());
     }
 
     /** Returns true if a compacted segment of this length can be recycled instead of creating a new one. */
-    boolean suits(final int length) {
-        return length >= nextLength() && length <= (long)SLACK * nextLength() && !isOversized(length);
+    boolean isRecyclable(final int length) {
+        return length >= nextLength() && length <= (long)OVERSIZE_FACTOR * nextLength() && !isOversized(length);
     }
 
     /** Returns true if a spare of this length is too large for the load or the free space, so that its space should be freed. */
     boolean isOversized(final int length) {
-        return exceedsLoad(length) || length > lengthMin && length > 2 * (roomBytes() / ROOM_SHARE);
+        return exceedsLoad(length) || length > lengthMin && length > 2 * (availableBytes() / FREE_SPACE_DIVISOR);
     }
 
-    /** Returns true if the free space is at least {@link #SLACK} times the size of the log's files, so that spare files do not crowd out others. */
-    boolean hasRoomForSpares(final long logDiskBytes) {
-        return roomBytes() / SLACK >= logDiskBytes;
+    /**
+     * Returns true if the free space is at least {@link #OVERSIZE_FACTOR} times the size of the log's files, so that spare files do not crowd out
+     * others.
+     */
+    boolean hasSpaceForSpares(final long logDiskBytes) {
+        return availableBytes() / OVERSIZE_FACTOR >= logDiskBytes;
     }
 
     boolean exceedsLoad(final int length) {
-        return length > lengthFor(SLACK * peakBytes);
+        return length > lengthFor(OVERSIZE_FACTOR * peakBytes);
     }
 
     /**
      * Returns true if segments have a fixed length, or if the longest segment fills within two seconds. At that rate, zeros written in advance are
      * overwritten before write-back reaches them.
      */
-    boolean isFast() {
+    boolean isWriteRateHigh() {
         return isFixed() || recentBytes >= lengthMax;
     }
 
@@ -141,7 +144,7 @@ final class SegmentSizing {
             return false;
         }
         final boolean isLoaded = peakBytes >= (recyclesOnlyWhenFast ? lengthMax : lengthMin) / 2.0;
-        final boolean isSpaceShort = roomBytes() < (long)ROOM_SHARE * lengthMin;
+        final boolean isSpaceShort = availableBytes() < (long)FREE_SPACE_DIVISOR * lengthMin;
         if (isFixed() || isSpaceShort) {
             return true;
         }
@@ -153,7 +156,7 @@ final class SegmentSizing {
     }
 
     private int lengthFor(final double writtenBytes) {
-        final double bytes = Math.max(writtenBytes, isTrimming ? 0 : (double)logBytes / LOG_SHARE);
+        final double bytes = Math.max(writtenBytes, isTrimming ? 0 : (double)logBytes / LOG_SIZE_DIVISOR);
         long length = lengthMin;
         while (length < bytes && length < lengthMax) {
             length *= 2;
@@ -161,8 +164,8 @@ final class SegmentSizing {
         return (int)Math.min(length, lengthMax);
     }
 
-    int lengthForRoom() {
-        final long bytes = roomBytes() / ROOM_SHARE;
+    int lengthForFreeSpace() {
+        final long bytes = availableBytes() / FREE_SPACE_DIVISOR;
         if (bytes >= lengthMax) {
             return lengthMax;
         }

@@ -48,7 +48,7 @@ final class StableFile implements AutoCloseable {
 
     private final StorageFile file;
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(PAGE_LENGTH, BitUtil.CACHE_LINE_LENGTH));
-    private final FileBytes bytes = new FileBytes(PAGE_LENGTH);
+    private final ChunkedFileReader bytes = new ChunkedFileReader(PAGE_LENGTH);
     /** The sequence number of the newest durable version of each record. The next version goes to the other slot. */
     private final long[] sequences = new long[RECORD_COUNT];
     private final LogHealth health;
@@ -59,13 +59,13 @@ final class StableFile implements AutoCloseable {
     }
 
     /** Creates the file with all copies valid, and fsyncs it. The caller must fsync the directory. */
-    static void format(final StorageIo storageIo, final Path dir, final UnsafeBuffer promise, final UnsafeBuffer metadata) {
+    static void format(final StorageIo storageIo, final Path dir, final UnsafeBuffer hardState, final UnsafeBuffer metadata) {
         final Path path = dir.resolve(FILE_NAME);
         try (StorageFile created = storageIo.open(path, OpenMode.CREATE_NEW)) {
             created.allocate(FILE_LENGTH);
             final StableFile stable = new StableFile(created, new LogHealth());
-            stable.put(0, promise, 0);
-            stable.put(0, promise, 1);
+            stable.put(0, hardState, 0);
+            stable.put(0, hardState, 1);
             stable.put(1, metadata, 0);
             stable.put(1, metadata, 1);
             created.force();
@@ -79,7 +79,7 @@ final class StableFile implements AutoCloseable {
             for (int page = 0; page < RECORD_COUNT * PAGES_PER_RECORD; page++) {
                 final int record = page / PAGES_PER_RECORD;
                 if (file.read((long)page * PAGE_LENGTH, copy, 0, PAGE_LENGTH) == PAGE_LENGTH && isValid(copy, record) &&
-                    (record == 0 ? !StableStore.isBlank(copy) : !LogMetadata.isBlank(copy))) {
+                    (record == 0 ? !StableStore.isUnused(copy) : !LogMetadata.isUnused(copy))) {
                     return true;
                 }
             }
@@ -111,9 +111,9 @@ final class StableFile implements AutoCloseable {
     private static void refuseNewer(final StorageIo storageIo, final Path path) {
         final UnsafeBuffer copy = new UnsafeBuffer(0, 0);
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            final FileBytes bytes = new FileBytes(PAGE_LENGTH).open(file, FILE_LENGTH);
+            final ChunkedFileReader bytes = new ChunkedFileReader(PAGE_LENGTH).open(file, FILE_LENGTH);
             for (int page = 0; page < RECORD_COUNT * PAGES_PER_RECORD; page++) {
-                copy.wrap(bytes.at(page * PAGE_LENGTH, PAGE_LENGTH), PAGE_LENGTH);
+                copy.wrap(bytes.addressOf(page * PAGE_LENGTH, PAGE_LENGTH), PAGE_LENGTH);
                 final int version = copy.getInt(SegmentDescriptor.VERSION_OFFSET);
                 if (copy.getLong(0) == MAGIC && version > VERSION && SegmentDescriptor.isSectorValid(copy.addressOffset())) {
                     throw new WalException(
@@ -171,7 +171,7 @@ final class StableFile implements AutoCloseable {
     }
 
     private long read(final int record, final int slot, final int copy, final UnsafeBuffer dst, final long newest) {
-        final UnsafeBuffer found = new UnsafeBuffer(bytes.at(offset(record, slot, copy), PAGE_LENGTH), PAGE_LENGTH);
+        final UnsafeBuffer found = new UnsafeBuffer(bytes.addressOf(offset(record, slot, copy), PAGE_LENGTH), PAGE_LENGTH);
         if (!isValid(found, record)) {
             return -1;
         }
@@ -189,7 +189,7 @@ final class StableFile implements AutoCloseable {
         page.putInt(SegmentDescriptor.VERSION_OFFSET, VERSION);
         page.putInt(RECORD_OFFSET, record);
         page.putLong(SEQUENCE_OFFSET, sequence);
-        SegmentDescriptor.sealSector(page.addressOffset());
+        SegmentDescriptor.putSectorCrc(page.addressOffset());
         final int slot = (int)(sequence & 1);
         file.write(offset(record, slot, 0), page, 0, PAGE_LENGTH);
         file.write(offset(record, slot, 1), page, 0, PAGE_LENGTH);

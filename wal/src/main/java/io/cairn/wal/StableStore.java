@@ -33,13 +33,13 @@ public final class StableStore {
         vote = record.getInt(VOTE_OFFSET);
     }
 
-    static UnsafeBuffer blank() {
+    static UnsafeBuffer newRecord() {
         final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
         record.putInt(VOTE_OFFSET, NO_VOTE);
         return record;
     }
 
-    static boolean isBlank(final UnsafeBuffer record) {
+    static boolean isUnused(final UnsafeBuffer record) {
         return record.getLong(TERM_OFFSET) == 0 && record.getInt(VOTE_OFFSET) == NO_VOTE;
     }
 

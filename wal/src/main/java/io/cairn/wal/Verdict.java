@@ -8,27 +8,27 @@ import java.util.Locale;
  */
 enum Verdict {
     /** The entry was fsynced, but a valid snapshot covers all of the damage. */
-    COVERED(Known.YES, Known.ANY, Known.YES, Done.PASSED, Done.PASSED),
+    COVERED(Condition.YES, Condition.ANY, Condition.YES, RecoveryAction.PASSED, RecoveryAction.PASSED),
 
     /** The entry was fsynced, so it may have been acknowledged, and no snapshot covers the damage. */
-    CORRUPT(Known.YES, Known.ANY, Known.NO, Done.REFUSED, Done.FAULTY),
+    CORRUPT(Condition.YES, Condition.ANY, Condition.NO, RecoveryAction.REFUSED, RecoveryAction.FAULTY),
 
     /** An fsync of the entry had started, and it is unknown whether it finished. */
-    UNDECIDED(Known.NO, Known.YES, Known.NO, Done.KEPT_ASIDE, Done.FAULTY),
+    UNDECIDED(Condition.NO, Condition.YES, Condition.NO, RecoveryAction.KEPT_ASIDE, RecoveryAction.FAULTY),
 
     /** An fsync of the entry had started, but a valid snapshot covers the damage, so a cluster member no longer needs the entry. */
-    REPLACED(Known.NO, Known.YES, Known.YES, Done.KEPT_ASIDE, Done.PASSED),
+    REPLACED(Condition.NO, Condition.YES, Condition.YES, RecoveryAction.KEPT_ASIDE, RecoveryAction.PASSED),
 
     /** No fsync of the entry had started, so it was never acknowledged as durable. */
-    TORN(Known.NO, Known.NO, Known.ANY, Done.CUT, Done.CUT);
+    TORN(Condition.NO, Condition.NO, Condition.ANY, RecoveryAction.CUT, RecoveryAction.CUT);
 
     /** The value that a row of the table requires of one kind of evidence. */
-    private enum Known {
+    private enum Condition {
         YES("yes"), NO("no"), ANY("–");
 
         private final String text;
 
-        Known(final String text) {
+        Condition(final String text) {
             this.text = text;
         }
 
@@ -38,7 +38,7 @@ enum Verdict {
     }
 
     /** The action that recovery takes for a verdict. */
-    enum Done {
+    enum RecoveryAction {
         /** The damage is reported, and the log starts after it. */
         PASSED("reported, the log begins after it"),
 
@@ -56,52 +56,53 @@ enum Verdict {
 
         private final String text;
 
-        Done(final String text) {
+        RecoveryAction(final String text) {
             this.text = text;
         }
     }
 
-    private final Known forced;
-    private final Known marked;
-    private final Known covered;
-    private final Done single;
-    private final Done member;
+    private final Condition synced;
+    private final Condition marked;
+    private final Condition covered;
+    private final RecoveryAction singleNodeAction;
+    private final RecoveryAction memberAction;
 
-    Verdict(final Known forced, final Known marked, final Known covered, final Done single, final Done member) {
-        this.forced = forced;
+    Verdict(final Condition synced, final Condition marked, final Condition covered, final RecoveryAction singleNodeAction,
+        final RecoveryAction memberAction) {
+        this.synced = synced;
         this.marked = marked;
         this.covered = covered;
-        this.single = single;
-        this.member = member;
+        this.singleNodeAction = singleNodeAction;
+        this.memberAction = memberAction;
     }
 
-    boolean matches(final boolean isForced, final boolean isMarked, final boolean isCovered) {
-        return forced.matches(isForced) && marked.matches(isMarked) && covered.matches(isCovered);
+    boolean matches(final boolean isSynced, final boolean isMarked, final boolean isCovered) {
+        return synced.matches(isSynced) && marked.matches(isMarked) && covered.matches(isCovered);
     }
 
     /**
      * Returns the one verdict that matches the evidence.
      *
-     * @param isForced true if a completed fsync covered the entry.
+     * @param isSynced true if a completed fsync covered the entry.
      * @param isMarked true if a mark shows that an fsync of the entry had started.
      * @param isCovered true if a valid snapshot covers the entry and the rest of its damaged range.
      */
-    static Verdict of(final boolean isForced, final boolean isMarked, final boolean isCovered) {
+    static Verdict of(final boolean isSynced, final boolean isMarked, final boolean isCovered) {
         for (final Verdict verdict : values()) {
-            if (verdict.matches(isForced, isMarked, isCovered)) {
+            if (verdict.matches(isSynced, isMarked, isCovered)) {
                 return verdict;
             }
         }
-        throw new IllegalStateException("no row for forced=" + isForced + " marked=" + isMarked + " covered=" + isCovered);
+        throw new IllegalStateException("no row for forced=" + isSynced + " marked=" + isMarked + " covered=" + isCovered);
     }
 
-    Done done(final boolean isSingle) {
-        return isSingle ? single : member;
+    RecoveryAction action(final boolean isSingle) {
+        return isSingle ? singleNodeAction : memberAction;
     }
 
     /** Formats this verdict as its row of the Markdown table in docs/formats/wal.md. */
-    String row() {
+    String toTableRow() {
         final String name = name().toLowerCase(Locale.ROOT);
-        return "| " + String.join(" | ", forced.text, marked.text, covered.text, name, single.text, member.text) + " |";
+        return "| " + String.join(" | ", synced.text, marked.text, covered.text, name, singleNodeAction.text, memberAction.text) + " |";
     }
 }

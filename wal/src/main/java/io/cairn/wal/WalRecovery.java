@@ -13,7 +13,7 @@ import java.util.List;
 
 /**
  * Recovers the log in a directory. It finishes a truncation or reset in progress, links the segments by index, term and chain checksum, and uses the
- * {@link Evidence} that it collects to distinguish a torn tail from damage.
+ * {@link SyncEvidence} that it collects to distinguish a torn tail from damage.
  *
  * <p>Each segment is read once, into a {@link SegmentScan}. The log ends at the first entry that is not intact, if that entry's {@link Verdict}
  * allows it. Otherwise a single node refuses to open the log, and a cluster member passes the same scans to {@link MemberRecovery}, which keeps the
@@ -26,7 +26,7 @@ final class WalRecovery {
     private final SegmentAllocator allocator;
     private final SegmentDirectory directory;
     private final RecoveryReport report;
-    private final FaultyRanges faulty;
+    private final FaultyRanges faultyRanges;
     private final RecoveredLog log;
 
     WalRecovery(
@@ -35,8 +35,8 @@ final class WalRecovery {
         final SegmentAllocator allocator,
         final SegmentDirectory directory,
         final RecoveryReport report,
-        final FaultyRanges faulty) {
-        this.faulty = faulty;
+        final FaultyRanges faultyRanges) {
+        this.faultyRanges = faultyRanges;
         this.context = context;
         this.metadata = metadata;
         this.allocator = allocator;
@@ -54,9 +54,9 @@ final class WalRecovery {
     RecoveredLog run(final List<String> names) {
         for (final String name : names) {
             if (SegmentNames.isActive(name)) {
-                log.active.add(name);
+                log.namedFiles.add(name);
             } else if (SegmentNames.isSpare(name)) {
-                log.spares.add(name);
+                log.spareFiles.add(name);
             }
         }
         boolean isDone = false;
@@ -75,41 +75,41 @@ final class WalRecovery {
     /** Makes one recovery pass. Returns false if member recovery has recorded a truncation or reset, which another pass must carry out. */
     private boolean recover() {
         log.firstIndex = metadata.firstIndex();
-        log.evidence = new Evidence(metadata, Math.max(context.coveredIndex(), log.firstIndex - 1));
+        log.evidence = new SyncEvidence(metadata, Math.max(context.coveredIndex(), log.firstIndex - 1));
         if (metadata.resetIndex() != LogMetadata.NONE) {
             discardAll();
             return true;
         }
-        finishCut();
-        log.dropReleased();
-        WalException damage = chain();
+        finishTruncation();
+        log.dropCompacted();
+        WalException damage = linkSegments();
         if (damage == null) {
             adoptSpares();
-            damage = judge();
+            damage = classifyTail();
         }
         if (damage != null && !context.singleMember()) {
-            if (!new MemberRecovery(context, metadata, allocator, directory, report, faulty, log).run(damage)) {
+            if (!new MemberRecovery(context, metadata, allocator, directory, report, faultyRanges, log).run(damage)) {
                 return false;
             }
             final Segment named = log.tail();
             adoptSpares();
-            damage = log.tail() == named ? null : judge();
+            damage = log.tail() == named ? null : classifyTail();
         }
         if (damage != null) {
             throw damage;
         }
         replaceUnreadable();
         log.finish();
-        report.segments(log.chain.size(), (int)log.chain.stream().filter(scan -> !scan.segment().isSealed()).count());
+        report.recordSegmentCounts(log.linkedSegments.size(), (int)log.linkedSegments.stream().filter(scan -> !scan.segment().isSealed()).count());
         return true;
     }
 
     private void discardAll() {
-        while (!log.active.isEmpty()) {
-            directory.delete(log.active.remove(log.active.size() - 1));
+        while (!log.namedFiles.isEmpty()) {
+            directory.delete(log.namedFiles.remove(log.namedFiles.size() - 1));
         }
         log.finish();
-        directory.force();
+        directory.syncDirectory();
         log.end = new LogEnd(metadata.resetIndex(), metadata.resetTerm(), Integer.toUnsignedLong(metadata.resetChain()), 0);
         log.firstIndex = metadata.resetIndex() + 1;
     }
@@ -120,7 +120,7 @@ final class WalRecovery {
      * <ol>
      * <li>This method deletes the segments whose base index is above the truncation point.</li>
      * <li>The segment that holds that point is scanned up to the last entry that stays.</li>
-     * <li>{@link #judge()} zeroes the rest of that segment and fsyncs it.</li>
+     * <li>{@link #classifyTail()} zeroes the rest of that segment and fsyncs it.</li>
      * <li>The caller clears the intent.</li>
      * </ol>
      * Crash argument. A crash during (3), here or in {@link LogTruncation}, may persist any subset of the zeroed sectors. The first removed record
@@ -129,29 +129,29 @@ final class WalRecovery {
      * the bytes of the entries that stay are only rewritten with the same values. An invalid entry below the truncation point is damage, because the
      * intent proves that it was fsynced.
      */
-    private void finishCut() {
-        final List<String> active = log.active;
-        final long cut = metadata.cutIndex();
+    private void finishTruncation() {
+        final List<String> active = log.namedFiles;
+        final long cut = metadata.truncateFromIndex();
         boolean changed = false;
         while (cut != LogMetadata.NONE && !active.isEmpty() && SegmentNames.baseIndex(active.get(active.size() - 1)) > cut) {
             directory.delete(active.remove(active.size() - 1));
             changed = true;
         }
         if (changed) {
-            directory.force();
+            directory.syncDirectory();
         }
     }
 
     /**
      * Links the named segments into a log. Damage that a valid snapshot covers is reported and skipped.
      *
-     * @return the first other damage, or null if there is none. The records of the last segment are left to {@link #judge()}.
+     * @return the first other damage, or null if there is none. The records of the last segment are left to {@link #classifyTail()}.
      */
-    private WalException chain() {
-        final List<String> names = List.copyOf(log.active);
+    private WalException linkSegments() {
+        final List<String> names = List.copyOf(log.namedFiles);
         final long lastBase = names.isEmpty() ? -1 : SegmentNames.baseIndex(names.get(names.size() - 1));
         final long activeBase = metadata.activeBase();
-        if (activeBase != LogMetadata.NONE && metadata.cutIndex() == LogMetadata.NONE && lastBase < activeBase) {
+        if (activeBase != LogMetadata.NONE && metadata.truncateFromIndex() == LogMetadata.NONE && lastBase < activeBase) {
             return new WalException(
                 WalException.Kind.LOST,
                 directory.resolve(SegmentNames.active(activeBase, metadata.activeSegmentId())) + ": offset 0: index " + activeBase +
@@ -159,36 +159,36 @@ final class WalRecovery {
                 "restore the file from a copy");
         }
         if (!names.isEmpty()) {
-            log.evidence.named(lastBase);
+            log.evidence.onNamedSegment(lastBase);
         }
         WalException damage = null;
         for (int i = 0; i < names.size() && damage == null; i++) {
-            damage = chain(names.get(i), i + 1 < names.size() ? SegmentNames.baseIndex(names.get(i + 1)) : -1);
+            damage = linkSegments(names.get(i), i + 1 < names.size() ? SegmentNames.baseIndex(names.get(i + 1)) : -1);
         }
         return damage;
     }
 
-    private WalException chain(final String name, final long nextBase) {
+    private WalException linkSegments(final String name, final long nextBase) {
         final boolean isCovered = nextBase >= 0 && log.evidence.verdict(nextBase - 1, nextBase - 1) == Verdict.COVERED;
         final Path path = directory.resolve(name);
         final long base = SegmentNames.baseIndex(name);
         final SegmentScan scan = log.open(name);
-        if (scan == null || !log.chain.isEmpty() && !continuesLog(scan.segment())) {
+        if (scan == null || !log.linkedSegments.isEmpty() && !continuesLog(scan.segment())) {
             final String why = scan == null ? log.problem() : "the segment does not continue the one before";
             if (isCovered) {
-                forgetUpTo(nextBase, path, 0, base, why);
+                dropCoveredUpTo(nextBase, path, 0, base, why);
                 log.recycle(name);
                 return null;
             }
-            return scan == null ? corrupt(path, 0, base, why) :
-                base > log.end.index() + 1 ? lost(path, log.end.index() + 1, base) :
-                corrupt(path, 0, base, why + ", which ends at index " + log.end.index());
+            return scan == null ? corruptException(path, 0, base, why) :
+                base > log.end.index() + 1 ? lostException(path, log.end.index() + 1, base) :
+                corruptException(path, 0, base, why + ", which ends at index " + log.end.index());
         }
-        if (log.chain.isEmpty() && base > log.firstIndex) {
-            if (base - 1 > log.evidence.covered()) {
-                return lost(path, log.firstIndex, base);
+        if (log.linkedSegments.isEmpty() && base > log.firstIndex) {
+            if (base - 1 > log.evidence.lastCoveredIndex()) {
+                return lostException(path, log.firstIndex, base);
             }
-            forgetUpTo(base, path, 0, log.firstIndex, "the segment that held the entries before it is missing");
+            dropCoveredUpTo(base, path, 0, log.firstIndex, "the segment that held the entries before it is missing");
         }
         append(scan);
         final long missing = log.end.index() + 1;
@@ -196,10 +196,11 @@ final class WalRecovery {
             return null;
         }
         if (isCovered) {
-            forgetUpTo(nextBase, path, log.end.offset(), missing, "entries up to " + (nextBase - 1) + " are missing");
+            dropCoveredUpTo(nextBase, path, log.end.offset(), missing, "entries up to " + (nextBase - 1) + " are missing");
             return null;
         }
-        return scan.segment().isSealed() ? lost(path, missing, nextBase) : corrupt(path, log.end.offset(), missing, scan.intactReason());
+        return scan.segment().isSealed() ? lostException(path, missing, nextBase) : corruptException(
+            path, log.end.offset(), missing, scan.intactEndReason());
     }
 
     private boolean continuesLog(final Segment segment) {
@@ -207,17 +208,17 @@ final class WalRecovery {
             return false;
         }
         final boolean followsLastEntry = segment.prevChain() == (int)log.end.chain() && segment.prevTerm() == log.end.term();
-        return log.chain.isEmpty() || followsLastEntry;
+        return log.linkedSegments.isEmpty() || followsLastEntry;
     }
 
-    private void forgetUpTo(final long newFirst, final Path path, final long offset, final long index, final String why) {
-        log.release(newFirst);
-        log.dropFirst(log.chain.size());
+    private void dropCoveredUpTo(final long newFirst, final Path path, final long offset, final long index, final String why) {
+        log.raiseFirstIndex(newFirst);
+        log.dropFirst(log.linkedSegments.size());
         reportCovered(path, offset, index, why);
     }
 
     private void reportCovered(final Path path, final long offset, final long index, final String why) {
-        report.finding(new WalFinding(path, offset, index, why + "; a valid snapshot covers it, so the log begins at index " + log.firstIndex));
+        report.addFinding(new WalFinding(path, offset, index, why + "; a valid snapshot covers it, so the log begins at index " + log.firstIndex));
     }
 
     /**
@@ -225,13 +226,13 @@ final class WalRecovery {
      * instead.
      */
     private void append(final SegmentScan scan) {
-        log.append(scan, log.evidence.cutLimit());
+        log.append(scan, log.evidence.truncationLimit());
         FaultyRange damage = scan.lastOfFirstDamage();
-        while (damage != null && damage.last() <= log.evidence.covered()) {
-            log.release(damage.last() + 1);
-            log.dropFirst(log.chain.size() - 1);
-            reportCovered(scan.segment().path(), scan.intactEnd().offset(), scan.intactEnd().index() + 1, scan.intactReason());
-            scan.skip(damage, log.evidence.cutLimit());
+        while (damage != null && damage.last() <= log.evidence.lastCoveredIndex()) {
+            log.raiseFirstIndex(damage.last() + 1);
+            log.dropFirst(log.linkedSegments.size() - 1);
+            reportCovered(scan.segment().path(), scan.intactEnd().offset(), scan.intactEnd().index() + 1, scan.intactEndReason());
+            scan.skip(damage, log.evidence.truncationLimit());
             damage = scan.lastOfFirstDamage();
         }
         log.end = scan.intactEnd();
@@ -243,18 +244,18 @@ final class WalRecovery {
      */
     private void adoptSpares() {
         final List<SegmentScan> begun = new ArrayList<>();
-        for (final String name : log.spares) {
+        for (final String name : log.spareFiles) {
             final SegmentScan scan =
-                metadata.cutIndex() == LogMetadata.NONE && directory.isBegun(name, metadata.generation()) ? log.open(name) : null;
+                metadata.truncateFromIndex() == LogMetadata.NONE && directory.isBegun(name, metadata.generation()) ? log.open(name) : null;
             if (scan != null) {
                 if (scan.end() == null) {
                     scan.scan(Long.MAX_VALUE);
-                    log.evidence.forced(scan.floor());
+                    log.evidence.onSynced(scan.durableIndex());
                 }
                 begun.add(scan);
             }
         }
-        if (log.chain.isEmpty()) {
+        if (log.linkedSegments.isEmpty()) {
             log.end = log.end.withIndex(log.firstIndex - 1);
         }
         int remaining;
@@ -270,7 +271,7 @@ final class WalRecovery {
         }
         final Segment before = log.tail();
         if (before != null && !before.isSealed()) {
-            final FileBytes bytes = log.bytes.open(before.file(), before.length());
+            final ChunkedFileReader bytes = log.bytes.open(before.file(), before.length());
             before.zero(storageIo, EndMark.skip(bytes, before.crcState(), log.end.offset(), before.limit()), before.length());
             log.last().onZeroedAfter(log.end);
         }
@@ -283,37 +284,38 @@ final class WalRecovery {
      *
      * @return the exception that describes the damage if the log must not end there, or else null.
      */
-    private WalException judge() {
-        final Evidence evidence = log.evidence;
-        if (log.chain.isEmpty()) {
-            return evidence.floor() < log.firstIndex ? null : corrupt(
-                directory.resolve(""), 0, log.firstIndex, "there is no segment, and entries up to index " + evidence.floor() + " were fsynced");
+    private WalException classifyTail() {
+        final SyncEvidence evidence = log.evidence;
+        if (log.linkedSegments.isEmpty()) {
+            return evidence.durableIndex() < log.firstIndex ? null : corruptException(
+                directory.resolve(
+                ""), 0, log.firstIndex, "there is no segment, and entries up to index " + evidence.durableIndex() + " were fsynced");
         }
         final SegmentScan scan = log.last();
         final Segment tail = scan.segment();
         final boolean isScanned = !tail.isSealed();
-        final boolean isCut = metadata.cutIndex() != LogMetadata.NONE;
-        final boolean isDirty = isScanned && scan.isDirtyAfterIntactEnd();
+        final boolean isTruncating = metadata.truncateFromIndex() != LogMetadata.NONE;
+        final boolean isDirty = isScanned && scan.hasBytesAfterIntactEnd();
         final long missing = log.end.index() + 1;
         final int end = log.end.offset();
         if (isScanned) {
             tail.markSequence(scan.marks().sequence());
         }
-        evidence.marked(isScanned ? markedIndex(scan) : -1);
-        final Verdict verdict = evidence.verdict(missing, evidence.floor());
-        final Verdict.Done done = verdict.done(context.singleMember());
+        evidence.markedIndex(isScanned ? markedIndex(scan) : -1);
+        final Verdict verdict = evidence.verdict(missing, evidence.durableIndex());
+        final Verdict.RecoveryAction done = verdict.action(context.singleMember());
         if (verdict == Verdict.COVERED) {
-            report.finding(new WalFinding(tail.path(), end, missing, scan.intactReason() + "; a valid snapshot covers it"));
-        } else if (done == Verdict.Done.KEPT_ASIDE) {
-            copyAside(scan, missing);
-        } else if (done != Verdict.Done.CUT) {
-            return corrupt(tail.path(), end, missing, scan.intactReason() +
-                (verdict == Verdict.CORRUPT ? ", and index " + evidence.floor() + " was fsynced" : ", and an fsync had begun to cover it"));
-        } else if (isDirty && !isCut) {
-            report.torn(missing);
-            report.finding(new WalFinding(tail.path(), end, missing, "torn by a crash and never fsynced: " + scan.intactReason() + "; zeroed"));
+            report.addFinding(new WalFinding(tail.path(), end, missing, scan.intactEndReason() + "; a valid snapshot covers it"));
+        } else if (done == Verdict.RecoveryAction.KEPT_ASIDE) {
+            saveUndecided(scan, missing);
+        } else if (done != Verdict.RecoveryAction.CUT) {
+            return corruptException(tail.path(), end, missing, scan.intactEndReason() +
+                (verdict == Verdict.CORRUPT ? ", and index " + evidence.durableIndex() + " was fsynced" : ", and an fsync had begun to cover it"));
+        } else if (isDirty && !isTruncating) {
+            report.recordTorn(missing);
+            report.addFinding(new WalFinding(tail.path(), end, missing, "torn by a crash and never fsynced: " + scan.intactEndReason() + "; zeroed"));
         }
-        final boolean needsZeroing = isDirty || isCut || verdict != Verdict.TORN;
+        final boolean needsZeroing = isDirty || isTruncating || verdict != Verdict.TORN;
         if (isScanned && needsZeroing) {
             tail.zero(storageIo, scan.unusedFrom(), tail.length());
             tail.zero(storageIo, SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
@@ -325,34 +327,34 @@ final class WalRecovery {
 
     /** Returns the highest index for which an fsync may have started, or {@code Long.MAX_VALUE} if the evidence that would bound it is lost. */
     private long markedIndex(final SegmentScan scan) {
-        final boolean mayHaveLostMarks = scan.marks().isLost() && scan.isDirtyAfterIntactEnd();
+        final boolean mayHaveLostMarks = scan.marks().isUnreadable() && scan.hasBytesAfterIntactEnd();
         return mayHaveLostMarks || isEndMarkMissing(scan) ? Long.MAX_VALUE : scan.marks().index();
     }
 
     private boolean isEndMarkMissing(final SegmentScan scan) {
         final Segment tail = scan.segment();
-        final boolean endsAtOnlyEndMark = scan.unusedFrom() == log.end.offset() + EndMark.LENGTH && !scan.isDirtyAfterIntactEnd();
-        return !endsAtOnlyEndMark && scan.marks().announcesEndMarks(metadata.floor()) &&
+        final boolean endsAtOnlyEndMark = scan.unusedFrom() == log.end.offset() + EndMark.LENGTH && !scan.hasBytesAfterIntactEnd();
+        return !endsAtOnlyEndMark && scan.marks().announcesEndMarks(metadata.durableIndex()) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset());
     }
 
     /** Overwrites the unreadable pages that hold no entries, so that later stores through the mapping do not crash the process. */
     private void replaceUnreadable() {
-        for (final SegmentScan scan : log.chain) {
+        for (final SegmentScan scan : log.linkedSegments) {
             final Segment segment = scan.segment();
-            final int count = segment.replaceUnreadable(storageIo, faulty.in(segment));
+            final int count = segment.replaceUnreadable(storageIo, faultyRanges.inSegment(segment));
             if (count > 0) {
-                report.finding(new WalFinding(segment.path(), 0, -1, count + " pages of " + SegmentDescriptor.PAGE_LENGTH +
+                report.addFinding(new WalFinding(segment.path(), 0, -1, count + " pages of " + SegmentDescriptor.PAGE_LENGTH +
                     " bytes could not be read from the disk; no entry stood there, and they were written anew"));
             }
         }
     }
 
-    private void copyAside(final SegmentScan scan, final long index) {
+    private void saveUndecided(final SegmentScan scan, final long index) {
         final Segment tail = scan.segment();
         final int end = log.end.offset();
         final Path aside = directory.resolve(SegmentDirectory.UNDECIDED_PREFIX + index + "-" + tail.id() + ".bytes");
-        final FileBytes bytes = log.bytes.open(tail.file(), tail.length());
+        final ChunkedFileReader bytes = log.bytes.open(tail.file(), tail.length());
         int until = end;
         for (int at = bytes.firstNonZero(end, tail.limit()); at < tail.limit(); at = bytes.firstNonZero(until, tail.limit())) {
             until = at + 1;
@@ -360,24 +362,24 @@ final class WalRecovery {
         final int length = until - end;
         final String kept = tryWrite(aside, bytes, end, length) ? "its bytes are kept in " + aside.getFileName() :
             "its bytes are not kept, because the disk is full";
-        report.undecided(index);
-        final String mark = scan.marks().isLost() ? "the marks cannot be read, so an fsync may have begun to cover this entry" :
+        report.recordUndecided(index);
+        final String mark = scan.marks().isUnreadable() ? "the marks cannot be read, so an fsync may have begun to cover this entry" :
             scan.marks().index() < index ? "the log does not end at an end mark, so an fsync may have covered this entry" :
             "an fsync had begun to cover entries up to " + scan.marks().index();
-        report.finding(new WalFinding(tail.path(), end, index, mark + " when the power failed, and this one is incomplete: " +
-            scan.intactReason() + "; " + kept));
+        report.addFinding(new WalFinding(tail.path(), end, index, mark + " when the power failed, and this one is incomplete: " +
+            scan.intactEndReason() + "; " + kept));
     }
 
     /** Saves the bytes of an undecided entry. Returns false if the disk is full: the copy is only for inspection, and must not prevent the open. */
-    private boolean tryWrite(final Path aside, final FileBytes bytes, final int from, final int length) {
+    private boolean tryWrite(final Path aside, final ChunkedFileReader bytes, final int from, final int length) {
         if (storageIo.exists(aside)) {
             storageIo.delete(aside);
         }
         try (StorageFile file = storageIo.open(aside, OpenMode.CREATE_NEW)) {
             int done = 0;
             do {
-                final int count = Math.min(FileBytes.PIECE_LENGTH, length - done);
-                file.write(done, new UnsafeBuffer(bytes.at(from + done, count), count), 0, count);
+                final int count = Math.min(ChunkedFileReader.CHUNK_LENGTH, length - done);
+                file.write(done, new UnsafeBuffer(bytes.addressOf(from + done, count), count), 0, count);
                 done += count;
             } while (done < length);
             file.force();
@@ -388,11 +390,11 @@ final class WalRecovery {
             directory.delete(aside.getFileName().toString());
             return false;
         }
-        directory.force();
+        directory.syncDirectory();
         return true;
     }
 
-    private static WalException corrupt(final Path path, final long offset, final long index, final String why) {
+    private static WalException corruptException(final Path path, final long offset, final long index, final String why) {
         return new WalException(
             WalException.Kind.CORRUPT,
             path + ": offset " + offset + ": index " + index + ": " + why +
@@ -400,7 +402,7 @@ final class WalRecovery {
             "restore the file from a copy");
     }
 
-    private static WalException lost(final Path path, final long from, final long until) {
+    private static WalException lostException(final Path path, final long from, final long until) {
         return new WalException(
             WalException.Kind.LOST,
             path + ": offset 0: index " + from + ": entries " + from + " to " + (until - 1) +

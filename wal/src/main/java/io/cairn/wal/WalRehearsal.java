@@ -35,7 +35,7 @@ public final class WalRehearsal {
             return found;
         }
         try (ScratchStorageIo scratch = new ScratchStorageIo(storageIo, dir)) {
-            return sort(found, open(scratch, dir), WalVerifier.verify(scratch, dir));
+            return separateLeftovers(found, open(scratch, dir), WalVerifier.verify(scratch, dir));
         } catch (final WalException | StorageException refusal) {
             // Recovery refuses to open the log, so all findings count as damage.
             return found;
@@ -63,7 +63,7 @@ public final class WalRehearsal {
         return opening.isUnclean() && !isUpdatedAtomically;
     }
 
-    private static WalVerification sort(final WalVerification before, final RecoveryReport opening, final WalVerification after) {
+    private static WalVerification separateLeftovers(final WalVerification before, final RecoveryReport opening, final WalVerification after) {
         final List<WalFinding> damage = new ArrayList<>(after.findings());
         final List<WalFinding> leftovers = new ArrayList<>();
         for (final WalFinding finding : before.findings()) {

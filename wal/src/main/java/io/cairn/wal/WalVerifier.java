@@ -28,7 +28,7 @@ public final class WalVerifier {
     private final List<WalFinding> findings = new ArrayList<>();
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.PAGE_LENGTH, 64));
     private final UnsafeBuffer metadata = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.PAGE_LENGTH, 64));
-    private final FileBytes stable = new FileBytes(StableFile.PAGE_LENGTH);
+    private final ChunkedFileReader stableReader = new ChunkedFileReader(StableFile.PAGE_LENGTH);
     /** The sequence number of the copy in {@link #metadata}, which is the newest valid one so far, or -1 if there is none. */
     private long metadataSequence = -1;
     /** The number of intact records so far. {@link #firstIndex} and {@link #lastIndex} are -1 until a segment in use has been verified. */
@@ -58,50 +58,50 @@ public final class WalVerifier {
             try (SegmentReader reader = new SegmentReader(storageIo, path)) {
                 verifySegment(reader);
             } catch (final StorageException failure) {
-                find(path, 0, -1, failure.getMessage());
+                addFinding(path, 0, -1, failure.getMessage());
             }
         }
         verifyEnd(paths);
         return new WalVerification(paths.size(), recordCount, firstIndex, lastIndex, List.copyOf(findings));
     }
 
-    private void find(final Path file, final long offset, final long index, final String reason) {
+    private void addFinding(final Path file, final long offset, final long index, final String reason) {
         findings.add(new WalFinding(file, offset, index, reason));
     }
 
     private void verifyIdentity() {
         final Path path = dir.resolve(LogIdentity.FILE_NAME);
         if (!storageIo.exists(path)) {
-            find(path, 0, -1, "the identity file is missing");
+            addFinding(path, 0, -1, "the identity file is missing");
             return;
         }
         try {
             LogIdentity.read(storageIo, dir);
             try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
                 if (file.size() != LogIdentity.FILE_LENGTH) {
-                    find(path, LogIdentity.FILE_LENGTH, -1, "the file has " + file.size() + " bytes instead of " + LogIdentity.FILE_LENGTH);
+                    addFinding(path, LogIdentity.FILE_LENGTH, -1, "the file has " + file.size() + " bytes instead of " + LogIdentity.FILE_LENGTH);
                 }
                 file.read(0, page, 0, LogIdentity.FILE_LENGTH);
                 if (!LogIdentity.isUnusedZero(page)) {
-                    find(path, LogIdentity.UNUSED_OFFSET, -1, "unused bytes are not zero");
+                    addFinding(path, LogIdentity.UNUSED_OFFSET, -1, "unused bytes are not zero");
                 }
             }
         } catch (final WalException | StorageException failure) {
-            find(path, 0, -1, failure.getMessage());
+            addFinding(path, 0, -1, failure.getMessage());
         }
     }
 
     private void verifyStable() {
         final Path path = dir.resolve(StableFile.FILE_NAME);
         if (!storageIo.exists(path)) {
-            find(path, 0, -1, "the stable store is missing");
+            addFinding(path, 0, -1, "the stable store is missing");
             return;
         }
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
             if (file.size() != StableFile.FILE_LENGTH) {
-                find(path, 0, -1, "the file has " + file.size() + " bytes instead of " + StableFile.FILE_LENGTH);
+                addFinding(path, 0, -1, "the file has " + file.size() + " bytes instead of " + StableFile.FILE_LENGTH);
             }
-            stable.open(file, StableFile.FILE_LENGTH);
+            stableReader.open(file, StableFile.FILE_LENGTH);
             for (int record = 0; record < StableFile.RECORD_COUNT; record++) {
                 for (int slot = 0; slot < 2; slot++) {
                     verifyCopy(file, record, slot, 0);
@@ -113,16 +113,16 @@ public final class WalVerifier {
 
     private void verifyCopy(final StorageFile file, final int record, final int slot, final int copy) {
         final int offset = StableFile.offset(record, slot, copy);
-        page.putBytes(0, new UnsafeBuffer(stable.at(offset, StableFile.PAGE_LENGTH), StableFile.PAGE_LENGTH), 0, StableFile.PAGE_LENGTH);
+        page.putBytes(0, new UnsafeBuffer(stableReader.addressOf(offset, StableFile.PAGE_LENGTH), StableFile.PAGE_LENGTH), 0, StableFile.PAGE_LENGTH);
         if (!StableFile.isValid(page, record)) {
-            final String unread = stable.problem(offset, StableFile.PAGE_LENGTH);
-            find(file.path(), offset, -1, "copy " + copy + " of slot " + slot + " of record " + record + " is damaged" +
+            final String unread = stableReader.describeUnreadable(offset, StableFile.PAGE_LENGTH);
+            addFinding(file.path(), offset, -1, "copy " + copy + " of slot " + slot + " of record " + record + " is damaged" +
                 (unread == null ? "" : ": " + unread));
             return;
         }
         final int used = record == 0 ? StableStore.USED_LENGTH : LogMetadata.USED_LENGTH;
-        unusedZero(file.path(), offset, used, SegmentDescriptor.SECTOR_CRC_OFFSET);
-        unusedZero(file.path(), offset, SegmentDescriptor.SECTOR_LENGTH, StableFile.PAGE_LENGTH);
+        verifyZero(file.path(), offset, used, SegmentDescriptor.SECTOR_CRC_OFFSET);
+        verifyZero(file.path(), offset, SegmentDescriptor.SECTOR_LENGTH, StableFile.PAGE_LENGTH);
         if (record == 1 && page.getLong(StableFile.SEQUENCE_OFFSET) > metadataSequence) {
             metadataSequence = page.getLong(StableFile.SEQUENCE_OFFSET);
             metadata.putBytes(0, page, 0, StableFile.PAGE_LENGTH);
@@ -130,53 +130,53 @@ public final class WalVerifier {
     }
 
     /** Reports the first non-zero byte in [from, to) of the buffered page, which starts at file offset {@code base}. */
-    private void unusedZero(final Path path, final long base, final int from, final int to) {
+    private void verifyZero(final Path path, final long base, final int from, final int to) {
         final int at = SegmentDescriptor.firstNonZero(page.addressOffset() + from, to - from);
         if (at < to - from) {
-            find(path, base + from + at, -1, "an unused byte is not zero");
+            addFinding(path, base + from + at, -1, "an unused byte is not zero");
         }
     }
 
     /** Reports the first byte in [from, to) of a segment that is non-zero or unreadable. */
-    private void unusedZero(final SegmentReader reader, final int from, final int to) {
+    private void verifyZero(final SegmentReader reader, final int from, final int to) {
         final int at = reader.bytes().firstNonZero(from, to);
         if (at < to) {
-            find(reader, at, -1, "an unused byte is not zero");
+            addFinding(reader, at, -1, "an unused byte is not zero");
         }
     }
 
     /** Reports a finding. If the byte at {@code offset} is unreadable, the read error replaces the given reason. */
-    private void find(final SegmentReader reader, final int offset, final long index, final String reason) {
-        final String unread = reader.bytes().problem(offset, 1);
-        find(reader.path(), offset, index, unread == null ? reason : unread);
+    private void addFinding(final SegmentReader reader, final int offset, final long index, final String reason) {
+        final String unread = reader.bytes().describeUnreadable(offset, 1);
+        addFinding(reader.path(), offset, index, unread == null ? reason : unread);
     }
 
     private void verifySegment(final SegmentReader reader) {
         final Path path = reader.path();
         if (reader.problem() != null) {
             final String name = path.getFileName().toString();
-            find(path, 0, SegmentNames.isActive(name) ? SegmentNames.baseIndex(name) : -1, reader.problem());
+            addFinding(path, 0, SegmentNames.isActive(name) ? SegmentNames.baseIndex(name) : -1, reader.problem());
             nextIndex = -2;
             return;
         }
-        unusedZero(reader, SegmentDescriptor.HEADER_USED_LENGTH, SegmentDescriptor.SECTOR_CRC_OFFSET);
-        unusedZero(reader, SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH);
+        verifyZero(reader, SegmentDescriptor.HEADER_USED_LENGTH, SegmentDescriptor.SECTOR_CRC_OFFSET);
+        verifyZero(reader, SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH);
         if (reader.baseIndex() == SegmentDescriptor.NOT_BEGUN) {
-            unusedZero(reader, SegmentDescriptor.MARKS_OFFSET, reader.length());
+            verifyZero(reader, SegmentDescriptor.MARKS_OFFSET, reader.length());
             return;
         }
         verifyMarks(reader);
-        verifyPlace(reader);
+        verifyContinuity(reader);
         verifyRecords(reader);
         verifyFooter(reader);
         nextIndex = reader.expectedIndex();
         lastIndex = nextIndex - 1;
         chain = reader.expectedChain();
         term = reader.lastTerm();
-        recordCount += reader.goodCount();
+        recordCount += reader.intactCount();
     }
 
-    private void verifyPlace(final SegmentReader reader) {
+    private void verifyContinuity(final SegmentReader reader) {
         if (firstIndex < 0) {
             firstIndex = reader.baseIndex();
         }
@@ -187,24 +187,25 @@ public final class WalVerifier {
             // A gap below the first index is harmless, because compacted segments are recycled in any order.
             firstIndex = reader.baseIndex();
         } else if (reader.baseIndex() != nextIndex) {
-            find(reader.path(), 0, nextIndex, "the segment begins at index " + reader.baseIndex() + ", the one before ends before " + nextIndex);
+            addFinding(
+                reader.path(), 0, nextIndex, "the segment begins at index " + reader.baseIndex() + ", the one before ends before " + nextIndex);
         } else if (reader.prevChain() != chain || reader.prevTerm() != term) {
-            find(reader.path(), 0, nextIndex, "the segment does not continue the one before");
+            addFinding(reader.path(), 0, nextIndex, "the segment does not continue the one before");
         }
     }
 
     private void verifyMarks(final SegmentReader reader) {
         if (!reader.bytes().isReadable(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH)) {
-            find(reader, SegmentDescriptor.MARKS_OFFSET, -1, null);
+            addFinding(reader, SegmentDescriptor.MARKS_OFFSET, -1, null);
             return;
         }
         for (int i = 0; i < SegmentDescriptor.MARK_COUNT; i++) {
             final int offset = SegmentDescriptor.MARKS_OFFSET + i * SegmentDescriptor.SECTOR_LENGTH;
-            final long mark = reader.bytes().at(offset, SegmentDescriptor.SECTOR_LENGTH);
+            final long mark = reader.bytes().addressOf(offset, SegmentDescriptor.SECTOR_LENGTH);
             if (SegmentDescriptor.isMarkValid(mark, reader.id(), reader.limit())) {
-                unusedZero(reader, offset + SegmentDescriptor.MARK_USED_LENGTH, offset + SegmentDescriptor.SECTOR_CRC_OFFSET);
+                verifyZero(reader, offset + SegmentDescriptor.MARK_USED_LENGTH, offset + SegmentDescriptor.SECTOR_CRC_OFFSET);
             } else if (SegmentDescriptor.firstNonZero(mark, SegmentDescriptor.SECTOR_LENGTH) < SegmentDescriptor.SECTOR_LENGTH) {
-                find(reader, offset, -1, "the mark's checksum does not match, or it ends the records outside of their room");
+                addFinding(reader, offset, -1, "the mark's checksum does not match, or it ends the records outside of their room");
             }
         }
     }
@@ -216,18 +217,18 @@ public final class WalVerifier {
                 // Report a damaged record if the non-zero byte lies within the record header. If it lies further on, report that byte's own offset.
                 final int dirty = reader.bytes().firstNonZero(reader.skipEndMark(reader.offset()), reader.limit());
                 final boolean isRecord = dirty < reader.offset() + RecordDescriptor.HEADER_LENGTH;
-                find(reader.path(), isRecord ? reader.offset() : dirty, reader.expectedIndex(), reader.recordProblem());
+                addFinding(reader.path(), isRecord ? reader.offset() : dirty, reader.expectedIndex(), reader.recordProblem());
                 continue;
             }
-            final int used = UnsafeApi.getInt(reader.at());
+            final int used = UnsafeApi.getInt(reader.recordAddress());
             final int end = reader.offset() + RecordDescriptor.alignedLength(used - RecordDescriptor.HEADER_LENGTH);
             final int dirty = reader.bytes().firstNonZero(reader.offset() + used, end);
             if (dirty < end) {
-                find(reader, dirty, reader.index(), "a padding byte is not zero");
+                addFinding(reader, dirty, reader.index(), "a padding byte is not zero");
             }
         }
         if (findings.size() == findingsBefore) {
-            unusedZero(reader, reader.skipEndMark(reader.goodEnd()), reader.limit());
+            verifyZero(reader, reader.skipEndMark(reader.intactEnd()), reader.limit());
         }
     }
 
@@ -239,8 +240,8 @@ public final class WalVerifier {
         }
         if (!reader.isSealed()) {
             final boolean isIntact = SegmentDescriptor.isFooterIntact(reader.footer(), length, reader.id());
-            final String unread = reader.bytes().problem(limit, length);
-            find(reader.path(), limit, -1, unread != null ? unread :
+            final String unread = reader.bytes().describeUnreadable(limit, length);
+            addFinding(reader.path(), limit, -1, unread != null ? unread :
                 isIntact ? "the footer's counts and offsets lead out of the segment" : "the footer's checksum does not match");
             return;
         }
@@ -250,21 +251,21 @@ public final class WalVerifier {
         if (footer.getLong(SegmentDescriptor.FOOTER_BASE_INDEX_OFFSET) != reader.baseIndex() ||
             lastInFooter != reader.expectedIndex() - 1 ||
             footer.getInt(SegmentDescriptor.FOOTER_CHAIN_OFFSET) != reader.expectedChain() ||
-            footer.getInt(SegmentDescriptor.FOOTER_RECORDS_END_OFFSET) != reader.goodEnd()) {
-            find(reader.path(), limit, lastInFooter, "the footer does not match the records");
+            footer.getInt(SegmentDescriptor.FOOTER_RECORDS_END_OFFSET) != reader.intactEnd()) {
+            addFinding(reader.path(), limit, lastInFooter, "the footer does not match the records");
         }
         final int sparseCount = footer.getInt(SegmentDescriptor.FOOTER_SPARSE_COUNT_OFFSET);
         final int used = SegmentDescriptor.FOOTER_FIXED_LENGTH + 8 * sparseCount +
             16 * footer.getInt(SegmentDescriptor.FOOTER_TERM_COUNT_OFFSET) +
             16 * footer.getInt(SegmentDescriptor.FOOTER_CONFIGURATION_COUNT_OFFSET);
-        unusedZero(reader, limit + SegmentDescriptor.FOOTER_USED_LENGTH, limit + SegmentDescriptor.FOOTER_CRC_OFFSET);
-        unusedZero(reader, limit + used, reader.length());
+        verifyZero(reader, limit + SegmentDescriptor.FOOTER_USED_LENGTH, limit + SegmentDescriptor.FOOTER_CRC_OFFSET);
+        verifyZero(reader, limit + used, reader.length());
         for (int i = 0; i < sparseCount; i++) {
             final int entry = SegmentDescriptor.FOOTER_FIXED_LENGTH + 8 * i;
             final long index = reader.baseIndex() + footer.getInt(entry);
             final int offset = footer.getInt(entry + 4);
-            if (offset >= reader.goodEnd() || reader.indexAt(offset) != index) {
-                find(reader.path(), limit + entry, index, "the sparse index does not match the records");
+            if (offset >= reader.intactEnd() || reader.indexAt(offset) != index) {
+                addFinding(reader.path(), limit + entry, index, "the sparse index does not match the records");
             }
         }
     }
@@ -274,21 +275,21 @@ public final class WalVerifier {
         if (metadataSequence < 0) {
             return;
         }
-        final long floor = metadata.getLong(LogMetadata.FLOOR_OFFSET);
+        final long floor = metadata.getLong(LogMetadata.DURABLE_INDEX_OFFSET);
         final long releasedBelow = metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET);
         if (firstIndex > releasedBelow && metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) < 0) {
-            find(dir, 0, releasedBelow, "entries " + releasedBelow + " to " + (firstIndex - 1) + " are missing before the first segment");
+            addFinding(dir, 0, releasedBelow, "entries " + releasedBelow + " to " + (firstIndex - 1) + " are missing before the first segment");
         }
         final long activeBase = metadata.getLong(LogMetadata.ACTIVE_BASE_OFFSET);
-        if (activeBase >= 0 && metadata.getLong(LogMetadata.CUT_INDEX_OFFSET) < 0 && metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) < 0) {
+        if (activeBase >= 0 && metadata.getLong(LogMetadata.TRUNCATE_FROM_OFFSET) < 0 && metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) < 0) {
             final Path active = dir.resolve(SegmentNames.active(activeBase, metadata.getLong(LogMetadata.ACTIVE_SEGMENT_ID_OFFSET)));
             if (!paths.contains(active) && (nextIndex < 0 || nextIndex <= activeBase)) {
-                find(active, 0, activeBase, "the segment is missing");
+                addFinding(active, 0, activeBase, "the segment is missing");
                 return;
             }
         }
         if (nextIndex >= 0 && nextIndex <= floor && findings.isEmpty()) {
-            find(dir, 0, nextIndex, "entries up to index " + floor + " were fsynced, but the log ends earlier");
+            addFinding(dir, 0, nextIndex, "entries up to index " + floor + " were fsynced, but the log ends earlier");
         }
     }
 }

@@ -45,20 +45,20 @@ public final class WriteAheadLog implements AutoCloseable {
     private final LogPositions positions = new LogPositions();
     private final CursorRegistry cursors = new CursorRegistry();
     private final LogHealth health = new LogHealth();
-    private final FaultyRanges faulty = new FaultyRanges();
+    private final FaultyRanges faultyRanges = new FaultyRanges();
     private final StableFile stableFile;
     private final StableStore stableStore;
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
     private final LogAppender appender;
-    private final LogForcer forcer;
+    private final LogSyncer syncer;
     private final LogTruncation truncation;
     private final LogRepair repair;
     /** The oldest segment, from which {@link Segment#next()} links all others. Not null once the log is open. Only the Syncer changes it. */
-    private volatile Segment first;
+    private volatile Segment firstSegment;
     /**
-     * The lowest readable index, written before {@link #first}. It is above that segment's base index if recovery skipped damage that a snapshot
-     * covers.
+     * The lowest readable index, written before {@link #firstSegment}. It is above that segment's base index if recovery skipped damage that a
+     * snapshot covers.
      */
     private volatile long firstIndex;
     private boolean closed;
@@ -90,12 +90,12 @@ public final class WriteAheadLog implements AutoCloseable {
             openedAllocator = new SegmentAllocator(context, clusterId, metadata, cursors, health);
             allocator = openedAllocator;
             appender = new LogAppender(context, allocator, positions, health);
-            forcer = new LogForcer(context, metadata, positions, health, faulty);
-            truncation = new LogTruncation(context, metadata, allocator, appender, forcer, positions, health, faulty);
-            repair = new LogRepair(context, this::segmentOf, metadata, allocator, forcer, positions, health, faulty);
+            syncer = new LogSyncer(context, metadata, positions, health, faultyRanges);
+            truncation = new LogTruncation(context, metadata, allocator, appender, syncer, positions, health, faultyRanges);
+            repair = new LogRepair(context, this::segmentOf, metadata, allocator, syncer, positions, health, faultyRanges);
             recover(identity);
-            forcer.usesEndMarks(context.usesEndMarks());
-            allocator.follow(appender, this::sizeBytes, new SegmentDirectory(storageIo, dir, clusterId).otherBytes());
+            syncer.usesEndMarks(context.usesEndMarks());
+            allocator.attach(appender, this::sizeBytes, new SegmentDirectory(storageIo, dir, clusterId).nonSegmentBytes());
             report.durationNs(System.nanoTime() - startNs);
             isOpen = true;
         } catch (final StorageException failure) {
@@ -113,43 +113,43 @@ public final class WriteAheadLog implements AutoCloseable {
     private void recover(final LogIdentity identity) {
         final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, clusterId);
         final String bootId = storageIo.bootId();
-        report.stopped(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.wasUnforced());
+        report.recordShutdown(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.acknowledgedBeforeSync());
         // A killed process may have left renames and deletes that are not durable yet. Fsync them, because recovery treats file names as evidence.
         storageIo.forceDirectory(dir);
-        final RecoveredLog found = new WalRecovery(context, metadata, allocator, directory, report, faulty).run(storageIo.list(dir));
+        final RecoveredLog recovered = new WalRecovery(context, metadata, allocator, directory, report, faultyRanges).run(storageIo.list(dir));
         final long generation = metadata.generation();
-        final long last = found.end.index();
-        firstIndex = found.firstIndex;
+        final long last = recovered.end.index();
+        firstIndex = recovered.firstIndex;
         positions.appended(LogPositions.position(generation, last));
-        Segment tail = found.tail();
-        first = found.first();
-        int end = found.end.offset();
+        Segment tail = recovered.tail();
+        firstSegment = recovered.first();
+        int end = recovered.end.offset();
         if (tail == null) {
             positions.durable(LogPositions.position(generation, last));
-            tail = truncation.begin(last + 1, found.end.term(), (int)found.end.chain());
-            first = tail;
+            tail = truncation.createFirstSegment(last + 1, recovered.end.term(), (int)recovered.end.chain());
+            firstSegment = tail;
             end = SegmentDescriptor.RECORDS_OFFSET;
         }
-        forceRecovered(found, tail, end, generation);
+        syncRecovered(recovered, tail, end, generation);
         positions.durable(LogPositions.position(generation, last));
         if (tail.isSealed()) {
             tail.lastIndex(last);
         }
-        appender.standAt(tail, tail.isSealed() ? tail.limit() : end, last + 1, found.end.term(), (int)found.end.chain(), generation);
+        appender.positionAt(tail, tail.isSealed() ? tail.limit() : end, last + 1, recovered.end.term(), (int)recovered.end.chain(), generation);
         if (metadata.resetIndex() != LogMetadata.NONE) {
-            metadata.reset(tail.baseIndex(), tail.id());
+            metadata.endReset(tail.baseIndex(), tail.id());
         }
-        if (metadata.cutIndex() != LogMetadata.NONE) {
-            metadata.cut(last, tail.baseIndex(), tail.id());
+        if (metadata.truncateFromIndex() != LogMetadata.NONE) {
+            metadata.endTruncation(last, tail.baseIndex(), tail.id());
         }
-        report.range(firstIndex, last, found.evidence.floor(), metadata.isEndLost());
-        renewIfForgetful(identity);
-        metadata.opened(last, bootId, context.acknowledgesUnforced());
-        for (final Segment segment : found.repairable) {
-            repair.resealIfWhole(segment);
+        report.recordRange(firstIndex, last, recovered.evidence.durableIndex(), metadata.isEndLost());
+        renewIncarnationIfNeeded(identity);
+        metadata.recordOpen(last, bootId, context.acknowledgesUnforced());
+        for (final Segment segment : recovered.repairableSegments) {
+            repair.resealIfIntact(segment);
         }
-        if (faulty.count() == 0 && metadata.isUndecided()) {
-            metadata.decided(0, Long.MAX_VALUE);
+        if (faultyRanges.count() == 0 && metadata.isUndecided()) {
+            metadata.clearUndecided(0, Long.MAX_VALUE);
         }
     }
 
@@ -157,7 +157,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * Chooses a new incarnation if acknowledged entries may be lost, or if there is none yet. This must precede marking the log as in use, so that
      * after a crash in between, the next open still finds the old boot id and renews the incarnation again.
      */
-    private void renewIfForgetful(final LogIdentity identity) {
+    private void renewIncarnationIfNeeded(final LogIdentity identity) {
         if (report.mayHaveForgotten() || identity.incarnation() == 0) {
             incarnation = identity.renew(storageIo, dir).incarnation();
         }
@@ -168,12 +168,12 @@ public final class WriteAheadLog implements AutoCloseable {
      * holds clean pages that never reached the disk. Sealed segments are skipped, even if an earlier segment has lost its footer, because their
      * records were fsynced before their footers were written.
      */
-    private void forceRecovered(final RecoveredLog found, final Segment tail, final int end, final long generation) {
-        final long last = found.end.index();
-        final Segment unsealed = found.firstUnsealed();
-        final boolean isOnlyDurableTailUnsealed = unsealed == tail && tail.isActivated() && last <= found.evidence.floor();
+    private void syncRecovered(final RecoveredLog recovered, final Segment tail, final int end, final long generation) {
+        final long last = recovered.end.index();
+        final Segment unsealed = recovered.firstUnsealed();
+        final boolean isOnlyDurableTailUnsealed = unsealed == tail && tail.isActivated() && last <= recovered.evidence.durableIndex();
         if (unsealed == null || isOnlyDurableTailUnsealed) {
-            forcer.standAt(tail, end, last, found.end.term(), (int)found.end.chain(), generation);
+            syncer.positionAt(tail, end, last, recovered.end.term(), (int)recovered.end.chain(), generation);
             return;
         }
         for (Segment segment = unsealed; segment != null; segment = segment.next()) {
@@ -181,13 +181,13 @@ public final class WriteAheadLog implements AutoCloseable {
                 segment.markDirty(segment == tail ? end : segment.length());
             }
         }
-        forcer.standAt(
+        syncer.positionAt(
             unsealed, unsealed.firstRecordOffset(), unsealed.firstRecordIndex() - 1, unsealed.prevTerm(), unsealed.prevChain(), generation);
-        forcer.force(tail.isSealed());
+        syncer.sync(tail.isSealed());
         if (tail.isSealed()) {
-            forcer.standAt(tail, end, last, found.end.term(), (int)found.end.chain(), generation);
+            syncer.positionAt(tail, end, last, recovered.end.term(), (int)recovered.end.chain(), generation);
         }
-        forcer.activate(tail);
+        syncer.activate(tail);
     }
 
     private void closeAfterFailure(final StableFile openedStable, final SegmentAllocator openedAllocator) {
@@ -195,7 +195,7 @@ public final class WriteAheadLog implements AutoCloseable {
         if (openedAllocator != null) {
             closing.step(openedAllocator::close);
         }
-        for (Segment segment = first; segment != null; segment = segment.next()) {
+        for (Segment segment = firstSegment; segment != null; segment = segment.next()) {
             closing.step(segment::close);
         }
         if (openedStable != null) {
@@ -325,11 +325,11 @@ public final class WriteAheadLog implements AutoCloseable {
         if (index > lastIndex()) {
             return -1;
         }
-        final Segment head = first;
+        final Segment head = firstSegment;
         if (index == head.baseIndex() - 1) {
             return head.prevTerm();
         }
-        final FaultyRange range = faulty.find(index);
+        final FaultyRange range = faultyRanges.find(index);
         if (range != null) {
             return range.term();
         }
@@ -342,7 +342,7 @@ public final class WriteAheadLog implements AutoCloseable {
             return segment.index().termAt(index);
         }
         // The index may lack term starts because records were damaged when it was built. This record is intact now, so read its term directly.
-        final int offset = segment.offsetOf(index, faulty);
+        final int offset = segment.offsetOf(index, faultyRanges);
         return offset < 0 ? -1 : UnsafeApi.getLong(segment.address() + offset + RecordDescriptor.TERM_OFFSET);
     }
 
@@ -356,7 +356,7 @@ public final class WriteAheadLog implements AutoCloseable {
         Segment segment = segmentOf(index);
         while (segment != null) {
             if (segment.isIndexIncomplete()) {
-                return segment.termStart(start, faulty);
+                return segment.termStart(start, faultyRanges);
             }
             start = segment.index().termStart(start);
             if (start > segment.baseIndex() || segment.prevTerm() != term) {
@@ -370,16 +370,16 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** Returns the index of the last configuration entry at or below {@code index}, or -1 if the log has none. Any thread may call this. */
     public long configurationAtOrBelow(final long index) {
-        long found = faulty.configurationAtOrBelow(Math.min(index, lastIndex()));
-        for (Segment segment = first; segment != null && segment.baseIndex() <= index; segment = segment.next()) {
-            found = Math.max(found, segment.index().configurationAtOrBelow(Math.min(index, lastIndex())));
+        long recovered = faultyRanges.configurationAtOrBelow(Math.min(index, lastIndex()));
+        for (Segment segment = firstSegment; segment != null && segment.baseIndex() <= index; segment = segment.next()) {
+            recovered = Math.max(recovered, segment.index().configurationAtOrBelow(Math.min(index, lastIndex())));
         }
-        return found < firstIndex ? -1 : found;
+        return recovered < firstIndex ? -1 : recovered;
     }
 
     /** Returns the segment that holds an index, or null if that entry has been compacted. Any thread may call this. */
     Segment segmentOf(final long index) {
-        Segment segment = first;
+        Segment segment = firstSegment;
         if (index < segment.baseIndex() || index < firstIndex) {
             return null;
         }
@@ -396,7 +396,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @throws WalException of kind {@link WalException.Kind#IO} if a write or fsync fails. The log must then be reopened.
      */
     public int force() {
-        return forcer.force(false);
+        return syncer.sync(false);
     }
 
     /**
@@ -406,7 +406,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @return the number of entries that became durable.
      */
     public int forceFull() {
-        return forcer.force(true);
+        return syncer.sync(true);
     }
 
     /**
@@ -427,10 +427,10 @@ public final class WriteAheadLog implements AutoCloseable {
         if (!appender.hasRolledEarly()) {
             return 0;
         }
-        forcer.sealEnded();
+        syncer.sealEnded();
         releasePrefix(releasedBelowIndex);
         appender.onSealed();
-        allocator.alarm().ring();
+        allocator.alarm().wakeWaiter();
         return 1;
     }
 
@@ -463,7 +463,7 @@ public final class WriteAheadLog implements AutoCloseable {
                 WalException.Kind.USAGE,
                 dir + ": the suffix from index " + fromIndex + " cannot be removed while a cursor is positioned in it; release the cursor first");
         }
-        truncation.truncateSuffix(first, fromIndex);
+        truncation.truncateSuffix(firstSegment, fromIndex);
     }
 
     /**
@@ -472,7 +472,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param belowIndex the lowest index that must be kept.
      */
     public void releasePrefix(final long belowIndex) {
-        release(belowIndex, false);
+        compactPrefix(belowIndex, false);
     }
 
     /**
@@ -482,17 +482,17 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param belowIndex the lowest index that must be kept.
      */
     public void relievePrefix(final long belowIndex) {
-        release(belowIndex, true);
+        compactPrefix(belowIndex, true);
     }
 
-    private void release(final long belowIndex, final boolean isRelief) {
-        forcer.checkUsable();
-        final Segment before = first;
-        final Segment after = truncation.releasePrefix(before, belowIndex, isRelief);
+    private void compactPrefix(final long belowIndex, final boolean isRelief) {
+        syncer.checkUsable();
+        final Segment before = firstSegment;
+        final Segment after = truncation.compactPrefix(before, belowIndex, isRelief);
         if (after != before) {
             firstIndex = after.baseIndex();
-            first = after;
-            faulty.removeBelow(firstIndex);
+            firstSegment = after;
+            faultyRanges.removeBelow(firstIndex);
             truncation.retireBefore(before, after);
         }
     }
@@ -502,10 +502,10 @@ public final class WriteAheadLog implements AutoCloseable {
      * and the next entry is {@code index + 1}. Syncer only. The Sequencer must not append during the call.
      */
     public void reset(final long index, final long term, final int chain) {
-        final Segment fresh = truncation.reset(first, index, term, chain);
+        final Segment fresh = truncation.reset(firstSegment, index, term, chain);
         firstIndex = index + 1;
-        first = fresh;
-        faulty.removeFrom(0);
+        firstSegment = fresh;
+        faultyRanges.removeFrom(0);
     }
 
     /** Returns true if the log belongs to a cluster member, which can repair damaged entries from its peers. */
@@ -513,8 +513,8 @@ public final class WriteAheadLog implements AutoCloseable {
         return !context.singleMember();
     }
 
-    FaultyRanges faulty() {
-        return faulty;
+    FaultyRanges faultyRanges() {
+        return faultyRanges;
     }
 
     /** Returns the component that lists and repairs the damaged entries of a cluster member's log. */
@@ -552,7 +552,7 @@ public final class WriteAheadLog implements AutoCloseable {
     /** Returns the total size in bytes of the segments in use, excluding spares. Any thread may call this. */
     public long sizeBytes() {
         long bytes = 0;
-        for (Segment segment = first; segment != null; segment = segment.next()) {
+        for (Segment segment = firstSegment; segment != null; segment = segment.next()) {
             bytes += segment.length();
         }
         return bytes;
@@ -565,7 +565,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** Returns the total size in bytes of the segments that lie entirely before the given index. Any thread may call this. */
     public long sizeBytesBefore(final long index) {
-        return sizeBytesBefore(first, index);
+        return sizeBytesBefore(firstSegment, index);
     }
 
     /**
@@ -574,7 +574,7 @@ public final class WriteAheadLog implements AutoCloseable {
      */
     public long nearlyEmptyBytesBefore(final long index) {
         long bytes = 0;
-        Segment segment = first;
+        Segment segment = firstSegment;
         for (Segment next = segment.next(); next != null && next.baseIndex() <= index; next = segment.next()) {
             bytes += segment.index().isFilledByTerms() ? segment.length() : 0;
             segment = next;
@@ -604,7 +604,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @return the base index of the first segment to keep, or 0 if all segments are needed.
      */
     public long firstIndexKeeping(final long index, final long bytes) {
-        Segment segment = first;
+        Segment segment = firstSegment;
         long excessBytes = sizeBytesBefore(segment, index) - bytes;
         long start = 0;
         for (Segment next = segment.next(); next != null && next.baseIndex() <= index && excessBytes >= segment.length(); next = segment.next()) {
@@ -626,10 +626,10 @@ public final class WriteAheadLog implements AutoCloseable {
         }
         closed = true;
         try (Closing closing = new Closing()) {
-            closing.step(this::closeInOrder);
+            closing.step(this::closeCleanly);
             closing.step(appender::close);
             closing.step(allocator::close);
-            for (Segment segment = first; segment != null; segment = segment.next()) {
+            for (Segment segment = firstSegment; segment != null; segment = segment.next()) {
                 closing.step(segment::close);
             }
             closing.step(stableFile::close);
@@ -637,13 +637,13 @@ public final class WriteAheadLog implements AutoCloseable {
         }
     }
 
-    private void closeInOrder() {
+    private void closeCleanly() {
         if (!health.isFailed()) {
             appender.publish();
-            forcer.force(false);
+            syncer.sync(false);
             sealShortened(0);
             health.check(lastIndex() <= index(positions.durable()), "a clean close would record entries as durable before their fsync");
-            metadata.closed(lastIndex());
+            metadata.recordCleanClose(lastIndex());
         }
     }
 }

@@ -116,7 +116,7 @@ class LogIncarnationTest {
             file.read(0, page, 0, LogIdentity.FILE_LENGTH);
             page.putInt(SegmentDescriptor.VERSION_OFFSET, 1);
             page.putLong(32, 0);
-            SegmentDescriptor.sealSector(page.addressOffset());
+            SegmentDescriptor.putSectorCrc(page.addressOffset());
             file.write(0, page, 0, LogIdentity.FILE_LENGTH);
             file.force();
         }

@@ -114,7 +114,7 @@ final class OutOfDescriptorsTest {
                 file.close();
             }
             assertEquals(WriteAheadLog.NO_SPACE, refusal);
-            work(log, SegmentAllocator.FULL_CYCLES);
+            work(log, SegmentAllocator.DISK_FULL_CYCLES_MAX);
             fixture.appendAll(log.lastIndex() + 1, log.lastIndex() + 500, 1);
             log.force();
             fixture.checkAll(1, log.lastIndex(), 1);

@@ -88,7 +88,7 @@ final class ReadAheadTest {
             while (cursor.nextIndex() <= cursor.pinned().lastIndex()) {
                 if (!cursor.isAtHand(LONG_LENGTH * 2)) {
                     waits++;
-                    assertEquals(1, cursor.touchAhead());
+                    assertEquals(1, cursor.prefetch());
                     assertTrue(cursor.isAtHand(LONG_LENGTH * 2));
                 }
                 assertTrue(cursor.next());
@@ -99,7 +99,7 @@ final class ReadAheadTest {
             assertTrue(cursor.next());
             assertFalse(cursor.isAtHand(LONG_LENGTH));
             int touched = 0;
-            while (cursor.touchAhead() > 0) {
+            while (cursor.prefetch() > 0) {
                 touched++;
             }
             assertEquals(ReadAhead.WINDOW_LENGTH >> 20, touched, "no further than the window");

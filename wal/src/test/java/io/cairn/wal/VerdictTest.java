@@ -30,21 +30,24 @@ class VerdictTest {
     void shouldNeverCutWhatWasForcedAndNeverRefuseWhatWasNot() {
         for (final boolean isSingle : new boolean[] {true, false}) {
             for (final boolean isMarked : new boolean[] {true, false}) {
-                assertEquals(isSingle ? Verdict.Done.REFUSED : Verdict.Done.FAULTY, Verdict.of(true, isMarked, false).done(isSingle));
-                assertEquals(Verdict.Done.PASSED, Verdict.of(true, isMarked, true).done(isSingle));
+                assertEquals(
+                    isSingle ? Verdict.RecoveryAction.REFUSED : Verdict.RecoveryAction.FAULTY, Verdict.of(true, isMarked, false).action(isSingle));
+                assertEquals(Verdict.RecoveryAction.PASSED, Verdict.of(true, isMarked, true).action(isSingle));
             }
-            assertEquals(isSingle ? Verdict.Done.KEPT_ASIDE : Verdict.Done.FAULTY, Verdict.of(false, true, false).done(isSingle));
-            assertEquals(isSingle ? Verdict.Done.KEPT_ASIDE : Verdict.Done.PASSED, Verdict.of(false, true, true).done(isSingle));
-            assertEquals(Verdict.Done.CUT, Verdict.of(false, false, true).done(isSingle));
-            assertEquals(Verdict.Done.CUT, Verdict.of(false, false, false).done(isSingle));
+            assertEquals(
+                isSingle ? Verdict.RecoveryAction.KEPT_ASIDE : Verdict.RecoveryAction.FAULTY, Verdict.of(false, true, false).action(isSingle));
+            assertEquals(
+                isSingle ? Verdict.RecoveryAction.KEPT_ASIDE : Verdict.RecoveryAction.PASSED, Verdict.of(false, true, true).action(isSingle));
+            assertEquals(Verdict.RecoveryAction.CUT, Verdict.of(false, false, true).action(isSingle));
+            assertEquals(Verdict.RecoveryAction.CUT, Verdict.of(false, false, false).action(isSingle));
         }
     }
 
     @Test
     void shouldStandInThePageAsItIs() throws IOException {
         final List<String> page = Files.readAllLines(PAGE);
-        final int first = page.indexOf(Verdict.values()[0].row());
-        final List<String> rows = Arrays.stream(Verdict.values()).map(Verdict::row).toList();
+        final int first = page.indexOf(Verdict.values()[0].toTableRow());
+        final List<String> rows = Arrays.stream(Verdict.values()).map(Verdict::toTableRow).toList();
         assertEquals(rows, page.subList(Math.max(0, first), Math.max(0, first) + rows.size()));
     }
 }

@@ -145,12 +145,12 @@ class WalFullDiskTest {
         final long full = appendUntilFull(fixture, 1, false);
         fixture.log.publish();
         fixture.log.force();
-        for (int i = 0; i < 2 * SegmentAllocator.FULL_CYCLES; i++) {
+        for (int i = 0; i < 2 * SegmentAllocator.DISK_FULL_CYCLES_MAX; i++) {
             fixture.log.allocator().doWork();
         }
         assertEquals(WriteAheadLog.NO_SPACE, fixture.append(full, 1));
         disk.capacityBytes(LARGE);
-        for (int i = 0; i < SegmentAllocator.FULL_CYCLES; i++) {
+        for (int i = 0; i < SegmentAllocator.DISK_FULL_CYCLES_MAX; i++) {
             fixture.log.allocator().doWork();
         }
         assertEquals(full, fixture.append(full, 1));
@@ -173,7 +173,7 @@ class WalFullDiskTest {
         final LogCursor reader = fixture.log.newCursor();
         assertTrue(reader.seek(1) && reader.next());
         fixture.log.releasePrefix(baseOfTheSecondSegment(disk));
-        for (int i = 0; i < SegmentAllocator.FULL_CYCLES - 1; i++) {
+        for (int i = 0; i < SegmentAllocator.DISK_FULL_CYCLES_MAX - 1; i++) {
             fixture.log.allocator().doWork();
             assertEquals(WriteAheadLog.NOT_READY, fixture.append(full, 1), "it may be given back any moment");
         }

@@ -421,7 +421,7 @@ class WalRecoveryTest {
         final UnsafeBuffer sector = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.SECTOR_LENGTH, 64));
         sector.putBytes(0, bytes(file), 0, SegmentDescriptor.SECTOR_LENGTH);
         sector.putInt(SegmentDescriptor.VERSION_OFFSET, SegmentDescriptor.VERSION + 1);
-        SegmentDescriptor.sealSector(sector.addressOffset());
+        SegmentDescriptor.putSectorCrc(sector.addressOffset());
         for (int i = 0; i < SegmentDescriptor.SECTOR_LENGTH; i++) {
             disk.damage(file, i, sector.getByte(i));
         }

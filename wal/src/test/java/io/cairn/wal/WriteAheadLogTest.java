@@ -188,7 +188,7 @@ class WriteAheadLogTest {
         newer[8] = 9;
         final org.agrona.concurrent.UnsafeBuffer page = new org.agrona.concurrent.UnsafeBuffer(java.nio.ByteBuffer.allocateDirect(4096));
         page.putBytes(0, newer);
-        io.cairn.wal.layout.SegmentDescriptor.sealSector(page.addressOffset());
+        io.cairn.wal.layout.SegmentDescriptor.putSectorCrc(page.addressOffset());
         page.getBytes(0, newer);
         Files.write(identity, newer);
         assertEquals(WalException.Kind.NEWER_VERSION, assertThrows(WalException.class, fixture::open).kind());

@@ -13,7 +13,7 @@ public final class BackgroundWork {
     private static final List<String> KINDS = List.of("snapshots", "flushes", "compactions");
     /** Compactions only follow flushes, so they are reported but not required. */
     private static final List<String> REQUIRED = List.of("snapshots", "flushes");
-    private static final int TIMES_MIN = 2;
+    private static final int COUNT_MIN = 2;
 
     private BackgroundWork() {
     }
@@ -24,19 +24,19 @@ public final class BackgroundWork {
         for (final List<Result> run : runs) {
             // All operations of a mix have the same counts.
             final Map<String, Result> loads = new LinkedHashMap<>();
-            run.forEach(result -> loads.putIfAbsent(result.more().get(Result.VARIANT) + ", " + result.mode(), result));
-            loads.forEach((load, result) -> KINDS.stream().filter(result.more()::containsKey).forEach(kind -> counts
+            run.forEach(result -> loads.putIfAbsent(result.extraFields().get(Result.VARIANT) + ", " + result.mode(), result));
+            loads.forEach((load, result) -> KINDS.stream().filter(result.extraFields()::containsKey).forEach(kind -> counts
                 .computeIfAbsent(load, name -> new LinkedHashMap<>()).computeIfAbsent(kind, name -> new ArrayList<>())
-                .add(result.more().get(kind).toString())));
+                .add(result.extraFields().get(kind).toString())));
         }
         return counts.entrySet().stream().map(load -> load.getKey() + ": background work in each run: " + load.getValue().entrySet().stream()
             .map(kind -> kind.getKey() + ' ' + String.join(", ", kind.getValue())).collect(Collectors.joining("; "))).toList();
     }
 
     /** Returns the stores that did their background work less than twice in some run. */
-    public static List<String> tooRare(final List<List<Result>> runs) {
+    public static List<String> storesWithTooFewRuns(final List<List<Result>> runs) {
         return runs.stream().flatMap(List::stream)
-            .filter(result -> REQUIRED.stream().anyMatch(kind -> result.more().get(kind) instanceof final Long times && times < TIMES_MIN))
-            .map(result -> result.more().get(Result.VARIANT).toString()).distinct().toList();
+            .filter(result -> REQUIRED.stream().anyMatch(kind -> result.extraFields().get(kind) instanceof final Long times && times < COUNT_MIN))
+            .map(result -> result.extraFields().get(Result.VARIANT).toString()).distinct().toList();
     }
 }

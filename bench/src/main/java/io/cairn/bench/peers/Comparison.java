@@ -1,6 +1,6 @@
 package io.cairn.bench.peers;
 
-import io.cairn.bench.report.Floor;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
@@ -21,25 +21,25 @@ public final class Comparison {
     public static final String THREADS = "threads";
     /** Result field that holds the durability; see {@link Turn#durability}. */
     public static final String DURABILITY = "durability";
-    /** Result field that holds the deployment shape; see {@link Peer#shape}. */
+    /** Result field that holds the deployment shape; see {@link Peer#deployment}. */
     static final String SHAPE = "shape";
 
     private final List<List<Result>> runs;
-    private final List<String> cairns;
-    private final List<Floor> floors;
+    private final List<String> cairnVariants;
+    private final List<Baseline> baselines;
     private final List<SeriesComparison> lines = new ArrayList<>();
 
     /**
      * Builds the comparison.
      *
      * @param runs the results of each run. The variant of each result is the name of its product.
-     * @param cairns the names of the products that are configurations of Cairn.
-     * @param floors the baselines, of which the plain group commits are used to judge the tails of fsynced writes.
+     * @param cairnVariants the names of the products that are configurations of Cairn.
+     * @param baselines the baselines, of which the plain group commits are used to judge the tails of fsynced writes.
      */
-    public Comparison(final List<List<Result>> runs, final List<String> cairns, final List<Floor> floors) {
-        this.floors = floors;
+    public Comparison(final List<List<Result>> runs, final List<String> cairnVariants, final List<Baseline> baselines) {
+        this.baselines = baselines;
         this.runs = runs;
-        this.cairns = cairns;
+        this.cairnVariants = cairnVariants;
         for (final Map<String, List<Result>> series : bySeries().values()) {
             for (final List<Result> cairn : series.values()) {
                 for (final List<Result> peer : series.values()) {
@@ -52,14 +52,14 @@ public final class Comparison {
     }
 
     private boolean isComparable(final Result cairn, final Result peer) {
-        return cairns.contains(product(cairn)) && !cairns.contains(product(peer))
-            && Stream.of(SHAPE, DURABILITY).allMatch(field -> Objects.equals(cairn.more().get(field), peer.more().get(field)));
+        return cairnVariants.contains(product(cairn)) && !cairnVariants.contains(product(peer))
+            && Stream.of(SHAPE, DURABILITY).allMatch(field -> Objects.equals(cairn.extraFields().get(field), peer.extraFields().get(field)));
     }
 
     private void compare(final List<Result> cairn, final List<Result> peer) {
         final Result sample = cairn.get(0);
-        add(sample.series(), figures(sample, peer.get(0)), cairn, peer);
-        if (sample.more().containsKey(Footprint.DISK)) {
+        add(sample.series(), comparedMetrics(sample, peer.get(0)), cairn, peer);
+        if (sample.extraFields().containsKey(Footprint.DISK)) {
             add("memory, " + sample.mode(), List.of(Footprint.MEMORY), cairn, peer);
             add("disk, " + sample.mode(), List.of(Footprint.DISK), cairn, peer);
         }
@@ -67,28 +67,29 @@ public final class Comparison {
 
     private void add(final String series, final List<String> figures, final List<Result> cairn, final List<Result> peer) {
         final Result sample = cairn.get(0);
-        final List<Latency> groupCommits = Floor.groupCommitRuns(floors, sample, null);
-        lines.add(new SeriesComparison(series, product(sample), product(peer.get(0)), (String) sample.more().get(DURABILITY), figures.stream()
-            .map(figure -> MetricComparison.inTurns(figure, Spread.of(cairn, figure), Spread.of(peer, figure)).beside(groupCommits)).toList()));
+        final List<Latency> groupCommits = Baseline.groupCommitRuns(baselines, sample, null);
+        lines.add(new SeriesComparison(series, product(sample), product(peer.get(0)), (String) sample.extraFields().get(DURABILITY), figures.stream()
+            .map(figure -> MetricComparison.ofAlternatingRuns(figure, Spread.summarize(cairn, figure), Spread.summarize(peer, figure)).withBaseline(
+            groupCommits)).toList()));
     }
 
     /** Returns the main metric by which a series is judged, followed by its tail latency metrics, if any. */
-    private static List<String> figures(final Result cairn, final Result peer) {
+    private static List<String> comparedMetrics(final Result cairn, final Result peer) {
         if (cairn.latency() == null || peer.latency() == null) {
             return List.of(Summary.RATE);
         }
-        if (SustainedLoad.isIn(cairn)) {
+        if (SustainedLoad.appliesTo(cairn)) {
             return List.of(Summary.RATE, "max");
         }
-        if (SnapshotPause.isIn(cairn)) {
+        if (SnapshotPause.appliesTo(cairn)) {
             return List.of("max", "p99.9");
         }
-        final boolean hasUnpacedThreads = cairn.rate() == null && cairn.more().containsKey(THREADS);
-        final boolean isPipelined = cairn.more().get("inFlight") instanceof final Number window && window.intValue() > 1;
+        final boolean hasUnpacedThreads = cairn.rate() == null && cairn.extraFields().containsKey(THREADS);
+        final boolean isPipelined = cairn.extraFields().get("inFlight") instanceof final Number window && window.intValue() > 1;
         if (hasUnpacedThreads || isPipelined) {
             return List.of(Summary.RATE, "p99");
         }
-        if (cairn.more().containsKey(THREADS)) {
+        if (cairn.extraFields().containsKey(THREADS)) {
             return List.of("p50", "p99", "p99.9");
         }
         return cairn.count() == 1 ? List.of("p50") : List.of("p50", "p99");
@@ -107,7 +108,7 @@ public final class Comparison {
     }
 
     private static String product(final Result result) {
-        return String.valueOf(result.more().get(Result.VARIANT));
+        return String.valueOf(result.extraFields().get(Result.VARIANT));
     }
 
     /** Returns one result per series and product, of all runs together. Results are grouped by series, in measurement order. */

@@ -42,8 +42,8 @@ public final class Footprint {
      *
      * @param memoryBytesBefore the value of {@link #memoryBytes} before the store was opened.
      */
-    public static void note(final Turn turn, final long memoryBytesBefore) {
-        sizes(turn.directory(), memoryBytesBefore).forEach(turn::note);
+    public static void record(final Turn turn, final long memoryBytesBefore) {
+        sizes(turn.directory(), memoryBytesBefore).forEach(turn::recordMetric);
     }
 
     /**
@@ -60,9 +60,9 @@ public final class Footprint {
      *
      * @param memoryBytesBefore the value of {@link #memoryBytes} before the store was opened.
      */
-    public static void noteSustained(final Turn turn, final long memoryBytesBefore) {
-        turn.note("sustainedDiskBytes", diskBytes(turn.directory()));
-        turn.note("sustainedMemoryBytes", Math.max(0, memoryBytes() - memoryBytesBefore));
+    public static void recordSustained(final Turn turn, final long memoryBytesBefore) {
+        turn.recordMetric("sustainedDiskBytes", diskBytes(turn.directory()));
+        turn.recordMetric("sustainedMemoryBytes", Math.max(0, memoryBytes() - memoryBytesBefore));
     }
 
     /** Returns report lines for the footprints recorded after the load and after sustained writes. */
@@ -105,20 +105,20 @@ public final class Footprint {
     /** Returns free malloc memory to the OS. Otherwise a store that reuses memory freed in an earlier turn would appear to need none. */
     private static void trimNativeHeap() {
         try {
-            diagnose("systemTrimNativeHeap");
+            runDiagnosticCommand("systemTrimNativeHeap");
         } catch (final JMException ex) {
             // This JVM lacks the command, so RocksDB's memory will be understated.
         }
     }
 
-    private static String diagnose(final String command) throws JMException {
+    private static String runDiagnosticCommand(final String command) throws JMException {
         return (String) ManagementFactory.getPlatformMBeanServer()
             .invoke(new ObjectName("com.sun.management:type=DiagnosticCommand"), command, null, null);
     }
 
     /** Returns the lowest and highest address of the Java heap, parsed from the {@code GC.heap_info} diagnostic command. */
     private static long[] heapRange() throws JMException {
-        final String text = diagnose("gcHeapInfo");
+        final String text = runDiagnosticCommand("gcHeapInfo");
         long from = Long.MAX_VALUE;
         long to = UNKNOWN;
         final Matcher space = HEAP_SPACE.matcher(text.lines().takeWhile(line -> !line.contains("Metaspace")).reduce("", String::concat));

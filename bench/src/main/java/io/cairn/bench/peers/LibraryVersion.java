@@ -16,7 +16,7 @@ public final class LibraryVersion {
      *
      * @param type any class of the library. It is not initialized.
      */
-    public static String of(final Class<?> type) {
+    public static String fromJarName(final Class<?> type) {
         final CodeSource source = type.getProtectionDomain().getCodeSource();
         final Matcher name = VERSION.matcher(source == null ? "" : source.getLocation().getPath());
         return name.find() ? name.group(1) : "(unknown version)";

@@ -27,7 +27,8 @@ public final class LmdbEnvironment {
 
     /** Returns LMDB's version and settings on one line. */
     public static String configuration() {
-        return "LMDB with lmdbjava " + LibraryVersion.of(Env.class) + " (argument checks off, Agrona buffers), MDB_NOTLS, MDB_NORDAHEAD; without "
+        return "LMDB with lmdbjava " + LibraryVersion.fromJarName(
+            Env.class) + " (argument checks off, Agrona buffers), MDB_NOTLS, MDB_NORDAHEAD; without "
             + "fsync: MDB_WRITEMAP, MDB_NOSYNC; one transaction for each put or batch, one renewed read transaction per thread";
     }
 

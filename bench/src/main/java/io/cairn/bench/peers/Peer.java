@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * One product in a comparison, configured as its documentation recommends. In each of its turns it is opened, measured and closed, so that none of
- * its threads run while another product is measured. A peer that is slow to start and warm up may instead stay idle between turns; see {@link #rest}.
+ * its threads run while another product is measured. A peer that is slow to start and warm up may instead stay idle between turns; see
+ * {@link #pause}.
  *
  * <p>All methods are called by the generator thread. If one throws, or a library fails to load, the peer is reported as failed and skipped from then
  * on. {@link #close} is called after every {@link #open}, even a failed one.
@@ -32,21 +33,21 @@ public interface Peer {
     }
 
     /** Returns the deployment shape, such as {@code three processes}. Only peers with the same shape are compared. */
-    default String shape() {
+    default String deployment() {
         return "one JVM";
     }
 
-    /** Returns false to skip a turn of the given kind; see {@link Turn#isForced} and {@link Turn#isWarmUp}. */
-    default boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
+    /** Returns false to skip a turn of the given kind; see {@link Turn#isSynced} and {@link Turn#isWarmUp}. */
+    default boolean takesTurn(final boolean isSynced, final boolean isWarmUp) {
         return true;
     }
 
-    /** Opens the product in {@link Turn#directory}, with fsync if {@link Turn#isForced} is true. */
+    /** Opens the product in {@link Turn#directory}, with fsync if {@link Turn#isSynced} is true. */
     void open(Turn turn) throws Exception;
 
     /**
-     * Measures the product, using the methods that all peers share: {@link Turn#closed}, {@link Turn#open} and {@link Turn#throughput}. Series of
-     * different peers are compared if their operation, mode and in-flight count match.
+     * Measures the product, using the methods that all peers share: {@link Turn#closedLoop}, {@link Turn#openLoop} and {@link Turn#throughput}.
+     * Series of different peers are compared if their operation, mode and in-flight count match.
      *
      * @return one result per series, or an empty list if the product does not support this durability.
      */
@@ -58,7 +59,7 @@ public interface Peer {
      *
      * @return true to stay open, or false to be closed and reopened.
      */
-    default boolean rest() {
+    default boolean pause() {
         return false;
     }
 

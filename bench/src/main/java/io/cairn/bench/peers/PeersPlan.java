@@ -7,7 +7,7 @@ package io.cairn.bench.peers;
  * @param recordBytes the length of a log record, and of a command to a cluster that only echoes.
  * @param batch the number of puts in one atomic batch.
  * @param rate operations per second in the open loop without fsync.
- * @param forcedRate operations per second in the open loop with fsync, low enough for a blocking API to keep up.
+ * @param syncedRate operations per second in the open loop with fsync, low enough for a blocking API to keep up.
  * @param inFlight the number of operations in flight when measuring throughput.
  * @param runs the number of recorded turns per peer and durability.
  * @param warmUpNs the unrecorded load before each recorded phase.
@@ -22,7 +22,7 @@ public record PeersPlan(
     int recordBytes,
     int batch,
     long rate,
-    long forcedRate,
+    long syncedRate,
     int inFlight,
     int runs,
     long durationNs,
@@ -33,7 +33,7 @@ public record PeersPlan(
     long seed) {
 
     /** Returns a plan for peers that take their sizes, rates and durations from a workload file. */
-    public static PeersPlan of(final int keys, final int runs, final long seed) {
+    public static PeersPlan forWorkload(final int keys, final int runs, final long seed) {
         return new PeersPlan(keys, 0, 0, 0, 0, 0, 0, 0, runs, 0, 0, 0, 0, 0, seed);
     }
 }

@@ -1,6 +1,6 @@
 package io.cairn.bench.peers;
 
-import io.cairn.bench.floor.JitterMeter;
+import io.cairn.bench.baseline.JitterMeter;
 import io.cairn.bench.report.Result;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
@@ -31,9 +31,9 @@ public final class PeersRun {
     private final Runnable beforeRound;
     private final JitterMeter jitter = new JitterMeter(SystemNanoClock.INSTANCE);
     private final List<List<Result>> runs = new ArrayList<>();
-    private final Map<String, Map<String, Long>> facts = new LinkedHashMap<>();
-    private final Map<String, String> passedOver = new LinkedHashMap<>();
-    private final Set<Peer> resting = new HashSet<>();
+    private final Map<String, Map<String, Long>> metrics = new LinkedHashMap<>();
+    private final Map<String, String> skipped = new LinkedHashMap<>();
+    private final Set<Peer> pausedPeers = new HashSet<>();
     private Consumer<List<Result>> afterRound = results -> { };
 
     /**
@@ -75,74 +75,74 @@ public final class PeersRun {
      */
     public void run(final List<Peer> peers, final List<Boolean> durabilities) throws IOException {
         try {
-            for (final boolean isForced : durabilities) {
-                if (peers.stream().anyMatch(peer -> peer.takesTurn(isForced, false))) {
-                    rounds(peers, isForced);
+            for (final boolean isSynced : durabilities) {
+                if (peers.stream().anyMatch(peer -> peer.takesTurn(isSynced, false))) {
+                    rounds(peers, isSynced);
                 }
             }
         } finally {
-            resting.forEach(peer -> CloseHelper.quietClose(peer::close));
-            resting.clear();
+            pausedPeers.forEach(peer -> CloseHelper.quietClose(peer::close));
+            pausedPeers.clear();
         }
     }
 
-    private void rounds(final List<Peer> peers, final boolean isForced) throws IOException {
-        round(peers, isForced, null, "warming up");
+    private void rounds(final List<Peer> peers, final boolean isSynced) throws IOException {
+        round(peers, isSynced, null, "warming up");
         if (runs.get(0).isEmpty()) {
             jitter.reset();
         }
         for (int run = 0; run < plan.runs(); run++) {
-            final String title = "run " + (run + 1) + " of " + plan.runs() + (isForced ? ", with fsync" : "");
+            final String title = "run " + (run + 1) + " of " + plan.runs() + (isSynced ? ", with fsync" : "");
             progress.accept(title + ": baselines");
-            settleDisk();
+            syncFileSystem();
             beforeRound.run();
             final int before = runs.get(run).size();
-            round(peers, isForced, runs.get(run), title);
-            settleDisk();
+            round(peers, isSynced, runs.get(run), title);
+            syncFileSystem();
             afterRound.accept(runs.get(run).subList(before, runs.get(run).size()));
         }
     }
 
-    private void round(final List<Peer> peers, final boolean isForced, final List<Result> results, final String title) throws IOException {
+    private void round(final List<Peer> peers, final boolean isSynced, final List<Result> results, final String title) throws IOException {
         for (final Peer peer : peers) {
-            if (passedOver.containsKey(peer.name()) || !peer.takesTurn(isForced, results == null)) {
+            if (skipped.containsKey(peer.name()) || !peer.takesTurn(isSynced, results == null)) {
                 continue;
             }
             progress.accept(title + ": " + peer.name());
             final Path own = directory.resolve(peer.name());
-            if (!peer.isStateKept() && !resting.contains(peer)) {
+            if (!peer.isStateKept() && !pausedPeers.contains(peer)) {
                 IoUtil.delete(own.toFile(), true);
             }
             Files.createDirectories(own);
-            settleDisk();
-            final Turn turn = new Turn(plan, own, isForced, results == null, jitter);
-            final List<Result> measured = take(peer, turn, results == runs.get(runs.size() - 1));
-            if (!peer.isStateKept() && !resting.contains(peer)) {
+            syncFileSystem();
+            final Turn turn = new Turn(plan, own, isSynced, results == null, jitter);
+            final List<Result> measured = runTurn(peer, turn, results == runs.get(runs.size() - 1));
+            if (!peer.isStateKept() && !pausedPeers.contains(peer)) {
                 // Delete the data now, so that its dirty pages need not be written back before the next turn.
                 IoUtil.delete(own.toFile(), true);
             }
-            facts.computeIfAbsent(peer.name(), name -> new LinkedHashMap<>()).putAll(turn.facts());
-            turn.passedOver().forEach((series, reason) -> passedOver.put(peer.name() + " (" + series + ')', reason(reason)));
+            metrics.computeIfAbsent(peer.name(), name -> new LinkedHashMap<>()).putAll(turn.metrics());
+            turn.skipped().forEach((series, reason) -> skipped.put(peer.name() + " (" + series + ')', reason(reason)));
             if (results != null) {
-                measured.forEach(result -> results.add(named(result, peer, isForced)));
+                measured.forEach(result -> results.add(withPeerFields(result, peer, isSynced)));
             }
         }
     }
 
-    private List<Result> take(final Peer peer, final Turn turn, final boolean isLast) {
+    private List<Result> runTurn(final Peer peer, final Turn turn, final boolean isLast) {
         List<Result> results = List.of();
         try {
             try {
-                if (!resting.remove(peer)) {
+                if (!pausedPeers.remove(peer)) {
                     peer.open(turn);
-                    settleDisk();
+                    syncFileSystem();
                 }
                 results = peer.measure(turn);
-                if (!isLast && peer.rest()) {
-                    resting.add(peer);
+                if (!isLast && peer.pause()) {
+                    pausedPeers.add(peer);
                 }
             } finally {
-                if (!resting.contains(peer)) {
+                if (!pausedPeers.contains(peer)) {
                     peer.close();
                 }
             }
@@ -150,13 +150,13 @@ public final class PeersRun {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while " + peer.name() + " was measured", ex);
         } catch (final Exception | LinkageError ex) {
-            passedOver.put(peer.name(), reason(ex));
+            skipped.put(peer.name(), reason(ex));
         }
         return results;
     }
 
     /** Writes back the file system's dirty pages, so that write-back from earlier turns or from setup does not disturb the measurement. */
-    private void settleDisk() {
+    private void syncFileSystem() {
         try {
             final Process sync = new ProcessBuilder("sync", "-f", directory.toString())
                 .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
@@ -170,12 +170,12 @@ public final class PeersRun {
         }
     }
 
-    private static Result named(final Result result, final Peer peer, final boolean isForced) {
-        final Map<String, Object> more = new LinkedHashMap<>(result.more());
+    private static Result withPeerFields(final Result result, final Peer peer, final boolean isSynced) {
+        final Map<String, Object> more = new LinkedHashMap<>(result.extraFields());
         more.put(Result.VARIANT, peer.name());
-        more.put(Comparison.SHAPE, peer.shape());
-        more.putIfAbsent(Comparison.DURABILITY, Turn.durability(isForced));
-        return result.withMore(more);
+        more.put(Comparison.SHAPE, peer.deployment());
+        more.putIfAbsent(Comparison.DURABILITY, Turn.durability(isSynced));
+        return result.withExtraFields(more);
     }
 
     private static String reason(final Throwable thrown) {
@@ -192,14 +192,14 @@ public final class PeersRun {
         return runs;
     }
 
-    /** Returns the values recorded with {@link Turn#note}, by peer name and then by metric name. */
-    public Map<String, Map<String, Long>> facts() {
-        return facts;
+    /** Returns the values recorded with {@link Turn#recordMetric}, by peer name and then by metric name. */
+    public Map<String, Map<String, Long>> metrics() {
+        return metrics;
     }
 
     /** Returns the reason for each failure, by peer name. If only one series failed, its name follows the peer's in parentheses. */
-    public Map<String, String> passedOver() {
-        return passedOver;
+    public Map<String, String> skipped() {
+        return skipped;
     }
 
     /** Returns the generator thread's jitter, accumulated over all turns. */

@@ -98,28 +98,28 @@ public final class RocksDatabase implements AutoCloseable {
         final Opener opener) throws RocksDBException {
         RocksDB.loadLibrary();
         this.directory = directory;
-        final Options options = owned(new Options())
+        final Options options = closeLater(new Options())
             .setCreateIfMissing(true)
-            .setListeners(List.of(owned(new JobCounter(flushes, compactions))))
+            .setListeners(List.of(closeLater(new JobCounter(flushes, compactions))))
             .setWriteBufferSize(WRITE_BUFFER_BYTES)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors()))
             .setRecycleLogFileNum(isSynced ? RECYCLED_LOGS : 0)
             .setCompressionType(compression);
         if (stateBytes > 0) {
-            final HyperClockCache cache = owned(new HyperClockCache(Math.min(cacheBytesMax, cacheBytes(stateBytes)), 0, -1, false));
+            final HyperClockCache cache = closeLater(new HyperClockCache(Math.min(cacheBytesMax, cacheBytes(stateBytes)), 0, -1, false));
             if (cacheBytesMax < cacheBytes(stateBytes)) {
                 options.setWriteBufferSize(Math.min(WRITE_BUFFER_BYTES, cacheBytesMax / 5))
-                    .setWriteBufferManager(owned(new WriteBufferManager(cacheBytesMax / 2, cache)));
+                    .setWriteBufferManager(closeLater(new WriteBufferManager(cacheBytesMax / 2, cache)));
             }
             options.setBytesPerSync(1 << 20).setTableFormatConfig(new BlockBasedTableConfig()
                 .setBlockCache(cache)
-                .setFilterPolicy(owned(new BloomFilter(BLOOM_BITS)))
+                .setFilterPolicy(closeLater(new BloomFilter(BLOOM_BITS)))
                 .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash));
             options.setMemtablePrefixBloomSizeRatio(0.02).setMemtableWholeKeyFiltering(true);
         }
-        writeOptions = owned(new WriteOptions()).setSync(isSynced);
+        writeOptions = closeLater(new WriteOptions()).setSync(isSynced);
         try {
-            db = owned(opener.open(options, directory.toString()));
+            db = closeLater(opener.open(options, directory.toString()));
         } catch (final RocksDBException ex) {
             close();
             throw ex;
@@ -128,7 +128,8 @@ public final class RocksDatabase implements AutoCloseable {
 
     /** Returns the version and settings of a database with the given data size, on one line. */
     public static String configuration(final long stateBytes) {
-        return "RocksDB " + LibraryVersion.of(RocksDB.class) + ", " + WRITE_SETTINGS + "; HyperClockCache of " + (cacheBytes(stateBytes) >> 20)
+        return "RocksDB " + LibraryVersion.fromJarName(RocksDB.class) + ", " + WRITE_SETTINGS + "; HyperClockCache of " + (
+            cacheBytes(stateBytes) >> 20)
             + " MiB, Bloom filters in tables and memtables, hash index in blocks";
     }
 
@@ -136,7 +137,7 @@ public final class RocksDatabase implements AutoCloseable {
         return Math.max(CACHE_BYTES_MIN, 2 * stateBytes);
     }
 
-    private <T extends AutoCloseable> T owned(final T resource) {
+    private <T extends AutoCloseable> T closeLater(final T resource) {
         resources.push(resource);
         return resource;
     }

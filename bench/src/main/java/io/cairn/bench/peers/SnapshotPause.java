@@ -16,14 +16,14 @@ public final class SnapshotPause {
     private static final String STATE = "stateBytes";
     private static final String DURATION = "snapshotNs";
     private static final String JITTER = "jitterNsMax";
-    private static final int LONGEST = Latency.KEYS.indexOf("max");
-    private static final int MOST = Latency.KEYS.indexOf("p99.9");
+    private static final int MAX_INDEX = Latency.KEYS.indexOf("max");
+    private static final int P999_INDEX = Latency.KEYS.indexOf("p99.9");
 
     private SnapshotPause() {
     }
 
     /**
-     * Returns the fields to add to {@link Result#more}.
+     * Returns the fields to add to {@link Result#extraFields}.
      *
      * @param stateBytes the total size of each member's keys and values.
      * @param durationNs the time from the snapshot request until the last member finished.
@@ -37,8 +37,8 @@ public final class SnapshotPause {
         return fields;
     }
 
-    static boolean isIn(final Result result) {
-        return result.more().containsKey(DURATION);
+    static boolean appliesTo(final Result result) {
+        return result.extraFields().containsKey(DURATION);
     }
 
     /**
@@ -47,18 +47,18 @@ public final class SnapshotPause {
      * @param results the results of all peers, each of all runs together.
      */
     public static List<String> findings(final List<Result> results) {
-        return results.stream().filter(SnapshotPause::isIn).map(SnapshotPause::finding).toList();
+        return results.stream().filter(SnapshotPause::appliesTo).map(SnapshotPause::finding).toList();
     }
 
     private static String finding(final Result result) {
-        final List<Long> latencies = result.latency().figures();
-        return result.more().get(Result.VARIANT) + ": puts waited for at most " + Figures.nanos(latencies.get(LONGEST)) + " (99.9 %: "
-            + Figures.nanos(latencies.get(MOST)) + ") while every member wrote a snapshot of " + Figures.bytes(number(result, STATE))
+        final List<Long> latencies = result.latency().percentiles();
+        return result.extraFields().get(Result.VARIANT) + ": puts waited for at most " + Figures.nanos(latencies.get(MAX_INDEX)) + " (99.9 %: "
+            + Figures.nanos(latencies.get(P999_INDEX)) + ") while every member wrote a snapshot of " + Figures.bytes(number(result, STATE))
             + ", for a median of " + Figures.nanos(number(result, DURATION)) + "; longest jitter meanwhile: "
             + Figures.nanos(number(result, JITTER));
     }
 
     private static double number(final Result result, final String field) {
-        return ((Number) result.more().get(field)).doubleValue();
+        return ((Number) result.extraFields().get(field)).doubleValue();
     }
 }

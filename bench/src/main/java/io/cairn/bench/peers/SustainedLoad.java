@@ -25,7 +25,7 @@ public final class SustainedLoad {
     public SustainedLoad() {
     }
 
-    static boolean isIn(final Result result) {
+    static boolean appliesTo(final Result result) {
         return MODE.equals(result.mode());
     }
 
@@ -40,6 +40,7 @@ public final class SustainedLoad {
     /** Returns the rate and latencies recorded so far, as a series with the given name. */
     public Result result(final String name) {
         final long count = pauses.getTotalCount();
-        return new Result(name, MODE, null, count * 1e9 / Math.max(1, lastNs - startNs), count, Latency.of(pauses), null, new LinkedHashMap<>());
+        return new Result(
+            name, MODE, null, count * 1e9 / Math.max(1, lastNs - startNs), count, Latency.fromHistogram(pauses), null, new LinkedHashMap<>());
     }
 }

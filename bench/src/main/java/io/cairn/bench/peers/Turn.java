@@ -1,6 +1,6 @@
 package io.cairn.bench.peers;
 
-import io.cairn.bench.floor.JitterMeter;
+import io.cairn.bench.baseline.JitterMeter;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
@@ -27,16 +27,16 @@ public final class Turn {
 
     private final PeersPlan plan;
     private final Path directory;
-    private final boolean isForced;
+    private final boolean isSynced;
     private final boolean isWarmUp;
     private final JitterMeter jitter;
-    private final Map<String, Long> facts = new LinkedHashMap<>();
-    private final Map<String, Exception> passedOver = new LinkedHashMap<>();
+    private final Map<String, Long> metrics = new LinkedHashMap<>();
+    private final Map<String, Exception> skipped = new LinkedHashMap<>();
 
-    Turn(final PeersPlan plan, final Path directory, final boolean isForced, final boolean isWarmUp, final JitterMeter jitter) {
+    Turn(final PeersPlan plan, final Path directory, final boolean isSynced, final boolean isWarmUp, final JitterMeter jitter) {
         this.plan = plan;
         this.directory = directory;
-        this.isForced = isForced;
+        this.isSynced = isSynced;
         this.isWarmUp = isWarmUp;
         this.jitter = jitter;
     }
@@ -65,8 +65,8 @@ public final class Turn {
      * Returns true if a write must be fsynced (on a majority, in a cluster) before it is acknowledged. Otherwise it need only survive a process
      * crash.
      */
-    public boolean isForced() {
-        return isForced;
+    public boolean isSynced() {
+        return isSynced;
     }
 
     /** Returns Cairn's name for a durability level: {@code group} with fsync, or {@code os} without. */
@@ -86,21 +86,21 @@ public final class Turn {
      * @param name the JSON field name, ending in its unit.
      * @param value the measurement; lower is better.
      */
-    public void note(final String name, final long value) {
-        facts.put(name, value);
+    public void recordMetric(final String name, final long value) {
+        metrics.put(name, value);
     }
 
-    Map<String, Long> facts() {
-        return facts;
+    Map<String, Long> metrics() {
+        return metrics;
     }
 
     /** Reports that one series could not be measured. The other series of this turn still count. */
-    public void passOver(final String series, final Exception reason) {
-        passedOver.put(series, reason);
+    public void skip(final String series, final Exception reason) {
+        skipped.put(series, reason);
     }
 
-    Map<String, Exception> passedOver() {
-        return passedOver;
+    Map<String, Exception> skipped() {
+        return skipped;
     }
 
     /** Creates a busy-spinning load session for the calling thread, and measures that thread's jitter. */
@@ -120,12 +120,12 @@ public final class Turn {
      * @param name the series name, such as {@code put}. A turn with fsync appends ", forced".
      * @param operation a {@link io.cairn.bench.load.LoadOperation} constant.
      */
-    public Result closed(final LoadSession session, final String name, final int operation, final int window) {
+    public Result closedLoop(final LoadSession session, final String name, final int operation, final int window) {
         final OperationMix mix = OperationMix.only(operation);
         final KeyChooser keys = keys();
-        PhaseOutcome outcome = session.closed(mix, keys, window, plan.warmUpNs(), plan.operationsMax());
+        PhaseOutcome outcome = session.closedLoop(mix, keys, window, plan.warmUpNs(), plan.operationsMax());
         if (!isWarmUp) {
-            outcome = session.closed(mix, keys, window, plan.durationNs(), plan.operationsMax());
+            outcome = session.closedLoop(mix, keys, window, plan.durationNs(), plan.operationsMax());
         }
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("inFlight", window);
@@ -139,17 +139,17 @@ public final class Turn {
      * @param name the series name, such as {@code put}. A turn with fsync appends ", forced".
      * @param operation a {@link io.cairn.bench.load.LoadOperation} constant.
      */
-    public Result open(final LoadSession session, final String name, final int operation) {
-        return open(session, name, operation, isForced ? plan.forcedRate() : plan.rate());
+    public Result openLoop(final LoadSession session, final String name, final int operation) {
+        return openLoop(session, name, operation, isSynced ? plan.syncedRate() : plan.rate());
     }
 
     /** Measures an open loop at the given rate in operations per second. */
-    public Result open(final LoadSession session, final String name, final int operation, final long rate) {
+    public Result openLoop(final LoadSession session, final String name, final int operation, final long rate) {
         final OperationMix mix = OperationMix.only(operation);
         final KeyChooser keys = keys();
-        PhaseOutcome outcome = session.open(mix, keys, rate, plan.warmUpNs());
+        PhaseOutcome outcome = session.openLoop(mix, keys, rate, plan.warmUpNs());
         if (!isWarmUp) {
-            outcome = session.open(mix, keys, rate, plan.durationNs());
+            outcome = session.openLoop(mix, keys, rate, plan.durationNs());
         }
         return result(name, operation, "open", rate, outcome, new LinkedHashMap<>());
     }
@@ -177,7 +177,7 @@ public final class Turn {
         } while (System.nanoTime() - startNs < durationNs && operations < plan.operationsMax());
         burst.drain();
         final long elapsedNs = System.nanoTime() - startNs;
-        return new Result(named(name), "throughput", null, operations * 1e9 / elapsedNs, operations, null, null, new LinkedHashMap<>());
+        return new Result(seriesName(name), "throughput", null, operations * 1e9 / elapsedNs, operations, null, null, new LinkedHashMap<>());
     }
 
     private Result result(
@@ -187,12 +187,13 @@ public final class Turn {
         final Long rate,
         final PhaseOutcome outcome,
         final Map<String, Object> more) {
-        outcome.requireSuccess(named(name) + ' ' + mode);
+        outcome.requireSuccess(seriesName(name) + ' ' + mode);
         more.put("backPressured", outcome.tally().backPressured());
         more.put(Result.COMPILER_CORES, (double) outcome.compilerNs() / Math.max(1, outcome.tally().elapsedNs()));
         final long bytes = outcome.allocatedBytes().values().stream().mapToLong(Long::longValue).sum();
         final long completed = outcome.tally().completed();
-        return new Result(named(name), mode, rate, outcome.tally().achievedRate(), completed, Latency.of(outcome.histogram(operation)),
+        return new Result(
+            seriesName(name), mode, rate, outcome.tally().achievedRate(), completed, Latency.fromHistogram(outcome.histogram(operation)),
             completed == 0 ? 0 : (double) bytes / completed, more);
     }
 
@@ -200,7 +201,7 @@ public final class Turn {
         return KeyChooser.draw(KeyChooser.Distribution.UNIFORM, plan.keys(), plan.seed());
     }
 
-    private String named(final String name) {
-        return isForced ? name + ", forced" : name;
+    private String seriesName(final String name) {
+        return isSynced ? name + ", forced" : name;
     }
 }

@@ -1,8 +1,8 @@
 package io.cairn.bench.peers;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.ComparisonTable;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
@@ -30,7 +30,7 @@ final class ComparisonTest {
         histogram.recordValueWithCount(p50Ns, 9_500);
         histogram.recordValueWithCount(tailNs, 499);
         histogram.recordValue(maxNs);
-        return Latency.of(histogram);
+        return Latency.fromHistogram(histogram);
     }
 
     private static Result put(final String peer, final long p50Ns) {
@@ -119,8 +119,9 @@ final class ComparisonTest {
     @CsvSource({"put, 1500, BETTER", "put, 9000, UNDECIDED", "get, 9000, BETTER"})
     void shouldLeaveAnFsyncTailUndecidedIfThePlainGroupCommitCoversIt(final String operation, final long diskNs, final Verdict expected) {
         final Result[] results = Stream.of(put("cairn", 1_000), put("other", 4_000)).map(put -> new Result(operation, "closed", null, 1, 1_000,
-            put.latency(), null, Map.of(Result.VARIANT, put.more().get(Result.VARIANT), Comparison.DURABILITY, "group"))).toArray(Result[]::new);
-        final Floor floor = new Floor(Floor.GROUP_COMMIT + "Closed", latency(1, 1, 1),
+            put.latency(), null, Map.of(Result.VARIANT, put.extraFields().get(Result.VARIANT), Comparison.DURABILITY, "group"))).toArray(
+            Result[]::new);
+        final Baseline floor = new Baseline(Baseline.GROUP_COMMIT + "Closed", latency(1, 1, 1),
             Map.of("runs", List.of(latency(100, 500, 500).toJson(), latency(100, diskNs, diskNs).toJson())));
 
         final List<MetricComparison> metrics = new Comparison(runs(results), List.of("cairn"), List.of(floor)).lines().get(0).metrics();
@@ -148,7 +149,7 @@ final class ComparisonTest {
             List.of(put("cairn", 4_000), append("cairn", 6), put("other", 8_000), append("other", 9)),
             List.of(put("cairn", 2_000), append("cairn", 7), put("other", 9_000), append("other", 9)));
         final List<Result> merged = new Comparison(runs, List.of("cairn"), List.of()).merged();
-        assertEquals(List.of("cairn", "other", "cairn", "other"), merged.stream().map(result -> result.more().get(Result.VARIANT)).toList());
+        assertEquals(List.of("cairn", "other", "cairn", "other"), merged.stream().map(result -> result.extraFields().get(Result.VARIANT)).toList());
         assertEquals(2_000, merged.get(0).latency().p50());
         assertEquals(Latency.rounded(8_000), merged.get(0).latency().max());
         assertEquals(3 / (1 / 5.0 + 1 / 6.0 + 1 / 7.0), merged.get(2).achievedRate(), 1e-9);

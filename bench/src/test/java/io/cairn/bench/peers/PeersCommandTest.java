@@ -127,9 +127,9 @@ final class PeersCommandTest {
     void shouldMeasureEveryRowOfTheServiceWorkloadForEveryProduct() throws IOException {
         final Document document = measure("peers --threads 3 --distribution zipfian --threading shared --keys 1200 --duration 20ms --runs 1");
 
-        assertEquals(Map.of(), document.more().get("passedOver"));
+        assertEquals(Map.of(), document.extraFields().get("passedOver"));
         assertEquals(3 * 11, document.results().size());
-        assertEquals(2 * 13, ((List<?>) document.more().get("comparisons")).size());
+        assertEquals(2 * 13, ((List<?>) document.extraFields().get("comparisons")).size());
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads with fsync +rocksdb .* durability group .*")));
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads without fsync +lmdb .* durability os .*")));
     }

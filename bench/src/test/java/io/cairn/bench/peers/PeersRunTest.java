@@ -49,7 +49,7 @@ final class PeersRunTest {
 
         @Override
         public void open(final Turn turn) throws IOException {
-            diary.add(name + (turn.isForced() ? " forced" : "") + (turn.isWarmUp() ? " warm-up" : ""));
+            diary.add(name + (turn.isSynced() ? " forced" : "") + (turn.isWarmUp() ? " warm-up" : ""));
             Files.createFile(turn.directory().resolve("number"));
             if (failure instanceof final LinkageError error) {
                 throw error;
@@ -58,7 +58,7 @@ final class PeersRunTest {
 
         @Override
         public List<Result> measure(final Turn turn) {
-            return List.of(turn.closed(turn.session(new CallTarget((operation, key) -> key < PLAN.keys()), 1), "put", LoadOperation.PUT, 1));
+            return List.of(turn.closedLoop(turn.session(new CallTarget((operation, key) -> key < PLAN.keys()), 1), "put", LoadOperation.PUT, 1));
         }
 
         @Override
@@ -82,7 +82,7 @@ final class PeersRunTest {
             "machine", "a", "closed", "b", "closed", "machine", "a", "closed", "b", "closed",
             "a forced warm-up", "closed", "b forced warm-up", "closed",
             "machine", "a forced", "closed", "b forced", "closed", "machine", "a forced", "closed", "b forced", "closed"), diary);
-        assertTrue(run.passedOver().isEmpty(), run.passedOver()::toString);
+        assertTrue(run.skipped().isEmpty(), run.skipped()::toString);
         assertEquals(2, run.runs().size());
         assertEquals(List.of("put, closed 1 in flight, a", "put, closed 1 in flight, b", "put, forced, closed 1 in flight, a",
             "put, forced, closed 1 in flight, b"), run.runs().get(0).stream().map(Result::label).toList());
@@ -99,14 +99,14 @@ final class PeersRunTest {
             }
 
             @Override
-            public boolean rest() {
+            public boolean pause() {
                 return true;
             }
         });
         assertEquals(List.of(
             "a warm-up", "measured", "machine", "measured", "machine", "measured", "closed",
             "a forced warm-up", "measured", "machine", "measured", "machine", "measured", "closed"), diary);
-        assertTrue(run.passedOver().isEmpty(), run.passedOver()::toString);
+        assertTrue(run.skipped().isEmpty(), run.skipped()::toString);
     }
 
     @Test
@@ -115,11 +115,11 @@ final class PeersRunTest {
         final PeersRun run = run(new Diarist("a", null) {
             @Override
             public List<Result> measure(final Turn turn) {
-                turn.passOver("snapshots", new IllegalStateException("no room"));
+                turn.skip("snapshots", new IllegalStateException("no room"));
                 return super.measure(turn);
             }
         });
-        assertEquals(Map.of("a (snapshots)", "IllegalStateException: no room"), run.passedOver());
+        assertEquals(Map.of("a (snapshots)", "IllegalStateException: no room"), run.skipped());
         assertEquals(2, run.runs().get(1).size());
     }
 
@@ -127,7 +127,7 @@ final class PeersRunTest {
     @Tag("full")
     void shouldNameAndPassOverWhoseLibraryDoesNotLoadAndMeasureTheOthers() throws IOException {
         final PeersRun run = run(new Diarist("a", new UnsatisfiedLinkError("no a in java.library.path")), new Diarist("b", null));
-        assertEquals("UnsatisfiedLinkError: no a in java.library.path", run.passedOver().get("a"));
+        assertEquals("UnsatisfiedLinkError: no a in java.library.path", run.skipped().get("a"));
         assertEquals(1, diary.stream().filter(line -> line.startsWith("a")).count());
         assertFalse(run.runs().get(1).isEmpty());
     }

@@ -78,11 +78,12 @@ final class RunCommandTest {
 
         final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
         assertEquals(List.of("cairn", "cairn:threading.mode=shared", "rocksdb", "lmdb"),
-            document.results().stream().filter(result -> "all".equals(result.operation())).map(result -> result.more().get(Result.VARIANT)).toList());
+            document.results().stream().filter(result -> "all".equals(result.operation())).map(
+            result -> result.extraFields().get(Result.VARIANT)).toList());
         assertEquals(List.of(12, 12), document.runs().stream().map(List::size).toList());
-        assertTrue(document.results().stream().allMatch(result -> result.more().get(Summary.CORES) instanceof Number));
+        assertTrue(document.results().stream().allMatch(result -> result.extraFields().get(Summary.CORES) instanceof Number));
         assertEquals("100 90%, 4096-8192 10%", document.configuration().get("value.size"));
-        assertEquals(8, ((List<?>) document.more().get("timelines")).size());
+        assertEquals(8, ((List<?>) document.extraFields().get("timelines")).size());
         assertEquals("os", document.durability());
     }
 
@@ -93,8 +94,8 @@ final class RunCommandTest {
 
         assertEquals(0, run(line + "os"), err.toString());
         final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
-        assertEquals(4, document.results().stream().filter(result -> "bare".equals(result.more().get(Result.VARIANT))).count());
-        assertEquals(List.of(), document.more().get("comparisons"));
+        assertEquals(4, document.results().stream().filter(result -> "bare".equals(result.extraFields().get(Result.VARIANT))).count());
+        assertEquals(List.of(), document.extraFields().get("comparisons"));
 
         assertEquals(0, run(line + "group"), err.toString());
         assertTrue(out.toString().contains("bare was passed over: the bare loop never waits for an fsync"), out.toString());
@@ -119,8 +120,8 @@ final class RunCommandTest {
             + "--no-timeline --json DIR/out.json"), err.toString());
 
         final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
-        assertEquals(measured, document.results().stream().map(result -> result.more().get(Result.VARIANT)).distinct().toList().toString());
-        assertEquals(passedOver, document.more().get("passedOver").toString());
+        assertEquals(measured, document.results().stream().map(result -> result.extraFields().get(Result.VARIANT)).distinct().toList().toString());
+        assertEquals(passedOver, document.extraFields().get("passedOver").toString());
         assertTrue(out.toString().contains("warning: a run had fewer than two snapshots or flushes of cairn, rocksdb"), out.toString());
     }
 

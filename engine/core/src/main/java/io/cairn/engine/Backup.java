@@ -61,7 +61,7 @@ public final class Backup {
     private boolean isStaleAllowed;
     /** Null to use the clock of the node being backed up, or the system clock. */
     private EpochClock clock;
-    private LongSupplier historyIds = History::draw;
+    private LongSupplier historyIds = History::randomId;
     private Report report;
 
     /**
@@ -213,7 +213,7 @@ public final class Backup {
             throw new EngineException("the member runs an older release that cannot send its log; upgrade the cluster, or back up without --log");
         }
         final long offsetMs = BackupSource.offsetMs(logTimeMs.orElse(ClockFile.UNKNOWN), askedMs, nowMs());
-        member.take(pause);
+        member.takeSnapshot(pause);
         final LogSource log = logTimeMs.isPresent() ? member::readLog : LogSource.NONE;
         return write(new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, isStaleAllowed ? 0 : startMs, offsetMs), null,
             this::nowMs);
@@ -270,7 +270,7 @@ public final class Backup {
 
     private void checkDistinct(final Path snapshots) {
         if (directory.toAbsolutePath().normalize().equals(snapshots.toAbsolutePath().normalize())) {
-            throw BackupWriter.ownSnapshots(directory);
+            throw BackupWriter.ownSnapshotsError(directory);
         }
     }
 

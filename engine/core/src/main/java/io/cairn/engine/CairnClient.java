@@ -15,7 +15,7 @@ import io.cairn.engine.embedded.SessionOpening;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.net.driver.DriverDirectory;
 import io.cairn.engine.node.LibraryVersions;
-import io.cairn.engine.node.events.LifeEvents;
+import io.cairn.engine.node.events.LifecycleEvents;
 import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.HeapWait;
 import io.cairn.engine.rpc.client.ClusterSurvey;
@@ -73,11 +73,11 @@ public final class CairnClient implements AutoCloseable {
     private final boolean isInvoker;
     private final StoreGroup stores;
     private final CombinerLock combinerLock = new CombinerLock();
-    private final HeapWait heap = new HeapWait();
+    private final HeapWait heapWait = new HeapWait();
     private final long sessionTimeoutNs;
     private final long timeoutNs;
     private volatile Throwable lastError;
-    private volatile boolean closed;
+    private volatile boolean isClosed;
 
     private CairnClient(final CairnClientContext context) {
         settings = context.conclude();
@@ -85,15 +85,15 @@ public final class CairnClient implements AutoCloseable {
         sessionTimeoutNs = context.sessionTimeoutNs();
         timeoutNs = context.timeoutNs();
         final Path given = context.aeronDirectory();
-        driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_ROOM_BYTES) : null;
+        driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_FREE_BYTES) : null;
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
-        stores = StoreGroup.remote(this::newLink, sessionTimeoutNs, isInvoker, this::version).inCluster(agent::historyId);
+        stores = StoreGroup.remote(this::newLink, sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {
             AgentRunner.startOnThread(runner, this::newThread);
         }
-        LifeEvents.logFallbacks();
+        LifecycleEvents.logFallbacks();
     }
 
     private RemoteAgent newAgent(final DriverMode mode, final Supplier<Path> directory) {
@@ -123,7 +123,7 @@ public final class CairnClient implements AutoCloseable {
 
     private void onError(final Throwable error) {
         lastError = error;
-        heap.awaitAfter(error);
+        heapWait.awaitAfter(error);
     }
 
     /**
@@ -165,7 +165,8 @@ public final class CairnClient implements AutoCloseable {
      * @return a future that completes with the reply, or fails with an {@link EngineException}.
      */
     public CompletableFuture<AdminReply> administer(final String memberEndpoint, final AdminRequest request, final Duration patience) {
-        return relay(agent.ask(memberEndpoint, ClientMessage.TO_ENGINE, AdminCodec.encode(request), patience.toNanos()).thenApply(bytes -> {
+        return relayToCallbackThread(
+            agent.sendAdmin(memberEndpoint, ClientMessage.TO_ENGINE, AdminCodec.encode(request), patience.toNanos()).thenApply(bytes -> {
             final AdminReply reply = AdminCodec.decodeReply(bytes);
             if (reply == null) {
                 throw new EngineException("member " + memberEndpoint + " is starting, or of another version");
@@ -175,12 +176,12 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /** Moves the future's callbacks off the client's network thread, where application code would delay every request. */
-    private <T> CompletableFuture<T> relay(final CompletableFuture<T> future) {
+    private <T> CompletableFuture<T> relayToCallbackThread(final CompletableFuture<T> future) {
         return isInvoker ? future : stores.callbacks().relay(future);
     }
 
     /** Asks a member to pin a state that includes the entry at {@code leastIndex}. */
-    Version version(final long leastIndex) {
+    Version pinVersion(final long leastIndex) {
         return agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork);
     }
 
@@ -203,17 +204,17 @@ public final class CairnClient implements AutoCloseable {
                 throw new EngineException(agent.refusal());
             }
             // Keep an earlier explicit reason: a member may stop responding to repeated attempts.
-            if (explanation.isEmpty() || !result.explanation().endsWith(RemoteAgent.SILENCE)) {
+            if (explanation.isEmpty() || !result.explanation().endsWith(RemoteAgent.NO_RESPONSE_TEXT)) {
                 explanation = result.explanation();
             }
-            pause();
+            backOff();
         } while (System.nanoTime() - deadlineNs < 0);
         throw new EngineException(
             "no member of the cluster lets this client in (the last one tried: " + explanation + "): start the members, or name others");
     }
 
     /** Backs off between connection attempts, because each attempt occupies a slot on the member for several seconds. */
-    private void pause() {
+    private void backOff() {
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < ROUND_PAUSE_NS) {
             if (doWork() == 0) {
@@ -254,11 +255,12 @@ public final class CairnClient implements AutoCloseable {
     }
 
     private void requireOpen() {
-        if (closed) {
+        if (isClosed) {
             throw new EngineException("the client is closed");
         }
         if (agent.isClosed()) {
-            throw new EngineException(closed ? "the client is closed" : "the client has stopped after " + lastError + ": close it and connect again",
+            throw new EngineException(
+                isClosed ? "the client is closed" : "the client has stopped after " + lastError + ": close it and connect again",
                 lastError);
         }
     }
@@ -331,10 +333,10 @@ public final class CairnClient implements AutoCloseable {
 
     private EmbeddedClient newLink() {
         requireOpen();
-        return new EmbeddedClient(agent.newLink(isInvoker ? this::doWork : CairnClient::nothing, isInvoker), null);
+        return new EmbeddedClient(agent.newLink(isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null);
     }
 
-    private static void nothing() {
+    private static void noOp() {
     }
 
     /**
@@ -344,7 +346,7 @@ public final class CairnClient implements AutoCloseable {
      * @throws EngineException if the request times out or the member rejects it.
      */
     public byte[] admin(final String memberEndpoint, final byte[] request) {
-        final CompletableFuture<byte[]> answer = askApplication(memberEndpoint, request);
+        final CompletableFuture<byte[]> answer = sendAdminRequest(memberEndpoint, request);
         await(answer);
         try {
             return answer.get();
@@ -358,11 +360,11 @@ public final class CairnClient implements AutoCloseable {
 
     /** Asynchronous form of {@link #admin}. The future fails with an {@link EngineException} if the request times out or is rejected. */
     public CompletableFuture<byte[]> adminAsync(final String memberEndpoint, final byte[] request) {
-        return relay(askApplication(memberEndpoint, request));
+        return relayToCallbackThread(sendAdminRequest(memberEndpoint, request));
     }
 
-    private CompletableFuture<byte[]> askApplication(final String memberEndpoint, final byte[] request) {
-        return agent.ask(memberEndpoint, ClientMessage.TO_APPLICATION, request.clone(), timeoutNs);
+    private CompletableFuture<byte[]> sendAdminRequest(final String memberEndpoint, final byte[] request) {
+        return agent.sendAdmin(memberEndpoint, ClientMessage.TO_APPLICATION, request.clone(), timeoutNs);
     }
 
     /**
@@ -377,7 +379,7 @@ public final class CairnClient implements AutoCloseable {
         do {
             final CompletableFuture<byte[]> found = new CompletableFuture<>();
             final CompletableFuture<?>[] asked = agent.targets().stream()
-                .map(target -> agent.askOwnCluster(target, request, Math.min(timeoutNs, PROBE_NS)).handle((answer, failure) -> {
+                .map(target -> agent.sendAdminToOwnCluster(target, request, Math.min(timeoutNs, PROBE_NS)).handle((answer, failure) -> {
                     if (answer != null && answer.length == AdminFrames.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
                         found.complete(answer);
                     }
@@ -402,7 +404,7 @@ public final class CairnClient implements AutoCloseable {
      * @return the amount of work done.
      */
     public int doWork() {
-        if (!isInvoker || !combinerLock.take()) {
+        if (!isInvoker || !combinerLock.tryLock()) {
             return 0;
         }
         try {
@@ -412,7 +414,7 @@ public final class CairnClient implements AutoCloseable {
             agent.onClose();
             throw ex;
         } finally {
-            combinerLock.leave();
+            combinerLock.unlock();
         }
     }
 
@@ -427,7 +429,7 @@ public final class CairnClient implements AutoCloseable {
 
     /** Returns true until the client is closed or stops after an {@link Error}. */
     public boolean isOpen() {
-        return !closed && !agent.isClosed();
+        return !isClosed && !agent.isClosed();
     }
 
     /** Returns why a member permanently rejected this client after it had connected (wrong secret or cluster id), or null if none did. */
@@ -447,27 +449,27 @@ public final class CairnClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (!closed && isCalledFromDutyCycle()) {
+        if (!isClosed && isCalledFromDutyCycle()) {
             new Thread(this::close, "cairn-close").start();
             return;
         }
         synchronized (this) {
-            if (closed) {
+            if (isClosed) {
                 return;
             }
-            closed = true;
+            isClosed = true;
         }
-        heap.await();
+        heapWait.await();
         if (runner != null) {
             runner.close();
         } else {
-            combinerLock.keep();
+            combinerLock.lockPermanently();
             agent.onClose();
         }
         CloseHelper.quietCloseAll(stores, driverDirectory);
     }
 
     private boolean isCalledFromDutyCycle() {
-        return combinerLock.isMine() || runner != null && Thread.currentThread() == runner.thread();
+        return combinerLock.isHeldByCurrentThread() || runner != null && Thread.currentThread() == runner.thread();
     }
 }

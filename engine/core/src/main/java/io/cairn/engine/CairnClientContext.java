@@ -72,7 +72,7 @@ public final class CairnClientContext {
             if (port < 1 || port > PORT_MAX) {
                 throw new EngineException("'" + trimmed +
                     "' is not a valid member: write HOST:PORT, separated by commas, as the members were started with" +
-                    Endpoints.hint(trimmed));
+                    Endpoints.ipv6Hint(trimmed));
             }
             targets.add(trimmed);
         }
@@ -139,7 +139,7 @@ public final class CairnClientContext {
      * @param value at least one millisecond; 30 seconds by default.
      */
     public CairnClientContext timeout(final Duration value) {
-        timeoutNs = positive(value, "timeout");
+        timeoutNs = requirePositiveNs(value, "timeout");
         return this;
     }
 
@@ -150,7 +150,7 @@ public final class CairnClientContext {
      * @param value preferably one second or more; 2 seconds by default.
      */
     public CairnClientContext livenessTimeout(final Duration value) {
-        livenessNs = positive(value, "liveness timeout");
+        livenessNs = requirePositiveNs(value, "liveness timeout");
         return this;
     }
 
@@ -158,11 +158,11 @@ public final class CairnClientContext {
      * Sets how long, in log time, this client's sessions outlive the client. Sessions are kept alive while the client runs. The default is one hour.
      */
     public CairnClientContext sessionTimeout(final Duration value) {
-        sessionTimeoutNs = positive(value, "session timeout");
+        sessionTimeoutNs = requirePositiveNs(value, "session timeout");
         return this;
     }
 
-    private static long positive(final Duration value, final String name) {
+    private static long requirePositiveNs(final Duration value, final String name) {
         if (value.toMillis() < 1) {
             throw new EngineException("the " + name + " must be at least a millisecond: " + value);
         }

@@ -43,9 +43,9 @@ public final class ChangeStream implements AutoCloseable {
 
     private final Changes changes;
     private final Consumer<ChangeStream> onClose;
-    private final Changes.Taker taker = new Delivery();
+    private final Changes.Handler delivery = new Delivery();
     private Handler handler;
-    private boolean closed;
+    private boolean isClosed;
     private volatile Thread waiter;
 
     ChangeStream(final Changes changes, final Consumer<ChangeStream> onClose) {
@@ -100,7 +100,7 @@ public final class ChangeStream implements AutoCloseable {
      */
     public synchronized int poll(final Handler to, final int limit) {
         handler = to;
-        return to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(taker, limit) : changes.poll(taker, limit);
+        return to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.poll(delivery, limit);
     }
 
     /**
@@ -158,7 +158,7 @@ public final class ChangeStream implements AutoCloseable {
      * several entries have the same number, only the first took effect.
      */
     public long serial() {
-        return changes.serial();
+        return changes.sequenceNumber();
     }
 
     /** Returns the index of the next entry to be delivered. */
@@ -169,17 +169,18 @@ public final class ChangeStream implements AutoCloseable {
     /** Closes the stream. May be called from any thread, and waits for a poll in progress on another thread. */
     @Override
     public synchronized void close() {
-        if (!closed) {
-            closed = true;
+        if (!isClosed) {
+            isClosed = true;
             changes.close();
             LockSupport.unpark(waiter);
             onClose.accept(this);
         }
     }
 
-    private final class Delivery implements Changes.Taker {
+    private final class Delivery implements Changes.Handler {
         @Override
-        public void take(final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
+        public void onCommand(
+            final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
             handler.onChange(index, term, timestampMs, command, offset, length);
         }
 
@@ -189,7 +190,7 @@ public final class ChangeStream implements AutoCloseable {
         }
 
         @Override
-        public void takeDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
+        public void onDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
             handler.onDetails(index, timestampMs, details, offset, length);
         }
     }

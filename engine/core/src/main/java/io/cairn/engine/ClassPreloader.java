@@ -63,7 +63,7 @@ final class ClassPreloader extends Thread {
     }
 
     /** Ends the thread after its current class, so that it does not outlive the launch. */
-    void finish() {
+    void stopLoading() {
         isStopped = true;
         ThreadEnd.await(this);
     }

@@ -185,7 +185,7 @@ public final class ClusterContext {
     }
 
     /** Returns the initial cluster configuration, built from the member list. */
-    ClusterConfiguration initial() {
+    ClusterConfiguration initialConfiguration() {
         if (!members.containsKey(memberId)) {
             throw new EngineException("member " + memberId + " is not among the members " + members.keySet() + ": list it, with its endpoint");
         }

@@ -14,7 +14,7 @@ import io.cairn.engine.config.MemberIds;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.Endpoints;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.auth.PeerAuthenticator;
 import io.cairn.engine.net.driver.AeronNetwork;
 import io.cairn.engine.net.driver.DriverDirectory;
@@ -71,9 +71,9 @@ final class ClusterNetwork implements AutoCloseable {
     }
 
     /** Returns the settings of a single node, which runs as a one-member cluster without a network. */
-    static ClusterNetwork alone() {
+    static ClusterNetwork singleNode() {
         return new ClusterNetwork(
-            null, null, null, MemberTls.off(),
+            null, null, null, MemberTls.disabled(),
             new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null));
     }
 
@@ -85,7 +85,7 @@ final class ClusterNetwork implements AutoCloseable {
         final ErrorHandler errorHandler,
         final AdminHandler engineHandler,
         final SecurityEvents events) {
-        final ClusterConfiguration list = cluster.initial();
+        final ClusterConfiguration list = cluster.initialConfiguration();
         final int id = cluster.memberId();
         final RaftSettings settings = new RaftSettings()
             .electionTimeout(
@@ -99,27 +99,29 @@ final class ClusterNetwork implements AutoCloseable {
             .seed(cluster.electionSeed());
         if (cluster.transports() != null) {
             return new ClusterNetwork(
-                null, null, null, MemberTls.off(),
+                null, null, null, MemberTls.disabled(),
                 newMember(cluster, storage, settings, cluster.transports().apply(storage.log().clusterId()), null));
         }
         final HostAddresses addresses = new HostAddresses(cluster.hostLookup(), SystemNanoClock.INSTANCE);
         final String local = localEndpoint(cluster, configuration);
-        if (!cluster.isSharedMemory() && addresses.awaitPlace(local) == null) {
+        if (!cluster.isSharedMemory() && addresses.awaitResolved(local) == null) {
             throw new EngineException(
                 "member " + id + " cannot listen on the ten ports from " + local + " on: the name in " + local + " is not known here");
         }
         final DriverMode mode = cluster.isSharedMemory() ? DriverMode.EXTERNAL : ThreadChoice.of(configuration, true, true).driver();
         final Authenticator authenticator = MemberSecrets.authenticator(cluster, configuration);
-        final boolean isNew = isOfNoCluster(storage, id) || ClusterRecovery.isLastStep(storage, id);
-        final MemberTls tls = MemberCertificates.open(cluster, configuration, storage.tlsMark(), isNew, events);
+        final boolean isNew = belongsToNoCluster(storage, id) || ClusterRecovery.isRecoveryLastEntry(storage, id);
+        final MemberTls tls = MemberCertificates.open(cluster, configuration, storage.tlsMarker(), isNew, events);
         if (!tls.isRequired()) {
             requireProtection(cluster, configuration);
         } else if (authenticator instanceof SharedSecret) {
             // Every version that supports TLS also supports MACs, so it is safe to keep requiring MACs if TLS is turned off later.
-            storage.proofMark().require();
+            storage.macMarker().require();
         }
-        final PeerAuthenticator guard = tls.isRequired() ? null : MemberSecrets.guard(cluster, authenticator, configuration, storage, isNew);
-        final Gate gate = tls.isRequired() ? Gate.ofTlsMember(authenticator) : Gate.ofMember(authenticator, guard != null && guard.isRequired());
+        final PeerAuthenticator guard = tls.isRequired() ? null : MemberSecrets.peerAuthenticator(
+            cluster, authenticator, configuration, storage, isNew);
+        final AdmissionControl gate = tls.isRequired() ? AdmissionControl.ofTlsMember(authenticator) : AdmissionControl.ofMember(
+            authenticator, guard != null && guard.isRequired());
         final DriverDirectory own = cluster.aeronDirectory() == null && mode != DriverMode.EXTERNAL ? DriverDirectory.ofMember(dataDirectory) : null;
         final Path given = cluster.aeronDirectory() == null ? DriverDirectory.of(dataDirectory) : cluster.aeronDirectory();
         final IdleKind idle = configuration.choice(ConfigKeys.IDLE_DRIVER, IdleKind.class);
@@ -144,7 +146,7 @@ final class ClusterNetwork implements AutoCloseable {
         } catch (final RegistrationException ex) {
             CloseHelper.quietCloseAll(network, own);
             throw new EngineException(
-                "member " + id + " cannot listen on the ten ports from " + local + " on: " + explained(ex.getMessage()), ex);
+                "member " + id + " cannot listen on the ten ports from " + local + " on: " + explainDriverError(ex.getMessage()), ex);
         } catch (final RuntimeException ex) {
             CloseHelper.quietCloseAll(network, own);
             throw ex;
@@ -152,7 +154,8 @@ final class ClusterNetwork implements AutoCloseable {
     }
 
     private static AeronNetwork openNetwork(
-        final DriverMode mode, final IdleKind idle, final DriverDirectory own, final Path given, final Gate gate, final ErrorHandler errorHandler) {
+        final DriverMode mode, final IdleKind idle, final DriverDirectory own, final Path given, final AdmissionControl gate,
+        final ErrorHandler errorHandler) {
         try {
             return AeronNetwork.open(mode, idle, own == null ? () -> given : own, gate, errorHandler);
         } catch (final RuntimeException ex) {
@@ -162,7 +165,7 @@ final class ClusterNetwork implements AutoCloseable {
     }
 
     /** Translates a media driver's error message into one that tells the operator what to do. */
-    private static String explained(final String said) {
+    private static String explainDriverError(final String said) {
         final Matcher endpoint = ENDPOINT.matcher(said);
         final String place = endpoint.find() ? endpoint.group(1) : "one of them";
         if (said.contains("Address already in use")) {
@@ -179,7 +182,7 @@ final class ClusterNetwork implements AutoCloseable {
 
     /** Returns the HOST:PORT to listen on: {@code cluster.bind} if it is set, otherwise this member's entry in the member list. */
     private static String localEndpoint(final ClusterContext cluster, final EffectiveConfiguration configuration) {
-        final String advertised = cluster.initial().endpoint(cluster.memberId());
+        final String advertised = cluster.initialConfiguration().endpoint(cluster.memberId());
         final String bind = configuration.text(ConfigKeys.CLUSTER_BIND);
         if (bind.isEmpty() || cluster.isSharedMemory()) {
             return advertised;
@@ -217,7 +220,7 @@ final class ClusterNetwork implements AutoCloseable {
         }
         // Check the advertised address too: port forwarding can expose a member that is bound to loopback.
         requireLoopback(cluster, Endpoints.host(endpoint));
-        requireLoopback(cluster, Endpoints.host(cluster.initial().endpoint(cluster.memberId())));
+        requireLoopback(cluster, Endpoints.host(cluster.initialConfiguration().endpoint(cluster.memberId())));
     }
 
     private static void requireLoopback(final ClusterContext cluster, final String host) {
@@ -252,8 +255,8 @@ final class ClusterNetwork implements AutoCloseable {
         final GatewaySettings settings = new GatewaySettings(
             id,
             transport::clusterId,
-            channels.clientsOf(id),
-            channels.clientsStreamOf(id),
+            channels.clientChannel(id),
+            channels.clientStreamId(id),
             cluster.isSharedMemory(),
             (int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX),
             (int)configuration.integer(ConfigKeys.CLIENTS_MAX),
@@ -277,19 +280,19 @@ final class ClusterNetwork implements AutoCloseable {
         final RaftSettings settings,
         final Transport transport,
         final RequestSource.Factory gateway) {
-        final ClusterConfiguration list = cluster.initial();
+        final ClusterConfiguration list = cluster.initialConfiguration();
         final int id = cluster.memberId();
-        if (!transport.introduces()) {
+        if (!transport.carriesHellos()) {
             return new MemberSettings(id, list, list.endpoint(id), 0, settings, transport, null, gateway);
         }
         settings.incarnation(storage.log().incarnation());
-        final byte[] stored = storage.founding().read();
+        final byte[] stored = storage.bootstrapFile().read();
         final ClusterConfiguration founding = stored == null ? list.withClusterId(0) : ConfigurationCodec.decode(stored);
         final boolean isFounder = founding.membership().incarnation(id) != 0;
-        final boolean isBlank = !isFounder && !isOfACluster(storage);
+        final boolean isBlank = !isFounder && !belongsToCluster(storage);
         if (isBlank && stored == null) {
             checkIsFresh(cluster, list, storage);
-            storage.founding().write(ConfigurationCodec.encode(founding));
+            storage.bootstrapFile().write(ConfigurationCodec.encode(founding));
         }
         return new MemberSettings(
             id,
@@ -303,18 +306,18 @@ final class ClusterNetwork implements AutoCloseable {
     }
 
     /** Returns true if the log has a configuration entry or the snapshot has a cluster id. A single node's directory has neither. */
-    private static boolean isOfACluster(final NodeStorage storage) {
+    private static boolean belongsToCluster(final NodeStorage storage) {
         return storage.log().configurationAtOrBelow(storage.log().lastIndex()) > 0 || storage.restoreReport().loaded()
             .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()).clusterId() != 0)
             .orElse(false);
     }
 
     /** Returns true if the directory neither belongs to a cluster nor has started to join one. */
-    private static boolean isOfNoCluster(final NodeStorage storage, final int id) {
-        final byte[] stored = storage.founding().read();
+    private static boolean belongsToNoCluster(final NodeStorage storage, final int id) {
+        final byte[] stored = storage.bootstrapFile().read();
         final ClusterConfiguration founding = stored == null ? null : ConfigurationCodec.decode(stored);
         final boolean hasBegunToJoin = founding != null && (founding.clusterId() != 0 || founding.membership().incarnation(id) != 0);
-        return !hasBegunToJoin && !isOfACluster(storage);
+        return !hasBegunToJoin && !belongsToCluster(storage);
     }
 
     /**
@@ -322,21 +325,21 @@ final class ClusterNetwork implements AutoCloseable {
      * as that of a member without a cluster, whatever its log contains.
      */
     private static void checkIsFresh(final ClusterContext cluster, final ClusterConfiguration list, final NodeStorage storage) {
-        if (storage.log().lastIndex() > 0 && !(isAlone(cluster, list) && cluster.isBootstrap())) {
+        if (storage.log().lastIndex() > 0 && !(isSoleMember(cluster, list) && cluster.isBootstrap())) {
             throw new EngineException(
                 "the directory holds the log of a single node, which can only be the first member of a new cluster: start it with itself alone in " +
                     "the list and told to bootstrap, then add the others");
         }
     }
 
-    private static boolean isAlone(final ClusterContext cluster, final ClusterConfiguration list) {
+    private static boolean isSoleMember(final ClusterContext cluster, final ClusterConfiguration list) {
         return list.membership().members() == 1L << cluster.memberId();
     }
 
     /** A member that has started to receive an existing cluster's log must not bootstrap a new cluster. */
     private static Bootstrap newBootstrap(
         final ClusterContext cluster, final ClusterConfiguration list, final NodeStorage storage, final boolean isTakenUp) {
-        final boolean mayFound = !isTakenUp && (storage.log().lastIndex() == 0 || isAlone(cluster, list));
+        final boolean mayFound = !isTakenUp && (storage.log().lastIndex() == 0 || isSoleMember(cluster, list));
         return new Bootstrap(cluster.memberId(), storage.log().incarnation(), list, cluster.isBootstrap() && mayFound);
     }
 

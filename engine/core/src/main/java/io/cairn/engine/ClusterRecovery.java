@@ -35,7 +35,7 @@ public final class ClusterRecovery {
     private final NodeSettings settings;
     private final int selfId;
     private final int ownerId;
-    private final ClusterConfiguration before;
+    private final ClusterConfiguration oldConfiguration;
     private final long lastIndex;
     private final long lastTerm;
     private final long appliedIndex;
@@ -43,8 +43,8 @@ public final class ClusterRecovery {
     private ClusterRecovery(final NodeSettings settings, final int wantedId) {
         this.settings = settings;
         try (NodeStorage storage = NodeStorage.open(settings)) {
-            before = configuration(storage);
-            ownerId = owner(before.membership(), storage.log().incarnation());
+            oldConfiguration = configuration(storage);
+            ownerId = findOwnerId(oldConfiguration.membership(), storage.log().incarnation());
             selfId = wantedId < 0 ? ownerId : wantedId;
             lastIndex = storage.log().lastIndex();
             lastTerm = storage.log().lastTerm();
@@ -89,7 +89,7 @@ public final class ClusterRecovery {
                 throw new EngineException("configuration entry " + index + " cannot be read: recover another member, whose log is intact");
             }
         }
-        final byte[] founding = storage.founding().read();
+        final byte[] founding = storage.bootstrapFile().read();
         final ClusterConfiguration found = storage.restoreReport().loaded()
             .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()))
             .filter(ofSnapshot -> ofSnapshot.clusterId() != 0)
@@ -101,9 +101,9 @@ public final class ClusterRecovery {
     }
 
     /** Returns true if nothing has been logged since {@link #accept}, which means that all other members will join with empty directories. */
-    static boolean isLastStep(final NodeStorage storage, final int id) {
+    static boolean isRecoveryLastEntry(final NodeStorage storage, final int id) {
         final WriteAheadLog log = storage.log();
-        final byte[] stored = storage.founding().read();
+        final byte[] stored = storage.bootstrapFile().read();
         if (stored == null || log.lastIndex() == 0 || log.configurationAtOrBelow(log.lastIndex()) != log.lastIndex() || log.repairs().count() > 0) {
             return false;
         }
@@ -112,7 +112,7 @@ public final class ClusterRecovery {
             configuration(storage).membership().members() == 1L << id;
     }
 
-    private static int owner(final Membership membership, final long incarnation) {
+    private static int findOwnerId(final Membership membership, final long incarnation) {
         for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (membership.incarnation(id) == incarnation) {
@@ -124,7 +124,7 @@ public final class ClusterRecovery {
 
     private void check(final NodeStorage storage) {
         if (selfId == NONE) {
-            throw new EngineException("the directory matches the incarnation of no member of " + before.membership() +
+            throw new EngineException("the directory matches the incarnation of no member of " + oldConfiguration.membership() +
                 ": choose its member id with --id N");
         }
         if (storage.log().repairs().count() > 0 || storage.needsSnapshot()) {
@@ -138,7 +138,8 @@ public final class ClusterRecovery {
     public String loss() {
         final String owner = ownerId == NONE ? "a member" : "member " + ownerId;
         final String renamed = selfId == ownerId ? "" : ", as member " + selfId + ",";
-        return owner + " of cluster " + Long.toHexString(before.clusterId()) + " (" + before.membership() + ") has entries up to " + lastIndex +
+        return owner + " of cluster " + Long.toHexString(
+            oldConfiguration.clusterId()) + " (" + oldConfiguration.membership() + ") has entries up to " + lastIndex +
             " of term " + lastTerm + ", the newest snapshot at " + appliedIndex + ". It becomes the only member of a new cluster" + renamed +
             " with exactly these. Everything that other members acknowledged after entry " + lastIndex + " is lost. Their directories must not be "
                 + "used again: delete them, start the members with empty directories and add them.";
@@ -151,7 +152,7 @@ public final class ClusterRecovery {
 
     /** Performs the recovery and returns the id of the new cluster. */
     public long accept() {
-        return accept(History.draw());
+        return accept(History.randomId());
     }
 
     /**
@@ -161,7 +162,7 @@ public final class ClusterRecovery {
      * @return the given id.
      */
     public long accept(final long clusterId) {
-        if (clusterId <= 0 || clusterId == before.clusterId()) {
+        if (clusterId <= 0 || clusterId == oldConfiguration.clusterId()) {
             throw new IllegalArgumentException("the id of the new cluster must be positive and differ from the old one: " + clusterId);
         }
         LogIncarnation.renew(settings.storageIo(), NodeStorage.walDirectory(settings));
@@ -169,10 +170,10 @@ public final class ClusterRecovery {
             final WriteAheadLog log = storage.log();
             final long term = Math.max(log.stableStore().term(), Math.max(log.lastTerm(), lastTerm)) + 1;
             log.stableStore().store(term, selfId);
-            final ClusterConfiguration alone = before.withClusterId(clusterId).withFeatureLevel(FeatureLevel.CURRENT)
+            final ClusterConfiguration alone = oldConfiguration.withClusterId(clusterId).withFeatureLevel(FeatureLevel.CURRENT)
                 .withMembership(Membership.of(selfId).withIncarnation(selfId, log.incarnation()));
             append(log, term, storage.lastTimestampMs(), new UnsafeBuffer(ConfigurationCodec.encode(alone)));
-            storage.founding().write(ConfigurationCodec.encode(alone.withMembership(Membership.of(selfId))));
+            storage.bootstrapFile().write(ConfigurationCodec.encode(alone.withMembership(Membership.of(selfId))));
         }
         return clusterId;
     }

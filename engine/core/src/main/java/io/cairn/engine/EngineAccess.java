@@ -42,7 +42,7 @@ public final class EngineAccess {
 
     /** Asks a member to pin a state that includes the entry at {@code leastIndex}. The caller must close the result. */
     public static Version version(final CairnClient client, final long leastIndex) {
-        return client.version(leastIndex);
+        return client.pinVersion(leastIndex);
     }
 
     /** Returns a context for a simulated machine with two cores and no memory limit, independent of this process's limits. */
@@ -155,7 +155,7 @@ public final class EngineAccess {
         final SpaceLedger ledger = engine.pipeline().positions().space;
         return ledger.freeBytes + " bytes free, " + ledger.reservedBytes + " reserved, " + snapshots(engine).allBytes() + " in snapshots of which " +
             snapshots(engine).liveStoredBytes() + " live, " + log(engine).diskBytes() + " in the log, " + engine.storage().cache().dirtyBytes() +
-            " dirty, " + ledger.command.bytes() + " and " + ledger.entry.bytes() + " awaited";
+            " dirty, " + ledger.commandRequest.bytes() + " and " + ledger.entryRequest.bytes() + " awaited";
     }
 
     /** Returns the most bytes that the snapshot in progress and the next one have yet to write. Call between duty cycles. */

@@ -49,7 +49,7 @@ public final class EngineContext {
     private long scheduleSeed;
     private int slowAgent = -1;
     private ClusterContext cluster;
-    private boolean concluded;
+    private boolean isConcluded;
 
     /** Creates a context with the {@code balanced} profile and the key-value state machine. */
     public EngineContext() {
@@ -62,13 +62,13 @@ public final class EngineContext {
     }
 
     NodeSettings conclude() {
-        if (concluded) {
+        if (isConcluded) {
             throw new EngineException("an engine context can be used once: make a new one for every launch");
         }
         if (dataDirectory == null) {
             throw new EngineException("no data directory: call EngineContext.dataDirectory(path)");
         }
-        concluded = true;
+        isConcluded = true;
         return new NodeSettings(
             dataDirectory,
             configurationBuilder.conclude(),

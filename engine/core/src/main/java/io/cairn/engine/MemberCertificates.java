@@ -27,7 +27,7 @@ final class MemberCertificates {
 
     /** Validates the TLS settings before the data directory is opened. */
     static void check(final ClusterContext cluster, final EffectiveConfiguration configuration) {
-        final TlsMode mode = configured(configuration);
+        final TlsMode mode = configuredMode(configuration);
         if (cluster.tlsSettings() == null && (mode == TlsMode.ACCEPT || mode == TlsMode.REQUIRE)) {
             throw new EngineException("tls.mode=" + configuration.text(ConfigKeys.TLS_MODE) + ", and member " + cluster.memberId() +
                 " has no certificate: pass --cacert, --cert and --key, or call ClusterContext.tls");
@@ -39,10 +39,10 @@ final class MemberCertificates {
 
     /** Returns false if the member will accept clear text regardless of the marker in its directory. */
     static boolean mayRequireTls(final ClusterContext cluster, final EffectiveConfiguration configuration) {
-        return cluster.tlsSettings() != null && configured(configuration) != TlsMode.OFF && configured(configuration) != TlsMode.ACCEPT;
+        return cluster.tlsSettings() != null && configuredMode(configuration) != TlsMode.OFF && configuredMode(configuration) != TlsMode.ACCEPT;
     }
 
-    private static TlsMode configured(final EffectiveConfiguration configuration) {
+    private static TlsMode configuredMode(final EffectiveConfiguration configuration) {
         return configuration.choice(ConfigKeys.TLS_MODE, TlsMode.class);
     }
 
@@ -57,8 +57,8 @@ final class MemberCertificates {
         final AuthRequiredMarker mark,
         final boolean isNew,
         final SecurityEvents events) {
-        final TlsMode mode = configured(configuration) == TlsMode.AUTO ? resolve(cluster, mark, isNew, events) : configured(configuration);
-        final String endpoint = cluster.isSharedMemory() ? null : cluster.initial().endpoint(cluster.memberId());
+        final TlsMode mode = configuredMode(configuration) == TlsMode.AUTO ? resolve(cluster, mark, isNew, events) : configuredMode(configuration);
+        final String endpoint = cluster.isSharedMemory() ? null : cluster.initialConfiguration().endpoint(cluster.memberId());
         final TlsPeer self = TlsPeer.member(Integer.toString(cluster.memberId()), endpoint);
         final TlsService service = mode == TlsMode.OFF ? null : new TlsService(cluster.tlsSettings(), self, events::log, SystemEpochClock.INSTANCE);
         if (mode == TlsMode.REQUIRE) {

@@ -70,7 +70,7 @@ final class MemberSecrets {
      *
      * @param isNew true if the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
      */
-    static PeerAuthenticator guard(
+    static PeerAuthenticator peerAuthenticator(
         final ClusterContext cluster,
         final Authenticator authenticator,
         final EffectiveConfiguration configuration,
@@ -80,7 +80,7 @@ final class MemberSecrets {
         if (!(authenticator instanceof SharedSecret secret) || proof == MembersProof.OFF) {
             return null;
         }
-        final AuthRequiredMarker mark = storage.proofMark();
+        final AuthRequiredMarker mark = storage.macMarker();
         if (proof == MembersProof.REQUIRE || proof == MembersProof.AUTO && isNew) {
             mark.require();
         }
@@ -91,6 +91,6 @@ final class MemberSecrets {
         }
         final int id = cluster.memberId();
         return new PeerAuthenticator(
-            id, cluster.initial().endpoint(id), secret.keysFor(PURPOSE), isRequired, SystemNanoClock.INSTANCE.nanoTime());
+            id, cluster.initialConfiguration().endpoint(id), secret.keysFor(PURPOSE), isRequired, SystemNanoClock.INSTANCE.nanoTime());
     }
 }

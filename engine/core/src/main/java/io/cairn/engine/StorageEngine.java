@@ -23,7 +23,7 @@ import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.node.backup.NodeSource;
 import io.cairn.engine.node.changes.LogChanges;
 import io.cairn.engine.node.events.EventLog;
-import io.cairn.engine.node.events.LifeEvents;
+import io.cairn.engine.node.events.LifecycleEvents;
 import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
@@ -90,18 +90,18 @@ public final class StorageEngine implements AutoCloseable {
     private final ClusterNetwork network;
     private final EngineFailure failure;
     /** Null on a single node, which has no remote clients. */
-    private final AdminServer administration;
+    private final AdminServer adminServer;
     private final NodeSource backupSource;
     private final LocalReads localReads;
     private final StoreGroup stores;
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
-    private final HeapWait heap = new HeapWait();
+    private final HeapWait heapWait = new HeapWait();
     /** The steps of {@link #close}, in order. Allocated in advance, because the heap may be full at shutdown. */
     private final AutoCloseable[] shutdown;
-    private volatile boolean launched;
-    private volatile boolean closed;
+    private volatile boolean isLaunched;
+    private volatile boolean isClosed;
     /** Counted down when {@link #close} has released all resources. */
-    private final CountDownLatch open = new CountDownLatch(1);
+    private final CountDownLatch closedLatch = new CountDownLatch(1);
 
     private StorageEngine(final NodeSettings settings, final ClusterContext cluster) {
         configuration = settings.configuration();
@@ -116,11 +116,11 @@ public final class StorageEngine implements AutoCloseable {
         ClusterNetwork openedNetwork = null;
         try {
             openedEvents = settings.backgroundThreads() ? EventLog.open(memberId) : EventLog.silent();
-            new LifeEvents(openedEvents).onOpened(settings.dataDirectory(), storage, System.nanoTime() - startNs);
-            settings.threads().warning().ifPresent(new LifeEvents(openedEvents)::onDegraded);
-            configuration.ignoredProperties().forEach(new LifeEvents(openedEvents)::onDegraded);
+            new LifecycleEvents(openedEvents).onOpened(settings.dataDirectory(), storage, System.nanoTime() - startNs);
+            settings.threads().warning().ifPresent(new LifecycleEvents(openedEvents)::onDegraded);
+            configuration.ignoredProperties().forEach(new LifecycleEvents(openedEvents)::onDegraded);
             openedMonitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), openedEvents);
-            openedNetwork = cluster == null ? ClusterNetwork.alone() :
+            openedNetwork = cluster == null ? ClusterNetwork.singleNode() :
                 ClusterNetwork.open(
                     cluster, configuration, storage, settings.dataDirectory(), openedMonitor::onError, this::onEngineRequest,
                     new SecurityEvents(openedEvents));
@@ -130,7 +130,7 @@ public final class StorageEngine implements AutoCloseable {
             final long replayNs = System.nanoTime();
             startedPipeline.start();
             if (cluster == null) {
-                new LifeEvents(openedEvents).onReplayed(
+                new LifecycleEvents(openedEvents).onReplayed(
                     storage.appliedIndex() + 1, storage.log().recovery().lastIndex(), System.nanoTime() - replayNs);
             }
         } catch (final Throwable ex) {
@@ -150,13 +150,13 @@ public final class StorageEngine implements AutoCloseable {
         events = openedEvents;
         network = openedNetwork;
         backupSource = new NodeSource(settings, pipeline);
-        administration = cluster == null ? null : newAdminServer();
+        adminServer = cluster == null ? null : newAdminServer();
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null)
             .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, LocalWriter.Scheduler.THREADS) : null);
         shutdown = new AutoCloseable[] {
-            pipeline::handOver, administration, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
-        launched = true;
+            pipeline::giveUpLeadership, adminServer, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
+        isLaunched = true;
     }
 
     private AdminServer newAdminServer() {
@@ -167,7 +167,7 @@ public final class StorageEngine implements AutoCloseable {
             new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, storage::digest, pipeline::isLeader),
             new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
-            new VersionService(this::viewForOthers, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
+            new VersionService(this::viewForRemoteClient, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
             new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));
     }
 
@@ -188,7 +188,7 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     /** Moves the future's callbacks off the engine's threads. */
-    private <T> CompletableFuture<T> forApplication(final CompletableFuture<T> future) {
+    private <T> CompletableFuture<T> relayToCallbackThread(final CompletableFuture<T> future) {
         return threadingMode() == ThreadingMode.INVOKER ? future : stores.callbacks().relay(future);
     }
 
@@ -218,7 +218,7 @@ public final class StorageEngine implements AutoCloseable {
             return launch(context.conclude(), context.cluster());
         } finally {
             if (preloader != null) {
-                preloader.finish();
+                preloader.stopLoading();
             }
         }
     }
@@ -230,13 +230,13 @@ public final class StorageEngine implements AutoCloseable {
         } catch (final OutOfMemoryError ex) {
             throw new EngineException(
                 "this process has too little memory to start an engine (" + ex.getMessage() +
-                    "): allow it more with -Xmx, or lower the largest of " + sizes(settings.configuration()), ex);
+                    "): allow it more with -Xmx, or lower the largest of " + describeSizes(settings.configuration()), ex);
         } finally {
             keepInterrupt(interrupted);
         }
     }
 
-    private static String sizes(final EffectiveConfiguration configuration) {
+    private static String describeSizes(final EffectiveConfiguration configuration) {
         return Stream.of(
                 ConfigKeys.INGRESS_RING_SIZE, ConfigKeys.REPLY_RING_SIZE, ConfigKeys.WAL_RECORD_MAX, ConfigKeys.WAL_SEGMENT_SIZE,
                 ConfigKeys.STATE_EXTENT_SIZE, ConfigKeys.ERROR_LOG_SIZE)
@@ -261,7 +261,7 @@ public final class StorageEngine implements AutoCloseable {
     /**
      * Opens a view for a remote client. Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do.
      */
-    private ReadView viewForOthers() {
+    private ReadView viewForRemoteClient() {
         if (threadingMode() == ThreadingMode.INVOKER) {
             throw new EngineException("this member is driven by its application, and holds no state for clients of other processes");
         }
@@ -322,13 +322,13 @@ public final class StorageEngine implements AutoCloseable {
             inFlightMax,
             this::isServing,
             pipeline::hasEnded,
-            isInvoker ? StorageEngine::nothing : pipeline::signalIngress,
-            isInvoker ? pipeline::doWork : StorageEngine::nothing,
-            pipeline.isLent() ? pipeline::lend : null,
+            isInvoker ? StorageEngine::noOp : pipeline::signalIngress,
+            isInvoker ? pipeline::doWork : StorageEngine::noOp,
+            pipeline.runsOnCallers() ? pipeline::runOnCaller : null,
             () -> pipeline.clients().unregister(channel));
     }
 
-    private static void nothing() {
+    private static void noOp() {
     }
 
     /**
@@ -352,7 +352,7 @@ public final class StorageEngine implements AutoCloseable {
             throw new IllegalArgumentException("entries are numbered from 1: " + fromIndex);
         }
         synchronized (streams) {
-            if (closed) {
+            if (isClosed) {
                 throw new EngineException("the engine is closed");
             }
             final ChangeStream stream = new ChangeStream(
@@ -364,7 +364,7 @@ public final class StorageEngine implements AutoCloseable {
 
     /** Starts a snapshot in the background. The future completes with its manifest once the snapshot is published. */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
-        return forApplication(pipeline.takeSnapshot());
+        return relayToCallbackThread(pipeline.takeSnapshot());
     }
 
     /**
@@ -375,7 +375,7 @@ public final class StorageEngine implements AutoCloseable {
      * @return a future that completes with the result; {@link #compactionStatus()} reports progress.
      */
     public CompletableFuture<CompactionStatus> compact() {
-        return forApplication(pipeline.compact());
+        return relayToCallbackThread(pipeline.compact());
     }
 
     /** Returns the progress of the running {@link #compact() compaction}, or the result of the last one. All fields are zero before the first. */
@@ -404,11 +404,11 @@ public final class StorageEngine implements AutoCloseable {
                 return backup.takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park).manifest();
             } catch (final OutOfMemoryError ex) {
                 // Wait for free heap, because failing the future also allocates.
-                heap.await();
+                heapWait.await();
                 throw ex;
             }
         };
-        return forApplication(CompletableFuture.supplyAsync(copy, task -> {
+        return relayToCallbackThread(CompletableFuture.supplyAsync(copy, task -> {
             final Thread thread = new Thread(task, "cairn-backup");
             thread.setDaemon(true);
             thread.start();
@@ -428,8 +428,8 @@ public final class StorageEngine implements AutoCloseable {
 
     /** The network opens before the constructor finishes. Until then, requests get an empty reply, which makes the client retry. */
     private void onEngineRequest(final DirectBuffer buffer, final int offset, final int length, final AdminHandler.Answer answer) {
-        if (launched) {
-            administration.onRequest(buffer, offset, length, answer);
+        if (isLaunched) {
+            adminServer.onRequest(buffer, offset, length, answer);
         } else {
             answer.complete(new byte[0]);
         }
@@ -498,7 +498,7 @@ public final class StorageEngine implements AutoCloseable {
         final CompletableFuture<String> notice = new CompletableFuture<>();
         pipeline.control().submit(() -> notice.complete(pipeline.control().notice()));
         pipeline.signalIngress();
-        return forApplication(notice);
+        return relayToCallbackThread(notice);
     }
 
     /**
@@ -562,7 +562,7 @@ public final class StorageEngine implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (open.getCount() == 0) {
+        if (closedLatch.getCount() == 0) {
             return;
         }
         if (pipeline.isOnAgentsThread()) {
@@ -571,8 +571,8 @@ public final class StorageEngine implements AutoCloseable {
         }
         final boolean isFirst;
         synchronized (streams) {
-            isFirst = !closed;
-            closed = true;
+            isFirst = !isClosed;
+            isClosed = true;
         }
         boolean interrupted = Thread.interrupted();
         try {
@@ -583,7 +583,7 @@ public final class StorageEngine implements AutoCloseable {
             }
         } finally {
             if (isFirst) {
-                open.countDown();
+                closedLatch.countDown();
             }
             keepInterrupt(interrupted);
         }
@@ -591,7 +591,7 @@ public final class StorageEngine implements AutoCloseable {
 
     /** Runs every shutdown step, even after an {@link Error}, then throws the first failure. */
     private void shutDown() {
-        heap.await();
+        heapWait.await();
         Throwable first = null;
         for (final AutoCloseable step : shutdown) {
             try {
@@ -599,7 +599,7 @@ public final class StorageEngine implements AutoCloseable {
                     step.close();
                 }
             } catch (final Throwable ex) {
-                heap.awaitAfter(ex);
+                heapWait.awaitAfter(ex);
                 if (first == null) {
                     first = ex;
                 } else if (!(ex instanceof OutOfMemoryError) && ex != first) {
@@ -619,9 +619,9 @@ public final class StorageEngine implements AutoCloseable {
      */
     private boolean awaitEnd() {
         boolean interrupted = false;
-        while (open.getCount() != 0 && streams.stream().noneMatch(Thread::holdsLock)) {
+        while (closedLatch.getCount() != 0 && streams.stream().noneMatch(Thread::holdsLock)) {
             try {
-                open.await();
+                closedLatch.await();
             } catch (final InterruptedException ex) {
                 interrupted = true;
             }
@@ -657,7 +657,7 @@ public final class StorageEngine implements AutoCloseable {
     private void closeStorage() {
         storage.close();
         if (!failure.isFailed()) {
-            new LifeEvents(events).onStopped(appendedIndex());
+            new LifecycleEvents(events).onStopped(appendedIndex());
         }
     }
 

@@ -61,7 +61,7 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
 
     private void write(final Bytes key, final byte[] value) {
         pages().put(entries, key.get(), value);
-        processed();
+        advancePosition();
     }
 
     @Override

@@ -94,7 +94,7 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
         final boolean isCommitted) {
         KeyRange.warnIfReversed(name(), keyFrom, keyTo);
         synchronized (pages()) {
-            final long from = segments.leastTime(earliestEnd);
+            final long from = segments.earliestLiveTime(earliestEnd);
             final TimeSegments.Bounds bounds = keyFrom != null && keyFrom == keyTo ?
                 new TimeSegments.Bounds(SCHEMA.lowerRangeFixedSize(keyFrom, from), SCHEMA.upperRangeFixedSize(keyTo, latestStart)) :
                 new TimeSegments.Bounds(keyFrom, SCHEMA.upperRange(keyTo, latestStart));

@@ -33,12 +33,12 @@ public final class CairnStores {
 
     /** Returns a supplier of key-value stores, in place of {@code Stores.persistentKeyValueStore}. */
     public static KeyValueBytesStoreSupplier keyValueStore(final String name) {
-        return new KeyValue(checked(name), () -> new CairnKeyValueStore(name, ValueFormat.PLAIN));
+        return new KeyValue(checkName(name), () -> new CairnKeyValueStore(name, ValueFormat.PLAIN));
     }
 
     /** Returns a supplier of timestamped key-value stores, in place of {@code Stores.persistentTimestampedKeyValueStore}. */
     public static KeyValueBytesStoreSupplier timestampedKeyValueStore(final String name) {
-        return new KeyValue(checked(name), () -> new CairnKeyValueStore.Timestamped(name));
+        return new KeyValue(checkName(name), () -> new CairnKeyValueStore.Timestamped(name));
     }
 
     /**
@@ -46,7 +46,7 @@ public final class CairnStores {
      * Requires Kafka 4.3 or later.
      */
     public static KeyValueBytesStoreSupplier timestampedKeyValueStoreWithHeaders(final String name) {
-        return new KeyValueWithHeaders(checkedForHeaders(name));
+        return new KeyValueWithHeaders(checkNameForHeaders(name));
     }
 
     /**
@@ -55,7 +55,7 @@ public final class CairnStores {
      * @param historyRetention how long a value can still be queried after it was replaced.
      */
     public static VersionedBytesStoreSupplier versionedKeyValueStore(final String name, final Duration historyRetention) {
-        return new Versioned(checked(name), positive(historyRetention, "historyRetention"));
+        return new Versioned(checkName(name), nonNegativeMs(historyRetention, "historyRetention"));
     }
 
     /**
@@ -90,7 +90,7 @@ public final class CairnStores {
     public static WindowBytesStoreSupplier timestampedWindowStoreWithHeaders(
         final String name, final Duration retentionPeriod, final Duration windowSize, final boolean retainDuplicates) {
         return window(
-            windowParameters(checkedForHeaders(name), retentionPeriod, windowSize, retainDuplicates, ValueFormat.HEADERS, Layout.Order.KEY));
+            windowParameters(checkNameForHeaders(name), retentionPeriod, windowSize, retainDuplicates, ValueFormat.HEADERS, Layout.Order.KEY));
     }
 
     /**
@@ -108,23 +108,23 @@ public final class CairnStores {
      * @param retentionPeriod how long a session is kept after it ends.
      */
     public static SessionBytesStoreSupplier sessionStoreWithHeaders(final String name, final Duration retentionPeriod) {
-        return session(checkedForHeaders(name), retentionPeriod, ValueFormat.HEADERS, Layout.Order.KEY);
+        return session(checkNameForHeaders(name), retentionPeriod, ValueFormat.HEADERS, Layout.Order.KEY);
     }
 
-    private static String checked(final String name) {
+    private static String checkName(final String name) {
         KafkaRuntime.check();
         return Objects.requireNonNull(name, "name cannot be null");
     }
 
-    private static String checkedForHeaders(final String name) {
-        checked(name);
+    private static String checkNameForHeaders(final String name) {
+        checkName(name);
         if (!KafkaRuntime.HAS_STORE_OFFSETS) {
             throw new UnsupportedOperationException("Store " + name + " cannot keep headers: that needs Kafka Streams 4.3 or later");
         }
         return name;
     }
 
-    private static long positive(final Duration duration, final String what) {
+    private static long nonNegativeMs(final Duration duration, final String what) {
         final long milliseconds = Objects.requireNonNull(duration, what + " cannot be null").toMillis();
         if (milliseconds < 0) {
             throw new IllegalArgumentException(what + " of " + duration + " is negative");
@@ -139,14 +139,14 @@ public final class CairnStores {
         final boolean retainDuplicates,
         final ValueFormat format,
         final Layout.Order order) {
-        final long retentionMs = positive(retentionPeriod, "retentionPeriod");
-        final long windowMs = positive(windowSize, "windowSize");
+        final long retentionMs = nonNegativeMs(retentionPeriod, "retentionPeriod");
+        final long windowMs = nonNegativeMs(windowSize, "windowSize");
         if (windowMs > retentionMs) {
             throw new IllegalArgumentException(
                 "the window store " + name + " keeps windows for " + retentionPeriod + ", less than their size of " + windowSize);
         }
         return new CairnWindowStore.Parameters(
-            checked(name), Layout.segments(Layout.Kind.WINDOWS, format, order, retentionMs), retentionMs, windowMs, retainDuplicates);
+            checkName(name), Layout.segments(Layout.Kind.WINDOWS, format, order, retentionMs), retentionMs, windowMs, retainDuplicates);
     }
 
     static WindowBytesStoreSupplier window(final CairnWindowStore.Parameters parameters) {
@@ -158,10 +158,10 @@ public final class CairnStores {
     }
 
     static SessionBytesStoreSupplier session(final String name, final Duration retentionPeriod, final ValueFormat format, final Layout.Order order) {
-        final long retentionMs = positive(retentionPeriod, "retentionPeriod");
+        final long retentionMs = nonNegativeMs(retentionPeriod, "retentionPeriod");
         final Layout layout = Layout.segments(Layout.Kind.SESSIONS, format, order, retentionMs);
-        return format == ValueFormat.HEADERS ? new SessionWithHeaders(checked(name), layout, retentionMs) :
-            new Session(checked(name), layout, retentionMs);
+        return format == ValueFormat.HEADERS ? new SessionWithHeaders(checkName(name), layout, retentionMs) :
+            new Session(checkName(name), layout, retentionMs);
     }
 
     private record KeyValue(String name, Supplier<KeyValueStore<Bytes, byte[]>> factory) implements KeyValueBytesStoreSupplier {

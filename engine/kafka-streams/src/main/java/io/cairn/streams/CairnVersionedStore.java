@@ -39,11 +39,11 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
 
     private static final Logger LOG = LoggerFactory.getLogger(CairnVersionedStore.class);
     private static final byte[] REMOVED = {0};
-    private static final int EXPIRED_AT_ONCE = 4;
+    private static final int EXPIRY_BATCH = 4;
 
     private final long historyMs;
     private Table versions;
-    private Table replaced;
+    private Table supersededIndex;
     private Sensor droppedRecords;
     private long streamTimeMs = -1;
 
@@ -66,7 +66,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
     @Override
     void open(final StorePages opened) {
         versions = opened.table(TABLES.get(0));
-        replaced = opened.table(TABLES.get(1));
+        supersededIndex = opened.table(TABLES.get(1));
         droppedRecords = droppedRecordsSensor();
         streamTimeMs = -1;
     }
@@ -88,7 +88,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         Objects.requireNonNull(key, "key cannot be null");
         synchronized (writablePages()) {
             final long validTo = dropIfLate(timestamp) ? PUT_RETURN_CODE_NOT_PUT : putVersion(key.get(), value, timestamp);
-            processed();
+            advancePosition();
             return validTo;
         }
     }
@@ -111,7 +111,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
             }
             final VersionedRecord<byte[]> before = get(key, timestamp);
             putVersion(key.get(), null, timestamp);
-            processed();
+            advancePosition();
             return before;
         }
     }
@@ -129,12 +129,12 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         streamTimeMs = Math.max(streamTimeMs, time);
         final byte[] stored = value == null ? REMOVED : ByteBuffer.allocate(1 + value.length).put((byte)1).put(value).array();
         pages().put(versions, versionKey(key, time), stored);
-        final Version newer = after(versions.cursor(), key, time);
+        final Version newer = versionAfter(versions.cursor(), key, time);
         if (newer != null) {
-            pages().put(replaced, replacedKey(newer.time, key), new byte[0]);
+            pages().put(supersededIndex, supersededKey(newer.time, key), new byte[0]);
         }
-        if (value == null || before(versions.cursor(), key, time - 1) != null) {
-            pages().put(replaced, replacedKey(time, key), new byte[0]);
+        if (value == null || versionAtOrBefore(versions.cursor(), key, time - 1) != null) {
+            pages().put(supersededIndex, supersededKey(time, key), new byte[0]);
         }
         expire();
         return newer == null ? PUT_RETURN_CODE_VALID_TO_UNDEFINED : newer.time;
@@ -142,19 +142,19 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
 
     /** Removes expired versions of a few keys. Each put calls this, and it handles more entries than a put adds, so no backlog builds up. */
     private void expire() {
-        for (int i = 0; i < EXPIRED_AT_ONCE; i++) {
-            final TreeScan first = new TreeScan(replaced.cursor(), null, null, true);
+        for (int i = 0; i < EXPIRY_BATCH; i++) {
+            final TreeScan first = new TreeScan(supersededIndex.cursor(), null, null, true);
             if (!first.next() || ByteBuffer.wrap(first.key()).getLong() >= streamTimeMs - historyMs) {
                 return;
             }
             final long time = ByteBuffer.wrap(first.key()).getLong();
             final byte[] key = Arrays.copyOfRange(first.key(), Long.BYTES, first.key().length);
-            pages().put(replaced, first.key(), null);
-            final Version at = before(versions.cursor(), key, time);
-            Version old = before(versions.cursor(), key, time - 1);
+            pages().put(supersededIndex, first.key(), null);
+            final Version at = versionAtOrBefore(versions.cursor(), key, time);
+            Version old = versionAtOrBefore(versions.cursor(), key, time - 1);
             while (old != null) {
                 pages().put(versions, versionKey(key, old.time), null);
-                old = before(versions.cursor(), key, time - 1);
+                old = versionAtOrBefore(versions.cursor(), key, time - 1);
             }
             if (at != null && at.time == time && at.isRemoval()) {
                 pages().put(versions, versionKey(key, time), null);
@@ -166,21 +166,21 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         return ByteBuffer.allocate(Integer.BYTES + key.length + Long.BYTES).putInt(key.length).put(key).putLong(time).array();
     }
 
-    private static byte[] replacedKey(final long time, final byte[] key) {
+    private static byte[] supersededKey(final long time, final byte[] key) {
         return ByteBuffer.allocate(Long.BYTES + key.length).putLong(time).put(key).array();
     }
 
     /** Returns the key's latest version at or before the given time, or null if there is none. */
-    private static Version before(final BTreeCursor cursor, final byte[] key, final long time) {
-        return time < 0 ? null : first(new TreeScan(cursor, versionKey(key, 0), versionKey(key, time), false));
+    private static Version versionAtOrBefore(final BTreeCursor cursor, final byte[] key, final long time) {
+        return time < 0 ? null : firstVersion(new TreeScan(cursor, versionKey(key, 0), versionKey(key, time), false));
     }
 
     /** Returns the key's first version after the given time, or null if there is none. */
-    private static Version after(final BTreeCursor cursor, final byte[] key, final long time) {
-        return time == Long.MAX_VALUE ? null : first(new TreeScan(cursor, versionKey(key, time + 1), versionKey(key, Long.MAX_VALUE), true));
+    private static Version versionAfter(final BTreeCursor cursor, final byte[] key, final long time) {
+        return time == Long.MAX_VALUE ? null : firstVersion(new TreeScan(cursor, versionKey(key, time + 1), versionKey(key, Long.MAX_VALUE), true));
     }
 
-    private static Version first(final TreeScan scan) {
+    private static Version firstVersion(final TreeScan scan) {
         return scan.next() ? version(scan) : null;
     }
 
@@ -212,11 +212,11 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
 
     private VersionedRecord<byte[]> find(final BTreeCursor cursor, final Bytes key, final long time) {
         Objects.requireNonNull(key, "key cannot be null");
-        final Version version = before(cursor, key.get(), time);
+        final Version version = versionAtOrBefore(cursor, key.get(), time);
         if (version == null || version.isRemoval()) {
             return null;
         }
-        final Version next = after(cursor, key.get(), version.time);
+        final Version next = versionAfter(cursor, key.get(), version.time);
         if (next == null) {
             return new VersionedRecord<>(version.value(), version.time);
         }
@@ -256,7 +256,7 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
         if (!(query instanceof MultiVersionedKeyQuery)) {
             return super.query(query, positionBound, config);
         }
-        return answer(config, positionBound, () -> {
+        return runQuery(config, positionBound, () -> {
             final MultiVersionedKeyQuery<Bytes, byte[]> asked = (MultiVersionedKeyQuery<Bytes, byte[]>)query;
             final long from = asked.fromTime().map(Instant::toEpochMilli).orElse(0L);
             final long to = asked.toTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);

@@ -126,21 +126,21 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
     private <K> StoreIterator<K> iterator(
         final Keys keys, final long timeFrom, final long timeTo, final boolean isForward, final boolean isCommitted, final Function<byte[], K> rows) {
         synchronized (pages()) {
-            final long from = segments.leastTime(timeFrom);
+            final long from = segments.earliestLiveTime(timeFrom);
             final Predicate<byte[]> isWanted = key -> {
                 final boolean isInTimeRange = segments.time(key) >= from && segments.time(key) <= timeTo;
-                return isInTimeRange && (keys == null || segments.isKeyWithin(key, keys.least, keys.greatest));
+                return isInTimeRange && (keys == null || segments.isKeyWithin(key, keys.from, keys.to));
             };
             return segments.iterator(
                 new TimeSegments.Selection(keys == null ? null : keys.bounds(from, timeTo), from, timeTo, isForward, isWanted), isCommitted, rows);
         }
     }
 
-    /** The range of application keys in a query; {@code isOne} is true for a query of a single key. */
-    private record Keys(Bytes least, Bytes greatest, boolean isOne) {
+    /** The range of application keys in a query; {@code isSingleKey} is true for a query of a single key. */
+    private record Keys(Bytes from, Bytes to, boolean isSingleKey) {
         TimeSegments.Bounds bounds(final long timeFrom, final long timeTo) {
-            return isOne ? new TimeSegments.Bounds(SCHEMA.lowerRangeFixedSize(least, timeFrom), SCHEMA.upperRangeFixedSize(greatest, timeTo)) :
-                new TimeSegments.Bounds(least, SCHEMA.upperRange(greatest, timeTo));
+            return isSingleKey ? new TimeSegments.Bounds(SCHEMA.lowerRangeFixedSize(from, timeFrom), SCHEMA.upperRangeFixedSize(to, timeTo)) :
+                new TimeSegments.Bounds(from, SCHEMA.upperRange(to, timeTo));
         }
     }
 

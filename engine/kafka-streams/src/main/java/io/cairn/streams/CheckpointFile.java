@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class CheckpointFile extends OffsetCheckpoint {
     private static final String NAME = ".checkpoint";
     /** Suffix for the topic in an alias entry. It cannot collide with a real topic, because '@' is illegal in topic names. */
-    private static final String ALIAS = "@cairn";
+    private static final String ALIAS_SUFFIX = "@cairn";
     private static final String FIELD = "checkpointFile";
 
     /** The task's Cairn stores, keyed by changelog topic. */
@@ -77,7 +77,7 @@ final class CheckpointFile extends OffsetCheckpoint {
      * Removes a changelog's offsets from the state manager so that they do not reach the checkpoint file. Kafka 4.3 and later write that file only
      * while {@code upgrade.from} is set, after closing the stores, from the manager's offsets.
      */
-    static void withhold(final StateStoreContext context, final String topic) {
+    static void excludeOffsets(final StateStoreContext context, final String topic) {
         if (context instanceof ProcessorContextImpl task) {
             task.stateManager().updateChangelogOffsets(Collections.singletonMap(new TopicPartition(topic, context.taskId().partition()), null));
         } else if (context instanceof GlobalProcessorContextImpl) {
@@ -93,7 +93,7 @@ final class CheckpointFile extends OffsetCheckpoint {
     @Override
     public Map<TopicPartition, Long> read() throws IOException {
         final Map<TopicPartition, Long> offsets = new HashMap<>(super.read());
-        offsets.keySet().removeIf(entry -> entry.topic().endsWith(ALIAS) || stores.containsKey(entry.topic()));
+        offsets.keySet().removeIf(entry -> entry.topic().endsWith(ALIAS_SUFFIX) || stores.containsKey(entry.topic()));
         stores.forEach((topic, store) -> {
             final TopicPartition changelog = new TopicPartition(topic, partition);
             final Long offset = store.isOpen() ? store.committedOffset(changelog) : null;
@@ -117,7 +117,7 @@ final class CheckpointFile extends OffsetCheckpoint {
             if (!stores.containsKey(entry.topic())) {
                 entries.put(entry, offset);
             } else if (partition >= 0) {
-                entries.put(new TopicPartition(entry.topic() + ALIAS, entry.partition()), offset);
+                entries.put(new TopicPartition(entry.topic() + ALIAS_SUFFIX, entry.partition()), offset);
             }
         });
         super.write(entries);

@@ -15,7 +15,7 @@ final class FormatEvidence {
 
     private final Layout layout;
     private boolean isRefuted;
-    private boolean isDoubtful;
+    private boolean isImplausible;
     private boolean hasValues;
     private boolean hasPayload;
 
@@ -30,13 +30,13 @@ final class FormatEvidence {
             isRefuted = true;
         } else if (layout.kind() == Layout.Kind.SESSIONS) {
             // Session values have no timestamp to check. Empty headers prove nothing: they are one zero byte, and many plain values start with zero.
-            isDoubtful = true;
+            isImplausible = true;
         } else if (value.length < start + Long.BYTES) {
             isRefuted = true;
         } else {
             final long timestamp = ByteBuffer.wrap(value).getLong(start);
             isRefuted |= timestamp < -1 || timestamp > POSSIBLE_MAX_MS;
-            isDoubtful |= timestamp < LIKELY_MIN_MS || timestamp > LIKELY_MAX_MS;
+            isImplausible |= timestamp < LIKELY_MIN_MS || timestamp > LIKELY_MAX_MS;
             hasPayload |= value.length > start + Long.BYTES;
         }
     }
@@ -64,6 +64,6 @@ final class FormatEvidence {
         if (!hasValues) {
             return true;
         }
-        return !isRefuted && !isDoubtful && hasPayload;
+        return !isRefuted && !isImplausible && hasPayload;
     }
 }

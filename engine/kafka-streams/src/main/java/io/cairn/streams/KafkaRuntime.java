@@ -28,19 +28,19 @@ final class KafkaRuntime {
     private static final int NEWEST_MINOR = 4;
     /** Confluent Platform 7.9 contains Kafka 3.9, and 8.x contains 4.x. */
     private static final int CONFLUENT_MAJOR_OFFSET = 4;
-    private static final String REFUSAL = refusal();
+    private static final String UNSUPPORTED_REASON = unsupportedReason();
 
     private KafkaRuntime() {
     }
 
     /** Throws a {@code StreamsException} if the Kafka version is unsupported, Agrona is missing, or a required JVM flag is not set. */
     static void check() {
-        if (REFUSAL != null) {
-            throw new StreamsException(REFUSAL);
+        if (UNSUPPORTED_REASON != null) {
+            throw new StreamsException(UNSUPPORTED_REASON);
         }
     }
 
-    private static String refusal() {
+    private static String unsupportedReason() {
         final String version = version();
         if (version != null && !isSupported(version)) {
             return "Cairn's state stores work with Kafka Streams 3.9 and 4.0 to 4." + NEWEST_MINOR + ", but the class path has " + version;

@@ -57,7 +57,7 @@ record Layout(Kind kind, ValueFormat format, Order order, long intervalMs) {
     }
 
     /** Parses the layout from a table's name. Returns null if the name contains no layout. */
-    static Layout of(final String table) {
+    static Layout fromTableName(final String table) {
         final String[] fields = table.toUpperCase(Locale.ROOT).split("/");
         return fields.length < FIELDS ? null :
             new Layout(Kind.valueOf(fields[0]), ValueFormat.valueOf(fields[1]), Order.valueOf(fields[2]), Long.parseLong(fields[3]));

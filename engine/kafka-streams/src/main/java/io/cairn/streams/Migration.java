@@ -14,38 +14,38 @@ import java.util.function.BiConsumer;
  * show what remains to be done, and copying an entry twice is harmless.
  */
 final class Migration {
-    private static final String RELEASED_ENTRIES = "entries";
-    private static final String RELEASED_SEGMENT = "time-";
+    private static final String LEGACY_ENTRIES_TABLE = "entries";
+    private static final String LEGACY_SEGMENT_PREFIX = "time-";
 
     private final StorePages pages;
     private final Layout target;
-    private final List<String> outdated = new ArrayList<>();
+    private final List<String> outdatedTables = new ArrayList<>();
 
     Migration(final StorePages pages, final Layout target) {
         this.pages = pages;
         this.target = target;
-        pages.tableNames().stream().filter(table -> !isCurrent(table) && !table.endsWith(Layout.INDEX)).forEach(outdated::add);
+        pages.tableNames().stream().filter(table -> !isCurrent(table) && !table.endsWith(Layout.INDEX)).forEach(outdatedTables::add);
     }
 
     private boolean isCurrent(final String table) {
-        return target.kind() == Layout.Kind.VERSIONED ? CairnVersionedStore.TABLES.contains(table) : target.equals(Layout.of(table));
+        return target.kind() == Layout.Kind.VERSIONED ? CairnVersionedStore.TABLES.contains(table) : target.equals(Layout.fromTableName(table));
     }
 
     boolean isNeeded() {
-        return !outdated.isEmpty();
+        return !outdatedTables.isEmpty();
     }
 
     /**
      * Returns a table's layout, or null if it belongs to another kind of store. Tables of version 1 are assumed to have the target's value format.
      */
     private Layout layoutOf(final String table) {
-        final Layout named = Layout.of(table);
+        final Layout named = Layout.fromTableName(table);
         if (named != null) {
             return named.kind() == target.kind() ? named : null;
         }
         final boolean isSameKind = switch (target.kind()) {
-            case ENTRIES -> table.equals(RELEASED_ENTRIES);
-            case WINDOWS, SESSIONS -> table.startsWith(RELEASED_SEGMENT);
+            case ENTRIES -> table.equals(LEGACY_ENTRIES_TABLE);
+            case WINDOWS, SESSIONS -> table.startsWith(LEGACY_SEGMENT_PREFIX);
             case VERSIONED -> false;
         };
         return isSameKind ? new Layout(target.kind(), target.format(), Layout.Order.KEY, 0) : null;
@@ -56,9 +56,9 @@ final class Migration {
      *
      * @param isRestorable true if the store has a changelog. Values of doubtful format are then restored instead of migrated.
      */
-    String obstacle(final boolean isRestorable) {
+    String rejectionReason(final boolean isRestorable) {
         final FormatEvidence evidence = new FormatEvidence(target);
-        for (final String table : outdated) {
+        for (final String table : outdatedTables) {
             final Layout source = layoutOf(table);
             if (source == null) {
                 return "it was written by another kind of store";
@@ -66,7 +66,7 @@ final class Migration {
             if (source.format().compareTo(target.format()) > 0) {
                 return "its values have the format " + name(source.format()) + ", which cannot be converted to " + name(target.format());
             }
-            if (Layout.of(table) == null && target.format() != ValueFormat.PLAIN) {
+            if (Layout.fromTableName(table) == null && target.format() != ValueFormat.PLAIN) {
                 forEach(table, (key, value) -> evidence.add(value));
             }
         }
@@ -84,7 +84,7 @@ final class Migration {
      * @param sink stores an entry in the target layout; it receives the key in changelog format.
      */
     void run(final BiConsumer<byte[], byte[]> sink) {
-        for (final String table : outdated) {
+        for (final String table : outdatedTables) {
             final Layout source = layoutOf(table);
             forEach(table, (key, value) -> pages.restore(() -> sink.accept(source.changelogKey(key), target.upgrade(source.format(), value))));
             pages.restore(() -> {

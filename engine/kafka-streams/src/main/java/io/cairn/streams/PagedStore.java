@@ -64,7 +64,7 @@ abstract class PagedStore implements StateStore {
 
     private final String name;
     private final Layout layout;
-    private final RestoreQueue restores;
+    private final RestoreQueue restoreQueue;
     private volatile StorePages pages;
     private StoreSnapshots snapshots;
     private StateStoreContext context;
@@ -78,7 +78,7 @@ abstract class PagedStore implements StateStore {
 
     PagedStore(final String name, final Layout layout) {
         this.name = name;
-        restores = new RestoreQueue(name, RESTORE_WAIT_MAX);
+        restoreQueue = new RestoreQueue(name, RESTORE_WAIT_MAX);
         this.layout = layout;
     }
 
@@ -111,7 +111,7 @@ abstract class PagedStore implements StateStore {
     @Override
     public final void init(final StateStoreContext stateStoreContext, final StateStore root) {
         context = stateStoreContext;
-        settings = StreamsSettings.of(context.appConfigs());
+        settings = StreamsSettings.fromConfig(context.appConfigs());
         changelogTopic = context instanceof InternalProcessorContext<?, ?> internal ? internal.changelogFor(name) : null;
         try {
             snapshots = new StoreOpener(this, context.stateDir(), settings, changelogTopic).open();
@@ -149,7 +149,7 @@ abstract class PagedStore implements StateStore {
         }
         open.checkReadable();
         final List<ConsumerRecord<byte[], byte[]>> batch = new ArrayList<>(records);
-        restores.add(() -> {
+        restoreQueue.add(() -> {
             try {
                 apply(open, batch, isConsistencyAsked);
             } catch (final RuntimeException | Error ex) {
@@ -186,8 +186,8 @@ abstract class PagedStore implements StateStore {
     private StorePages pagesIfOpen() {
         final StorePages open = pages;
         // Never wait while holding the lock. Such a thread either waited before locking, or is applying a batch itself.
-        if (open != null && !restores.isEmpty() && !Thread.holdsLock(open)) {
-            restores.await();
+        if (open != null && !restoreQueue.isEmpty() && !Thread.holdsLock(open)) {
+            restoreQueue.await();
         }
         return open;
     }
@@ -203,7 +203,7 @@ abstract class PagedStore implements StateStore {
 
     /** Makes room in the shared cache for a write and returns the pages. The caller must not hold the store's lock. */
     final StorePages writablePages() {
-        SharedCache.makeRoom();
+        SharedCache.snapshotUntilNotFull();
         return pages();
     }
 
@@ -212,7 +212,7 @@ abstract class PagedStore implements StateStore {
     }
 
     /** Advances the input position to the record being processed. The caller holds the store's lock. */
-    final void processed() {
+    final void advancePosition() {
         position.advance(context.recordMetadata().orElse(null));
     }
 
@@ -245,7 +245,7 @@ abstract class PagedStore implements StateStore {
     public final void flush() {
         if (!KafkaRuntime.HAS_STORE_OFFSETS && !isAttached && isOpen()) {
             commit(Map.of());
-            snapshots.save(StorePages.Need.COMMITTED);
+            snapshots.save(StorePages.SnapshotMode.COMMITTED);
         }
     }
 
@@ -260,7 +260,7 @@ abstract class PagedStore implements StateStore {
         final StorePages open = pages();
         // An empty store reports UNKNOWN_OFFSET: under exactly-once, null would make Kafka Streams wipe the task's other stores. A global store must
         // not report that sentinel.
-        return open.isBlank() && context.taskId().partition() >= 0 ? Long.valueOf(UNKNOWN_OFFSET) : open.offsets().get(partition);
+        return open.isNeverWritten() && context.taskId().partition() >= 0 ? Long.valueOf(UNKNOWN_OFFSET) : open.offsets().get(partition);
     }
 
     final Map<TopicPartition, Long> committedOffsets(final String topic) {
@@ -315,7 +315,7 @@ abstract class PagedStore implements StateStore {
     }
 
     /** Answers a query type that Kafka's generic handler does not cover, provided that the store has reached the position bound. */
-    final <R> QueryResult<R> answer(final QueryConfig config, final PositionBound bound, final Supplier<R> result) {
+    final <R> QueryResult<R> runQuery(final QueryConfig config, final PositionBound bound, final Supplier<R> result) {
         final long startNs = System.nanoTime();
         final int partition = context.taskId().partition();
         final QueryResult<R> answer;
@@ -346,17 +346,17 @@ abstract class PagedStore implements StateStore {
         final boolean hasChangelog = changelogTopic != null || !open.offsets().isEmpty();
         try {
             if (changelogTopic != null && KafkaRuntime.HAS_STORE_OFFSETS && settings.isUpgrading()) {
-                CheckpointFile.withhold(context, changelogTopic);
+                CheckpointFile.excludeOffsets(context, changelogTopic);
             }
-            saveLast(hasChangelog);
+            saveFinalSnapshot(hasChangelog);
         } finally {
             snapshots.close();
         }
     }
 
-    private void saveLast(final boolean hasChangelog) {
+    private void saveFinalSnapshot(final boolean hasChangelog) {
         try {
-            snapshots.save(hasChangelog || settings.isExactlyOnce() ? StorePages.Need.COMMITTED : StorePages.Need.CURRENT);
+            snapshots.save(hasChangelog || settings.isExactlyOnce() ? StorePages.SnapshotMode.COMMITTED : StorePages.SnapshotMode.CURRENT);
         } catch (final ProcessorStateException ex) {
             if (!hasChangelog) {
                 throw ex;

@@ -32,7 +32,7 @@ final class PinnedIterators {
         this.isShortOfMemory = isShortOfMemory;
     }
 
-    void used(final StoreIterator<?> iterator) {
+    void onUsed(final StoreIterator<?> iterator) {
         final long nowNs = System.nanoTime();
         iterators.put(iterator, nowNs);
         while (iterators.size() > COUNT_MIN) {
@@ -45,15 +45,15 @@ final class PinnedIterators {
                 LOG.warn("Store {} has {} unfinished iterators, and the oldest will see later writes from now on: close iterators after use",
                     store, iterators.size());
             }
-            oldest.getKey().release();
+            oldest.getKey().unpin();
         }
     }
 
-    void released(final StoreIterator<?> iterator) {
+    void onReleased(final StoreIterator<?> iterator) {
         iterators.remove(iterator);
     }
 
     void releaseAll() {
-        List.copyOf(iterators.keySet()).forEach(StoreIterator::release);
+        List.copyOf(iterators.keySet()).forEach(StoreIterator::unpin);
     }
 }

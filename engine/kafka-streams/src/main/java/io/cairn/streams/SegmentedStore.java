@@ -25,7 +25,7 @@ abstract class SegmentedStore extends PagedStore {
 
     @Override
     final void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
-        records.forEach(record -> segments.observe(record.key()));
+        records.forEach(record -> segments.advanceStreamTime(record.key()));
     }
 
     @Override

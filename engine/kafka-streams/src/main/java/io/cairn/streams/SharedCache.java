@@ -49,7 +49,7 @@ final class SharedCache {
      * Snapshots the stores with the most dirty pages until the cache has room for a write. The caller must not hold any store's lock. Throws if the
      * cache stays full because snapshots fail.
      */
-    static void makeRoom() {
+    static void snapshotUntilNotFull() {
         if (!isFull()) {
             return;
         }

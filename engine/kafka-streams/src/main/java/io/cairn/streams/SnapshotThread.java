@@ -50,7 +50,7 @@ final class SnapshotThread implements Runnable {
     public void run() {
         while (true) {
             try {
-                serveWhileThereAreStores();
+                runUntilNoStores();
                 return;
             } catch (final OutOfMemoryError heapFull) {
                 // Survive a full heap, because nothing would restart this thread.
@@ -59,11 +59,11 @@ final class SnapshotThread implements Runnable {
         }
     }
 
-    private void serveWhileThereAreStores() {
+    private void runUntilNoStores() {
         for (List<StoreSnapshots> stores = nextRound(); !stores.isEmpty(); stores = nextRound()) {
             boolean isBusy = false;
             for (final StoreSnapshots store : stores) {
-                isBusy |= relieveCache(stores) | serve(store);
+                isBusy |= snapshotDirtiestStore(stores) | writeSlices(store);
             }
             if (!isBusy) {
                 pause(IDLE_NS);
@@ -80,11 +80,11 @@ final class SnapshotThread implements Runnable {
     }
 
     /** If dirty pages fill half of the cache, writes a snapshot of the store with the most dirty pages among those that can take one now. */
-    private static boolean relieveCache(final List<StoreSnapshots> stores) {
+    private static boolean snapshotDirtiestStore(final List<StoreSnapshots> stores) {
         if (SharedCache.needsSnapshot()) {
             for (final StoreSnapshots store : SharedCache.dirtiestFirst(stores)) {
-                if (store.doWork(StorePages.Need.CURRENT) >= 0 && store.isWriting()) {
-                    while (store.isWriting() && store.doWork(StorePages.Need.DUE) >= 0) {
+                if (store.doWork(StorePages.SnapshotMode.CURRENT) >= 0 && store.isWriting()) {
+                    while (store.isWriting() && store.doWork(StorePages.SnapshotMode.DUE) >= 0) {
                         continue;
                     }
                     return true;
@@ -94,10 +94,10 @@ final class SnapshotThread implements Runnable {
         return false;
     }
 
-    private boolean serve(final StoreSnapshots store) {
+    private boolean writeSlices(final StoreSnapshots store) {
         for (int i = 0; i < SLICES_PER_TURN; i++) {
             final long startNs = System.nanoTime();
-            final long bytes = store.doWork(StorePages.Need.DUE);
+            final long bytes = store.doWork(StorePages.SnapshotMode.DUE);
             if (bytes < 0) {
                 return i > 0;
             }

@@ -15,14 +15,14 @@ import java.util.regex.Pattern;
 /** Manages one store's files in its task directory, including files that a RocksDB store of the same name left there. */
 final class StoreDirectory {
     private final StorageIo io = new MappedStorageIo();
-    private final Path task;
+    private final Path taskDir;
     private final String name;
-    private final Path own;
+    private final Path storeDir;
 
-    StoreDirectory(final Path task, final String name) {
-        this.task = task;
+    StoreDirectory(final Path taskDir, final String name) {
+        this.taskDir = taskDir;
         this.name = name;
-        own = task.resolve("cairn").resolve(name);
+        storeDir = taskDir.resolve("cairn").resolve(name);
     }
 
     StorageIo io() {
@@ -30,17 +30,17 @@ final class StoreDirectory {
     }
 
     Path snapshots() {
-        return own.resolve("snapshots");
+        return storeDir.resolve("snapshots");
     }
 
     /** Returns the directories of the RocksDB store with the same name; empty if there are none. */
     List<Path> rocksDbFiles() {
         final List<Path> found = new ArrayList<>();
-        final Path table = task.resolve("rocksdb").resolve(name);
+        final Path table = taskDir.resolve("rocksdb").resolve(name);
         if (Files.isDirectory(table)) {
             found.add(table);
         }
-        final Path segments = task.resolve(name);
+        final Path segments = taskDir.resolve(name);
         final List<String> all = Files.isDirectory(segments) ? io.list(segments) : List.of();
         final List<Path> matching = all.stream().filter(Pattern.compile(Pattern.quote(name) + "\\.-?\\d+").asMatchPredicate())
             .map(segments::resolve).toList();
@@ -56,7 +56,7 @@ final class StoreDirectory {
      */
     void takeOverFromRocksDb(final List<Path> files) throws IOException {
         discard();
-        Files.deleteIfExists(task.resolve(name + ".position"));
+        Files.deleteIfExists(taskDir.resolve(name + ".position"));
         for (final Path file : files) {
             remove(file);
         }
@@ -70,20 +70,20 @@ final class StoreDirectory {
     }
 
     /** Deletes the remains of a removal that a crash interrupted, and the scratch files of earlier releases. */
-    void clean() throws IOException {
-        Utils.delete(trash().toFile());
-        Utils.delete(own.resolve("scratch").toFile());
+    void deleteLeftovers() throws IOException {
+        Utils.delete(trashDir().toFile());
+        Utils.delete(storeDir.resolve("scratch").toFile());
     }
 
-    private Path trash() {
-        return own.resolve("removed");
+    private Path trashDir() {
+        return storeDir.resolve("removed");
     }
 
     /** Deletes a directory atomically: it is renamed first, so a crash cannot leave part of it under its old name. */
     private void remove(final Path directory) throws IOException {
-        Files.createDirectories(own);
-        Files.move(directory, trash(), StandardCopyOption.ATOMIC_MOVE);
+        Files.createDirectories(storeDir);
+        Files.move(directory, trashDir(), StandardCopyOption.ATOMIC_MOVE);
         io.forceDirectory(directory.getParent());
-        Utils.delete(trash().toFile());
+        Utils.delete(trashDir().toFile());
     }
 }

@@ -45,7 +45,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     private BTreeCursor pinnedCursor;
     private int batchRows = BATCH_ROWS_MIN;
     private boolean isClosed;
-    private boolean isStrict;
+    private boolean isFailingWhenClosed;
 
     /**
      * One table for the iterator to scan.
@@ -73,7 +73,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     static <K> StoreIterator<K> ofTable(
         final StorePages pages, final Table table, final KeyRange range, final boolean isCommitted, final Function<byte[], K> keys) {
         final StoreIterator<K> iterator = new StoreIterator<>(pages, List.of(new Source(table)), range, isCommitted, keys);
-        iterator.isStrict = true;
+        iterator.isFailingWhenClosed = true;
         iterator.fill();
         return iterator;
     }
@@ -92,7 +92,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
             fill();
         }
         if (!isOpen()) {
-            if (isStrict) {
+            if (isFailingWhenClosed) {
                 throw new InvalidStateStoreException("An iterator of store " + pages.name() + " was used after it or the store was closed");
             }
             return false;
@@ -118,10 +118,10 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
             }
             if (hasMore) {
                 pin = pin == null ? pages.pin(isCommitted) : pin;
-                pages.iterators().used(this);
+                pages.iterators().onUsed(this);
                 batchRows = Math.min(2 * batchRows, BATCH_ROWS_MAX);
             } else {
-                release();
+                unpin();
                 source = null;
             }
         }
@@ -142,7 +142,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         long bytes = 0;
         for (int i = 0; scan.next(); i++) {
             if (i > 0 || !Arrays.equals(scan.key(), resumeKey)) {
-                bytes += take(scan, version);
+                bytes += copyRow(scan, version);
                 if (i >= batchRows || bytes >= BATCH_BYTES) {
                     // Clone the key, because the application may modify the array that it receives.
                     lastKey = scan.key().clone();
@@ -154,7 +154,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     }
 
     /** Copies the scan's current row unless it is filtered out. Returns the number of bytes copied. */
-    private int take(final TreeScan scan, final Pin version) {
+    private int copyRow(final TreeScan scan, final Pin version) {
         final byte[] key = range.select().apply(scan.key());
         if (key == null) {
             return 0;
@@ -165,12 +165,12 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     }
 
     /** Releases the pinned version, so that the next batch reads the latest state. The caller holds the store's lock. */
-    void release() {
+    void unpin() {
         if (pin != null) {
             pin.release();
             pin = null;
             pinnedCursor = null;
-            pages.iterators().released(this);
+            pages.iterators().onReleased(this);
         }
     }
 
@@ -196,7 +196,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         rows.clear();
         if (source != null) {
             synchronized (pages) {
-                release();
+                unpin();
             }
         }
     }

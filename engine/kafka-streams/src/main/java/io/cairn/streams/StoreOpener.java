@@ -31,7 +31,7 @@ final class StoreOpener {
     }
 
     StoreSnapshots open() throws IOException {
-        directory.clean();
+        directory.deleteLeftovers();
         final List<Path> rocksDbFiles = directory.rocksDbFiles();
         if (changelogTopic != null) {
             // Remove the checkpointed offset before the data, so that a crash cannot leave an offset without its data.
@@ -44,7 +44,7 @@ final class StoreOpener {
         StoreSnapshots snapshots = StoreSnapshots.open(store.name(), directory, settings, changelogTopic != null);
         try {
             if (changelogTopic == null && !rocksDbFiles.isEmpty()) {
-                checkOnlyCopy(snapshots.pages(), rocksDbFiles.get(0));
+                checkWithoutChangelog(snapshots.pages(), rocksDbFiles.get(0));
             }
             final String reason = reasonToDiscard(snapshots.pages());
             if (reason != null) {
@@ -61,8 +61,8 @@ final class StoreOpener {
         }
     }
 
-    private void checkOnlyCopy(final StorePages pages, final Path rocksDb) {
-        if (pages.isBlank()) {
+    private void checkWithoutChangelog(final StorePages pages, final Path rocksDb) {
+        if (pages.isNeverWritten()) {
             throw new IllegalStateException("it has no changelog, so its data in " + rocksDb +
                 " cannot be carried over: keep this store in RocksDB, or delete that directory to start empty");
         }
@@ -76,7 +76,7 @@ final class StoreOpener {
                 return "it was not closed cleanly and may have writes of an aborted transaction";
             }
         }
-        final String obstacle = new Migration(pages, store.layout()).obstacle(changelogTopic != null);
+        final String obstacle = new Migration(pages, store.layout()).rejectionReason(changelogTopic != null);
         if (obstacle != null && changelogTopic == null && pages.offsets().isEmpty()) {
             throw new IllegalStateException(obstacle + ", and it has no changelog to restore from: open it as it was written, or delete " +
                 directory.snapshots() + " to start empty");

@@ -38,7 +38,7 @@ final class StorePages {
     private final PinnedIterators iterators;
     private volatile boolean isClosed;
     /** True until a snapshot is loaded or a record is written. Such an empty store must not record changelog offsets. */
-    private boolean isBlank;
+    private boolean isNeverWritten;
     private boolean isRestoring;
     private volatile Throwable failure;
     /** Pins the state of the last commit; null unless the store is transactional and has uncommitted writes. */
@@ -46,7 +46,7 @@ final class StorePages {
     /** Pins the current state so that iterators can share it. Every change resets it to null. */
     private Pin current;
     /** The state captured at a commit when a snapshot was due, held until that snapshot begins; otherwise null. */
-    private Version waiting;
+    private Version pendingSnapshot;
     private long uncommittedBytes;
     /** Bytes that are committed but not yet in a snapshot. */
     private long unsavedBytes;
@@ -64,7 +64,7 @@ final class StorePages {
     }
 
     /** Selects which state to snapshot, and under which condition. */
-    enum Need {
+    enum SnapshotMode {
         /** Snapshot the committed state if the time interval or the threshold of changed bytes has been reached. */
         DUE,
         /** Snapshot the committed state if it changed since the last snapshot. */
@@ -73,11 +73,11 @@ final class StorePages {
         CURRENT
     }
 
-    StorePages(final String name, final StreamsSettings settings, final Tables tables, final boolean isBlank) {
+    StorePages(final String name, final StreamsSettings settings, final Tables tables, final boolean isNeverWritten) {
         this.name = name;
         this.settings = settings;
         this.tables = tables;
-        this.isBlank = isBlank;
+        this.isNeverWritten = isNeverWritten;
         tables.forgetNewest();
         meta = new StoreMeta(table(StoreMeta.TABLE));
         iterators = new PinnedIterators(name, () -> (long)arena().retiredPages() * arena().pageSize() > settings.memoryBytes() / 16);
@@ -106,7 +106,7 @@ final class StorePages {
             final BTree tree = tables.table(table);
             found = new Table(tree == null ? tables.create(table) : tree);
             byName.put(table, found);
-            forgetCurrent();
+            releaseCurrent();
         }
         return found;
     }
@@ -144,7 +144,7 @@ final class StorePages {
 
     /** Runs changes that count as already committed, such as restored or migrated records. The caller must not hold the lock. */
     void restore(final Runnable changes) {
-        SharedCache.makeRoom();
+        SharedCache.snapshotUntilNotFull();
         synchronized (this) {
             isRestoring = true;
             try {
@@ -166,11 +166,11 @@ final class StorePages {
             uncommittedBytes += bytes + ENTRY_BYTES;
             hasUnsavedWrites = true;
         }
-        forgetCurrent();
-        isBlank = false;
+        releaseCurrent();
+        isNeverWritten = false;
     }
 
-    private void forgetCurrent() {
+    private void releaseCurrent() {
         if (current != null) {
             current.release();
             current = null;
@@ -244,30 +244,30 @@ final class StorePages {
             throw new InvalidStateStoreException("Store " + name + " is currently closed");
         }
         if (failure != null) {
-            throw failed();
+            throw failureException();
         }
     }
 
     /** Marks the store as failed and returns the exception to throw. The state may be partly updated, so it is never read or saved again. */
     synchronized ProcessorStateException fail(final Throwable cause) {
         failure = failure == null ? cause : failure;
-        return failed();
+        return failureException();
     }
 
-    private ProcessorStateException failed() {
+    private ProcessorStateException failureException() {
         return new ProcessorStateException("Store " + name + " has failed and must be reopened: " + failure, failure);
     }
 
     /** Commits all writes and records the changelog offsets that they reflect; see {@link StoreMeta#commit}. */
     synchronized void commit(final Map<TopicPartition, Long> offsets, final byte[] position) {
         checkReadable();
-        if (isBlank) {
+        if (isNeverWritten) {
             return;
         }
         try {
             if (meta.commit(offsets, position)) {
                 unsavedBytes += ENTRY_BYTES;
-                forgetCurrent();
+                releaseCurrent();
             }
         } catch (final PageStateException ex) {
             throw fail(ex);
@@ -280,14 +280,14 @@ final class StorePages {
             committed.release();
             committed = null;
         }
-        if (!settings.isTransactional() && waiting == null && isDue()) {
+        if (!settings.isTransactional() && pendingSnapshot == null && isSnapshotDue()) {
             // Pin the committed state now, because the next write would modify it before the snapshot begins.
-            waiting = capture(freeze());
+            pendingSnapshot = capture(freeze());
         }
     }
 
-    synchronized boolean isBlank() {
-        return isBlank;
+    synchronized boolean isNeverWritten() {
+        return isNeverWritten;
     }
 
     synchronized Map<TopicPartition, Long> offsets() {
@@ -298,16 +298,16 @@ final class StorePages {
         return uncommittedBytes;
     }
 
-    private boolean isDue() {
+    private boolean isSnapshotDue() {
         return unsavedBytes >= settings.snapshotChangedBytes() ||
             unsavedBytes > 0 && System.nanoTime() - savedNs >= TimeUnit.MILLISECONDS.toNanos(settings.snapshotIntervalMs());
     }
 
     /** Returns the state to snapshot, or null if no snapshot is needed or possible. The caller must release the state's pin. */
-    synchronized Version takeVersion(final Need need) {
-        final Version earlier = waiting;
-        waiting = null;
-        final Pin pin = failure != null || earlier != null && need == Need.DUE ? null : pinFor(need);
+    synchronized Version versionToSnapshot(final SnapshotMode need) {
+        final Version earlier = pendingSnapshot;
+        pendingSnapshot = null;
+        final Pin pin = failure != null || earlier != null && need == SnapshotMode.DUE ? null : pinFor(need);
         if (pin == null) {
             return earlier;
         }
@@ -318,15 +318,15 @@ final class StorePages {
         return capture(pin);
     }
 
-    private Pin pinFor(final Need need) {
-        if (need == Need.CURRENT && hasUnsavedWrites && !settings.isTransactional()) {
+    private Pin pinFor(final SnapshotMode need) {
+        if (need == SnapshotMode.CURRENT && hasUnsavedWrites && !settings.isTransactional()) {
             if (settings.isExactlyOnce()) {
                 meta.markOpenTransaction();
             }
             hasUnsavedWrites = false;
             return freeze();
         }
-        if (need == Need.DUE ? !isDue() : unsavedBytes + restoredBytes == 0) {
+        if (need == SnapshotMode.DUE ? !isSnapshotDue() : unsavedBytes + restoredBytes == 0) {
             return null;
         }
         if (uncommittedBytes == 0) {
@@ -344,13 +344,13 @@ final class StorePages {
     }
 
     /** Marks a version's changes as unsaved again after its snapshot failed. */
-    synchronized void notSaved(final Version version) {
+    synchronized void onSnapshotFailed(final Version version) {
         unsavedBytes += version.bytes;
         hasUnsavedWrites = uncommittedBytes > 0;
     }
 
     /** Frees a few pages of dropped tables and old versions. Returns false if there was nothing to free. */
-    synchronized boolean tidy() {
+    synchronized boolean reclaimPages() {
         try {
             return !isClosed && failure == null && arena().tidy() > 0;
         } catch (final PageStateException ex) {
@@ -362,14 +362,14 @@ final class StorePages {
     synchronized void close() {
         isClosed = true;
         iterators.releaseAll();
-        forgetCurrent();
+        releaseCurrent();
     }
 
     /** Frees the store's pages. Call it after the final snapshot. */
     synchronized void free() {
-        if (waiting != null) {
-            waiting.pin.release();
-            waiting = null;
+        if (pendingSnapshot != null) {
+            pendingSnapshot.pin.release();
+            pendingSnapshot = null;
         }
         if (committed != null) {
             committed.release();

@@ -41,10 +41,10 @@ final class StoreSnapshots {
     private final long bytesPerSecond;
     /** The writer of the snapshot in progress; null if there is none. */
     private volatile SnapshotWriter writer;
-    private StorePages.Version writing;
+    private StorePages.Version versionInProgress;
     /** The earliest time for a new snapshot after a failure. Cleanup has a separate retry time, because it frees space that the retry may need. */
     private long retryNs = System.nanoTime();
-    private long tidyRetryNs = retryNs;
+    private long maintenanceRetryNs = retryNs;
     private boolean isClosed;
 
     private StoreSnapshots(final SnapshotStore store, final StorePages pages, final long bytesPerSecond) {
@@ -120,32 +120,32 @@ final class StoreSnapshots {
      * @param need the condition under which a new snapshot is started.
      * @return the number of bytes written, or -1 if no work was done.
      */
-    long doWork(final StorePages.Need need) {
+    long doWork(final StorePages.SnapshotMode need) {
         if (!lock.tryLock()) {
             return -1;
         }
-        boolean isTidying = false;
+        boolean isMaintaining = false;
         try {
-            if (isClosed || System.nanoTime() - tidyRetryNs < 0) {
+            if (isClosed || System.nanoTime() - maintenanceRetryNs < 0) {
                 return -1;
             }
             final long before = store.upkeep().writtenBytes();
-            isTidying = writer == null && (System.nanoTime() - retryNs < 0 || !begin(need));
-            if (!isTidying) {
+            isMaintaining = writer == null && (System.nanoTime() - retryNs < 0 || !begin(need));
+            if (!isMaintaining) {
                 step();
-            } else if (!tidy()) {
+            } else if (!runMaintenance()) {
                 return -1;
             }
             return store.upkeep().writtenBytes() - before;
         } catch (final RuntimeException ex) {
             retryNs = System.nanoTime() + RETRY_NS;
-            tidyRetryNs = isTidying || writer != null ? retryNs : tidyRetryNs;
+            maintenanceRetryNs = isMaintaining || writer != null ? retryNs : maintenanceRetryNs;
             LOG.warn("Snapshots of store {} are interrupted: after a crash more of its changelog is replayed", pages.name(), ex);
             return -1;
         } catch (final Error fatal) {
             // Fail only this store, whose next call will throw. The snapshot thread continues with the other stores.
             retryNs = System.nanoTime() + RETRY_NS;
-            tidyRetryNs = retryNs;
+            maintenanceRetryNs = retryNs;
             LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal));
             return -1;
         } finally {
@@ -153,12 +153,12 @@ final class StoreSnapshots {
         }
     }
 
-    private boolean tidy() {
+    private boolean runMaintenance() {
         final List<SnapshotFinding> damage = store.setAsideDamaged(pages.arena());
         if (!damage.isEmpty()) {
             throw pages.fail(new IllegalStateException(damage.get(0).toString()));
         }
-        return store.doWork(System.nanoTime()) > 0 | pages.tidy();
+        return store.doWork(System.nanoTime()) > 0 | pages.reclaimPages();
     }
 
     /** Returns true while a snapshot is in progress. Any thread may call this. */
@@ -166,18 +166,19 @@ final class StoreSnapshots {
         return writer != null;
     }
 
-    private boolean begin(final StorePages.Need need) {
-        writing = pages.takeVersion(need);
-        if (writing == null) {
+    private boolean begin(final StorePages.SnapshotMode need) {
+        versionInProgress = pages.versionToSnapshot(need);
+        if (versionInProgress == null) {
             return false;
         }
         final long nowMs = System.currentTimeMillis();
         try {
             store.removeExpendable();
-            writer = store.begin(new SnapshotRequest(store.newestIndex() + 1, 1, nowMs).createdMs(nowMs).pages(writing.tables(), writing.pin()));
+            writer = store.begin(
+                new SnapshotRequest(store.newestIndex() + 1, 1, nowMs).createdMs(nowMs).pages(versionInProgress.tables(), versionInProgress.pin()));
         } catch (final RuntimeException ex) {
-            writing.pin().release();
-            pages.notSaved(writing);
+            versionInProgress.pin().release();
+            pages.onSnapshotFailed(versionInProgress);
             throw ex;
         }
         return true;
@@ -191,15 +192,15 @@ final class StoreSnapshots {
             writer = null;
             store.releaseBuffers();
             if (current.state() != SnapshotWriter.State.PUBLISHED) {
-                pages.notSaved(writing);
+                pages.onSnapshotFailed(versionInProgress);
                 throw current.failure();
             }
         }
     }
 
     /** Blocks until the requested state is in a snapshot. The caller must not hold the lock of the {@link StorePages}. */
-    void save(final StorePages.Need need) {
-        withFiles(() -> {
+    void save(final StorePages.SnapshotMode need) {
+        runLocked(() -> {
             finish();
             if (begin(need)) {
                 finish();
@@ -209,15 +210,15 @@ final class StoreSnapshots {
 
     /** Finishes any snapshot in progress, then snapshots the current state if the cache is still full. */
     void saveIfFull() {
-        withFiles(() -> {
+        runLocked(() -> {
             finish();
-            if (SharedCache.isFull() && begin(StorePages.Need.CURRENT)) {
+            if (SharedCache.isFull() && begin(StorePages.SnapshotMode.CURRENT)) {
                 finish();
             }
         });
     }
 
-    private void withFiles(final Runnable work) {
+    private void runLocked(final Runnable work) {
         // Clear the interrupt flag for now, because it would close the file channel being written.
         final boolean isInterrupted = Thread.interrupted();
         lock.lock();

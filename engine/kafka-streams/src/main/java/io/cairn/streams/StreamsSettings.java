@@ -27,24 +27,24 @@ record StreamsSettings(
     boolean isTransactional,
     boolean isExactlyOnce,
     boolean isUpgrading) {
-    static final String MEMORY = "cairn.memory.max.bytes";
-    static final String INTERVAL = "cairn.snapshot.interval.ms";
-    static final String CHANGED = "cairn.snapshot.changed.bytes";
-    static final String RATE = "cairn.snapshot.bytes.per.second";
+    static final String MEMORY_KEY = "cairn.memory.max.bytes";
+    static final String INTERVAL_KEY = "cairn.snapshot.interval.ms";
+    static final String CHANGED_BYTES_KEY = "cairn.snapshot.changed.bytes";
+    static final String RATE_KEY = "cairn.snapshot.bytes.per.second";
     static final long MEMORY_MIN = 16L << 20;
 
     private static final long INTERVAL_MS = 60_000;
     private static final long CHANGED_BYTES = 64L << 20;
     private static final long BYTES_PER_SECOND = 128L << 20;
     /** The cgroup memory limit. It is read only once, because a process may open thousands of stores. */
-    private static final long GROUP_BYTES = ControlGroup.memoryBytes(Path.of("/"));
+    private static final long CGROUP_LIMIT_BYTES = ControlGroup.memoryBytes(Path.of("/"));
 
-    static StreamsSettings of(final Map<String, Object> configuration) {
+    static StreamsSettings fromConfig(final Map<String, Object> configuration) {
         return new StreamsSettings(
-            number(configuration, MEMORY, defaultMemoryBytes(), MEMORY_MIN),
-            number(configuration, INTERVAL, INTERVAL_MS, 1),
-            number(configuration, CHANGED, CHANGED_BYTES, 1),
-            number(configuration, RATE, BYTES_PER_SECOND, 0),
+            number(configuration, MEMORY_KEY, defaultMemoryBytes(), MEMORY_MIN),
+            number(configuration, INTERVAL_KEY, INTERVAL_MS, 1),
+            number(configuration, CHANGED_BYTES_KEY, CHANGED_BYTES, 1),
+            number(configuration, RATE_KEY, BYTES_PER_SECOND, 0),
             KafkaRuntime.HAS_TRANSACTIONS &&
                 StreamsConfig.InternalConfig.getBoolean(configuration, StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, false),
             String.valueOf(configuration.get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG)).strip().startsWith("exactly_once"),
@@ -54,7 +54,7 @@ record StreamsSettings(
     /** Returns half of the machine's or container's memory that remains after the maximum heap. */
     private static long defaultMemoryBytes() {
         final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        return Math.max(MEMORY_MIN, (Math.min(system.getTotalMemorySize(), GROUP_BYTES) - Runtime.getRuntime().maxMemory()) / 2);
+        return Math.max(MEMORY_MIN, (Math.min(system.getTotalMemorySize(), CGROUP_LIMIT_BYTES) - Runtime.getRuntime().maxMemory()) / 2);
     }
 
     private static long number(final Map<String, Object> configuration, final String key, final long otherwise, final long least) {

@@ -13,7 +13,7 @@ final class Table {
     private final BTree tree;
     private final UnsafeBuffer keyView = new UnsafeBuffer(0, 0);
     private final UnsafeBuffer valueView = new UnsafeBuffer(0, 0);
-    private final ValueView found = new ValueView();
+    private final ValueView foundValue = new ValueView();
     private BTreeCursor cursor;
     private boolean isDropped;
 
@@ -56,12 +56,12 @@ final class Table {
     byte[] get(final byte[] key) {
         final boolean isLong = LongKeys.isLong(key);
         keyView.wrap(isLong ? LongKeys.storedKey(key) : key);
-        if (!tree.find(keyView, 0, keyView.capacity(), found)) {
+        if (!tree.find(keyView, 0, keyView.capacity(), foundValue)) {
             return null;
         }
-        final byte[] value = new byte[found.length()];
+        final byte[] value = new byte[foundValue.length()];
         valueView.wrap(value);
-        found.copyTo(0, valueView, 0, value.length);
+        foundValue.copyTo(0, valueView, 0, value.length);
         return isLong ? LongKeys.value(value) : value;
     }
 }

@@ -62,7 +62,7 @@ final class TimeSegments {
         pages = opened;
         segments.clear();
         streamTimeMs = -1;
-        opened.tableNames().stream().filter(table -> layout.equals(Layout.of(table))).forEach(table -> segment(Layout.segmentOf(table)));
+        opened.tableNames().stream().filter(table -> layout.equals(Layout.fromTableName(table))).forEach(table -> segment(Layout.segmentOf(table)));
         droppedRecords = store.droppedRecordsSensor();
     }
 
@@ -87,13 +87,13 @@ final class TimeSegments {
     }
 
     /** Advances stream time to the key's timestamp. This happens even for records that are then dropped. */
-    void observe(final byte[] key) {
+    void advanceStreamTime(final byte[] key) {
         streamTimeMs = Math.max(streamTimeMs, time(key));
     }
 
     /** Stores the value, or removes the key if the value is null, and drops expired segments. Returns false if the key's own segment has expired. */
     boolean put(final byte[] key, final byte[] value) {
-        observe(key);
+        advanceStreamTime(key);
         final long id = time(key) / layout.intervalMs();
         final long oldest = (streamTimeMs - retentionMs) / layout.intervalMs();
         if (id < oldest) {
@@ -115,7 +115,7 @@ final class TimeSegments {
 
     /** Removes an entry. Unlike a put, this does not drop expired segments. */
     void remove(final byte[] key) {
-        observe(key);
+        advanceStreamTime(key);
         final Segment segment = segments.get(time(key) / layout.intervalMs());
         if (segment != null) {
             write(segment, key, null);
@@ -132,7 +132,7 @@ final class TimeSegments {
     /** Handles a put from the application. A record that arrives after its segment expired is counted in the dropped-records metric. */
     void process(final byte[] key, final byte[] value) {
         if (put(key, value)) {
-            store.processed();
+            store.advancePosition();
         } else {
             droppedRecords.record();
             LOG.warn("Store {} skips a record that is older than its retention of {} ms", store.name(), retentionMs);
@@ -140,12 +140,12 @@ final class TimeSegments {
     }
 
     byte[] get(final byte[] key, final boolean isCommitted) {
-        final Segment segment = time(key) < leastTime(Long.MIN_VALUE) ? null : segments.get(time(key) / layout.intervalMs());
+        final Segment segment = time(key) < earliestLiveTime(Long.MIN_VALUE) ? null : segments.get(time(key) / layout.intervalMs());
         return segment == null ? null : pages.get(segment.entries, layout.storedKey(key), isCommitted);
     }
 
     /** Returns {@code from} or the earliest unexpired time, whichever is later. As in Kafka, time-ordered windows expire one millisecond later. */
-    long leastTime(final long from) {
+    long earliestLiveTime(final long from) {
         final boolean isInclusive = layout.kind() == Layout.Kind.WINDOWS && layout.order() != Layout.Order.KEY;
         return Math.max(from, streamTimeMs - retentionMs + (isInclusive ? 0 : 1));
     }

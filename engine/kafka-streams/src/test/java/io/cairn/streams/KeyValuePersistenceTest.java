@@ -140,7 +140,7 @@ class KeyValuePersistenceTest {
 
     @Test
     void shouldWriteTheLastSnapshotWhateverTheRateAndDespiteAnInterrupt() {
-        final StoreBench bench = bench(Map.of(StreamsSettings.RATE, "1"));
+        final StoreBench bench = bench(Map.of(StreamsSettings.RATE_KEY, "1"));
         final KeyValueStore<Bytes, byte[]> store = bench.open(newStore());
         store.put(key("large"), new byte[1 << 20]);
         StoreBench.commit(store, 7);
@@ -234,7 +234,7 @@ class KeyValuePersistenceTest {
 
     @Test
     void shouldWriteSnapshotsWhileTheStoreIsInUse() throws InterruptedException {
-        final StoreBench bench = bench(Map.of(StreamsSettings.INTERVAL, "1"));
+        final StoreBench bench = bench(Map.of(StreamsSettings.INTERVAL_KEY, "1"));
         final KeyValueStore<Bytes, byte[]> store = bench.open(newStore());
         long offset = 0;
         final Path snapshots = directory.resolve("cairn/users/snapshots");

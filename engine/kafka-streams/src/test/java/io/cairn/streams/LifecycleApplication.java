@@ -53,7 +53,7 @@ record LifecycleApplication(String id, String broker, boolean isCairn, boolean i
             StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class,
             "session.timeout.ms", "3000",
             "heartbeat.interval.ms", "300",
-            StreamsSettings.INTERVAL, "200"));
+            StreamsSettings.INTERVAL_KEY, "200"));
         if (isCairn) {
             properties.put(StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, CairnDslStoreSuppliers.class.getName());
         }

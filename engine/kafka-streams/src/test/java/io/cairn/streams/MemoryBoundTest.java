@@ -51,7 +51,7 @@ class MemoryBoundTest {
     }
 
     private StoreBench bench(final String guarantee, final boolean isTransactional) {
-        return new StoreBench(directory.resolve("task"), Map.of(StreamsSettings.MEMORY, Integer.toString(BOUND),
+        return new StoreBench(directory.resolve("task"), Map.of(StreamsSettings.MEMORY_KEY, Integer.toString(BOUND),
             StreamsConfig.PROCESSING_GUARANTEE_CONFIG, guarantee, StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, "" + isTransactional));
     }
 
@@ -127,7 +127,7 @@ class MemoryBoundTest {
     @Test
     void shouldFailAtADamagedPageAndRestoreAtTheNextStart() throws IOException {
         // With room for all pages there is one snapshot, in which every page is live.
-        final StoreBench bench = new StoreBench(directory, Map.of(StreamsSettings.MEMORY, Integer.toString(8 * BOUND)));
+        final StoreBench bench = new StoreBench(directory, Map.of(StreamsSettings.MEMORY_KEY, Integer.toString(8 * BOUND)));
         final KeyValueStore<Bytes, byte[]> store = bench.openLogged(CairnStores.keyValueStore("store").get());
         final int keys = BOUND / VALUE_BYTES;
         IntStream.range(0, keys).forEach(i -> store.put(key(i), value(0, i, 0)));

@@ -44,7 +44,7 @@ class RemovedSnapshotsTest {
     @BeforeEach
     void open() {
         files = new StoreDirectory(directory, "store");
-        snapshots = StoreSnapshots.open("store", files, StreamsSettings.of(Map.of(StreamsSettings.CHANGED, "1")), true);
+        snapshots = StoreSnapshots.open("store", files, StreamsSettings.fromConfig(Map.of(StreamsSettings.CHANGED_BYTES_KEY, "1")), true);
         pages = snapshots.pages();
         table = pages.table("$rows");
         write(KEYS);
@@ -91,7 +91,7 @@ class RemovedSnapshotsTest {
             pages.put(table, key(number), value);
         }
         pages.commit(Map.of(), new byte[0]);
-        snapshots.save(StorePages.Need.COMMITTED);
+        snapshots.save(StorePages.SnapshotMode.COMMITTED);
     }
 
     private void awaitHeldAtMost(final long bytes) throws IOException {

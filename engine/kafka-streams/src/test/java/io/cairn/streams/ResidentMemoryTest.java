@@ -43,7 +43,7 @@ class ResidentMemoryTest {
         }
 
         public static void main(final String[] arguments) throws IOException {
-            final StoreBench bench = new StoreBench(Path.of(arguments[0]), Map.of(StreamsSettings.MEMORY, Integer.toString(BOUND_MIB << 20)));
+            final StoreBench bench = new StoreBench(Path.of(arguments[0]), Map.of(StreamsSettings.MEMORY_KEY, Integer.toString(BOUND_MIB << 20)));
             final KeyValueStore<Bytes, byte[]> first = bench.openLogged(CairnStores.keyValueStore("first").get());
             put(first, 0);
             StoreBench.commit(first, 0);

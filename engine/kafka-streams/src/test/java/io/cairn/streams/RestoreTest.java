@@ -106,12 +106,12 @@ class RestoreTest {
 
     @Test
     void shouldHaveASnapshotDueOnlyOnceRestoredRecordsHaveTheirOffset() {
-        final StreamsSettings settings = StreamsSettings.of(Map.of(StreamsSettings.CHANGED, "1000"));
+        final StreamsSettings settings = StreamsSettings.fromConfig(Map.of(StreamsSettings.CHANGED_BYTES_KEY, "1000"));
         final StorePages pages = new StorePages(NAME, settings, new Tables(SharedCache.newArena()), true);
         pages.restore(() -> pages.put(pages.table("entries"), bytes(1), new byte[2_000]));
-        assertNull(pages.takeVersion(StorePages.Need.DUE));
+        assertNull(pages.versionToSnapshot(StorePages.SnapshotMode.DUE));
         pages.commit(Map.of(StoreBench.CHANGELOG, 0L), new byte[1]);
-        final StorePages.Version version = pages.takeVersion(StorePages.Need.DUE);
+        final StorePages.Version version = pages.versionToSnapshot(StorePages.SnapshotMode.DUE);
         assertNotNull(version);
         version.pin().release();
         pages.free();

@@ -71,7 +71,7 @@ final class ShopApplication {
         if (name.equals(CAIRN)) {
             properties.put(StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, CairnDslStoreSuppliers.class.getName());
             properties.put(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, "true");
-            properties.put(StreamsSettings.INTERVAL, "300");
+            properties.put(StreamsSettings.INTERVAL_KEY, "300");
         }
         return properties;
     }

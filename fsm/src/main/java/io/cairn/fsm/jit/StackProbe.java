@@ -8,8 +8,8 @@ package io.cairn.fsm.jit;
  * lines.
  */
 public final class StackProbe {
-    private static final int HELD_EVERY = 64;
-    private static final long[] NOTHING = new long[360];
+    private static final int LARGE_FRAME_INTERVAL = 64;
+    private static final long[] ZEROS = new long[360];
 
     private StackProbe() {
     }
@@ -21,17 +21,17 @@ public final class StackProbe {
      * @throws StackOverflowError if the frames do not fit.
      */
     public static void require(final int frames, final long call) {
-        enter(frames, call);
+        recurse(frames, call);
     }
 
-    private static long enter(final int frames, final long call) {
+    private static long recurse(final int frames, final long call) {
         if (frames == 0) {
             return 0;
         }
-        if (frames != 1 || call % HELD_EVERY != 0) {
-            return enter(frames - 1, call);
+        if (frames != 1 || call % LARGE_FRAME_INTERVAL != 0) {
+            return recurse(frames - 1, call);
         }
-        final long[] h = NOTHING;
+        final long[] h = ZEROS;
         final long v0 = h[0], v1 = h[1], v2 = h[2], v3 = h[3], v4 = h[4], v5 = h[5], v6 = h[6], v7 = h[7];
         final long v8 = h[8], v9 = h[9], v10 = h[10], v11 = h[11], v12 = h[12], v13 = h[13], v14 = h[14], v15 = h[15];
         final long v16 = h[16], v17 = h[17], v18 = h[18], v19 = h[19], v20 = h[20], v21 = h[21], v22 = h[22], v23 = h[23];
@@ -77,7 +77,7 @@ public final class StackProbe {
         final long v336 = h[336], v337 = h[337], v338 = h[338], v339 = h[339], v340 = h[340], v341 = h[341], v342 = h[342], v343 = h[343];
         final long v344 = h[344], v345 = h[345], v346 = h[346], v347 = h[347], v348 = h[348], v349 = h[349], v350 = h[350], v351 = h[351];
         final long v352 = h[352], v353 = h[353], v354 = h[354], v355 = h[355], v356 = h[356], v357 = h[357], v358 = h[358], v359 = h[359];
-        return enter(frames - 1, call) + (
+        return recurse(frames - 1, call) + (
             v0 ^ v1 ^ v2 ^ v3 ^ v4 ^ v5 ^ v6 ^ v7 ^ v8 ^ v9 ^ v10 ^ v11 ^ v12 ^ v13 ^ v14 ^ v15 ^ v16 ^ v17 ^
             v18 ^ v19 ^ v20 ^ v21 ^ v22 ^ v23 ^ v24 ^ v25 ^ v26 ^ v27 ^ v28 ^ v29 ^ v30 ^ v31 ^ v32 ^ v33 ^ v34 ^ v35 ^
             v36 ^ v37 ^ v38 ^ v39 ^ v40 ^ v41 ^ v42 ^ v43 ^ v44 ^ v45 ^ v46 ^ v47 ^ v48 ^ v49 ^ v50 ^ v51 ^ v52 ^ v53 ^

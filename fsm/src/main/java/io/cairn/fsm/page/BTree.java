@@ -106,7 +106,7 @@ public final class BTree {
     private boolean putLoaded() {
         final int index;
         if (root.pageId == NULL_PAGE) {
-            shape.plant();
+            shape.createRoot();
             index = ~0;
         } else {
             index = find();
@@ -115,7 +115,7 @@ public final class BTree {
         if (index < 0 || !overwrite(index)) {
             Outlined.call(REINSERT, this, index);
         }
-        changed(index < 0 ? size + 1 : size);
+        finishChange(index < 0 ? size + 1 : size);
         return index < 0;
     }
 
@@ -136,7 +136,7 @@ public final class BTree {
         final int guard = arena.enter();
         try {
             if (root.pageId == NULL_PAGE) {
-                shape.plant();
+                shape.createRoot();
             } else {
                 final long leaf = path.descendEdge(root.pageId, true);
                 if (SlottedPage.search(leaf, 0, key) != ~SlottedPage.count(leaf)) {
@@ -147,7 +147,7 @@ public final class BTree {
             final int index = SlottedPage.count(path.pages[path.leafDepth]);
             pending.wrap(valueBuffer, valueOffset, valueLength);
             Outlined.call(REINSERT, this, ~index);
-            changed(size + 1);
+            finishChange(size + 1);
             if (isObserved()) {
                 catalog.listener.onPut(catalog.name(tableId), keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
             }
@@ -221,8 +221,8 @@ public final class BTree {
         try {
             long removed = 0;
             while (removed < limit && root.pageId != NULL_PAGE) {
-                guard = arena.renew(guard);
-                final long count = removeSome(to != null, limit - removed);
+                guard = arena.renewGuard(guard);
+                final long count = removeRangeStep(to != null, limit - removed);
                 if (count == 0) {
                     break;
                 }
@@ -236,7 +236,7 @@ public final class BTree {
     }
 
     /** Removes either a run of subtrees or part of one leaf from the start of the range, and returns the number of entries removed. */
-    private long removeSome(final boolean hasEnd, final long limit) {
+    private long removeRangeStep(final boolean hasEnd, final long limit) {
         long leaf = path.descend(root.pageId, key);
         final int found = SlottedPage.search(leaf, 0, key);
         int begin = found >= 0 ? found : ~found;
@@ -266,7 +266,7 @@ public final class BTree {
             onRemoved(null, 0, 0, size);
             arena.drop(root.pageId);
             root.pageId = NULL_PAGE;
-            changed(0);
+            finishChange(0);
         }
     }
 
@@ -371,7 +371,7 @@ public final class BTree {
         }
         path.addEntries(-count);
         shape.shrink();
-        changed(size - count);
+        finishChange(size - count);
     }
 
     /**
@@ -408,7 +408,7 @@ public final class BTree {
         long entries = 0;
         SubtreeSizes.prefetch(arena, path.pages[depth], from, from + (int)Math.min(end - from, limit));
         while (to < end) {
-            final long more = SubtreeSizes.of(arena.address(SlottedPage.child(path.pages[depth], to)));
+            final long more = SubtreeSizes.entryCount(arena.address(SlottedPage.child(path.pages[depth], to)));
             if (more == 0 || more > limit - entries) {
                 break;
             }
@@ -425,7 +425,7 @@ public final class BTree {
             }
             shape.removeChildren(depth, from, to);
             shape.shrink();
-            changed(size - entries);
+            finishChange(size - entries);
             for (int step = 0; step < DROP_STEPS && arena.dropStep(); step++) {
                 continue;
             }
@@ -448,7 +448,7 @@ public final class BTree {
             leaf = path.pages[path.leafDepth];
             slot = overwriteIndex + 1;
         }
-        return leaf != 0 && SlottedPage.holds(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, leaf != 0 && isRouted ? 1 : 0);
+        return leaf != 0 && SlottedPage.hasKeyAt(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, leaf != 0 && isRouted ? 1 : 0);
     }
 
     /**
@@ -480,7 +480,7 @@ public final class BTree {
      * Completes a modification. Stores the new size in the root page, which is already in the current epoch, and updates the catalog if the root has
      * moved.
      */
-    private void changed(final long newSize) {
+    private void finishChange(final long newSize) {
         root.version++;
         final int rootPageId = root.pageId;
         final boolean isStoredSizeStale = newSize != size || rootPageId != cataloguedRoot || cataloguedEpoch != arena.epoch();

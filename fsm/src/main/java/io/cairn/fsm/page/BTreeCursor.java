@@ -22,7 +22,7 @@ public final class BTreeCursor {
     private long version = -1;
     private int index;
     private int count;
-    private boolean keyLoaded;
+    private boolean isKeyLoaded;
 
     BTreeCursor(final PageArena arena, final TreeRoot root) {
         this.arena = arena;
@@ -60,21 +60,21 @@ public final class BTreeCursor {
 
     /** Moves to the next entry. Returns false if there is none, after which the cursor must seek again. */
     public boolean next() {
-        checkPlace();
-        keyLoaded = false;
+        checkPositioned();
+        isKeyLoaded = false;
         return ++index < count || nextLeaf();
     }
 
     /** Moves to the previous entry. Returns false if there is none, after which the cursor must seek again. */
     public boolean previous() {
-        checkPlace();
-        keyLoaded = false;
+        checkPositioned();
+        isKeyLoaded = false;
         return --index >= 0 || previousLeaf();
     }
 
     /** Returns the length of the current key in bytes. */
     public int keyLength() {
-        checkPlace();
+        checkPositioned();
         final int guard = arena.enter();
         try {
             return LongKeys.keyLength(leaf(), index, key.shortLengthMax);
@@ -99,7 +99,7 @@ public final class BTreeCursor {
 
     /** Returns the length of the current value in bytes. */
     public int valueLength() {
-        checkPlace();
+        checkPositioned();
         final int guard = arena.enter();
         try {
             final long leaf = leaf();
@@ -112,7 +112,7 @@ public final class BTreeCursor {
 
     /** Points {@code view} at the current entry's value. */
     public void value(final ValueView view) {
-        checkPlace();
+        checkPositioned();
         final int guard = arena.enter();
         try {
             final long leaf = leaf();
@@ -124,7 +124,7 @@ public final class BTreeCursor {
 
     /** Copies up to {@code dstCapacity} bytes of the current value to {@code dst}, and returns the value's full length. */
     public int copyValue(final MutableDirectBuffer dst, final int dstOffset, final int dstCapacity) {
-        checkPlace();
+        checkPositioned();
         final int guard = arena.enter();
         try {
             final long leaf = leaf();
@@ -167,7 +167,7 @@ public final class BTreeCursor {
 
     private boolean begin() {
         root.checkReadable();
-        keyLoaded = false;
+        isKeyLoaded = false;
         version = root.pageId == NULL_PAGE ? -1 : root.version;
         return version != -1;
     }
@@ -213,20 +213,20 @@ public final class BTreeCursor {
     }
 
     private void loadKey() {
-        checkPlace();
-        if (keyLoaded) {
+        checkPositioned();
+        if (isKeyLoaded) {
             return;
         }
         final int guard = arena.enter();
         try {
             LongKeys.copyKey(arena, leaf(), index, key);
-            keyLoaded = true;
+            isKeyLoaded = true;
         } finally {
             arena.exit(guard);
         }
     }
 
-    private void checkPlace() {
+    private void checkPositioned() {
         root.checkReadable();
         if (version != root.version) {
             throw new IllegalStateException("the cursor is not positioned on an entry, or the tree has changed since: seek again");

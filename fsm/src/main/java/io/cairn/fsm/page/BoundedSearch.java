@@ -19,7 +19,7 @@ final class BoundedSearch {
      * Consumes the result of prefetch loads, so that the JIT compiler cannot eliminate them. The store almost never executes, so readers do not
      * contend on a shared cache line.
      */
-    static void keep(final long loaded) {
+    static void consume(final long loaded) {
         if (loaded == 0x1E3779B9) {
             prefetchSink = loaded;
         }
@@ -45,7 +45,7 @@ final class BoundedSearch {
         final long head = head(key, prefix);
         int low = SlottedPage.lowerBound(page + HEADER_LENGTH, first, count, head >>> 1);
         if (first == 0 && low < count) {
-            keep(SlottedPage.prefetchEntry(page, SlottedPage.slot(page, low), pageSize));
+            consume(SlottedPage.prefetchEntry(page, SlottedPage.slot(page, low), pageSize));
         }
         final int firstProbe = low;
         int high = count - 1;

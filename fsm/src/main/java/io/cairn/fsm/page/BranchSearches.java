@@ -28,7 +28,7 @@ final class BranchSearches {
     private int wideEnd;
     private int narrowStart;
     private int countMax;
-    private long touched;
+    private long prefetchSink;
 
     BranchSearches(final int capacity, final int pageSize) {
         this.pageSize = pageSize;
@@ -74,7 +74,7 @@ final class BranchSearches {
                 final long probe = slots[i] + (counts[i] >>> 1) * SLOT_LENGTH;
                 sum += UnsafeApi.getByte(pages[i] + SlottedPage.heapOffset(probe) - 1);
             }
-            touched = sum;
+            prefetchSink = sum;
             stepNarrow();
             stepWide();
         }
@@ -95,7 +95,7 @@ final class BranchSearches {
             final int half = counts[i] >>> 1;
             final long probe = slots[i] + half * SLOT_LENGTH;
             final long head = SlottedPage.head(probe);
-            final long isBelow = below(heads[i], head) | ~below(head, heads[i]) & below(tails[i], tail(pages[i], probe));
+            final long isBelow = lessThanMask(heads[i], head) | ~lessThanMask(head, heads[i]) & lessThanMask(tails[i], tail(pages[i], probe));
             slots[i] = probe - (half * SLOT_LENGTH & isBelow);
             counts[i] -= half;
         }
@@ -120,7 +120,7 @@ final class BranchSearches {
     }
 
     /** Branch-free unsigned comparison: returns -1 (all bits set) if {@code a} is less than {@code b}, and 0 otherwise. */
-    private static long below(final long a, final long b) {
+    private static long lessThanMask(final long a, final long b) {
         return (~a & b | ~(a ^ b) & a - b) >> 63;
     }
 }

@@ -40,7 +40,7 @@ final class Bytes {
     }
 
     /** Returns the length of the common prefix of two byte ranges. */
-    static int common(final byte[] a, final int aLength, final byte[] b, final int bLength) {
+    static int commonPrefixLength(final byte[] a, final int aLength, final byte[] b, final int bLength) {
         final int length = Math.min(aLength, bLength);
         int i = 0;
         while (i < length && a[i] == b[i]) {

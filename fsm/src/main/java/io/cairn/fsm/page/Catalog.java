@@ -45,7 +45,7 @@ final class Catalog {
             if (tableId == 0) {
                 nextTableId = value.getInt(NEXT_ID_OFFSET, ByteOrder.LITTLE_ENDIAN);
             } else {
-                enter(tableId, value);
+                register(tableId, value);
             }
         }
     }
@@ -85,7 +85,7 @@ final class Catalog {
         value.putInt(ROOT_OFFSET, NULL_PAGE, ByteOrder.LITTLE_ENDIAN);
         value.putBytes(NAME_OFFSET, bytes);
         write(tableId, value);
-        enter(tableId, value);
+        register(tableId, value);
         return trees[tableCount - 1];
     }
 
@@ -121,7 +121,7 @@ final class Catalog {
         if (tableId < 0) {
             return false;
         }
-        final int at = at(tableId);
+        final int at = positionOf(tableId);
         trees[at].clear();
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
         PageStateException.check(tree.remove(key, 0, KEY_LENGTH), "a table is missing in the catalog");
@@ -146,12 +146,12 @@ final class Catalog {
     }
 
     String name(final int tableId) {
-        final int at = at(tableId);
+        final int at = positionOf(tableId);
         return at < 0 ? null : names[at];
     }
 
     BTree tree(final int tableId) {
-        final int at = at(tableId);
+        final int at = positionOf(tableId);
         return at < 0 ? null : trees[at];
     }
 
@@ -163,7 +163,7 @@ final class Catalog {
 
     /** Records a table's new root page. This happens immediately, to keep the invariant that no page refers to a page of a newer epoch. */
     void rootMoved(final int tableId, final int rootPageId) {
-        final int at = at(tableId);
+        final int at = positionOf(tableId);
         if (at < 0) {
             throw new IllegalStateException("table " + tableId + " has been dropped");
         }
@@ -176,14 +176,14 @@ final class Catalog {
         tree.put(key, 0, KEY_LENGTH, value, 0, value.capacity());
     }
 
-    private void enter(final int tableId, final UnsafeBuffer value) {
+    private void register(final int tableId, final UnsafeBuffer value) {
         if (tableId >= nextTableId) {
             throw new PageStateException("catalog: table id " + tableId + " is not below the next id " + nextTableId);
         }
         if (tableCount > 0 && tableId <= ids[tableCount - 1]) {
             throw new PageStateException("catalog: table id " + tableId + " follows " + ids[tableCount - 1]);
         }
-        ensureRoom();
+        ensureCapacity();
         ids[tableCount] = tableId;
         names[tableCount] = name(value);
         values[tableCount] = value;
@@ -195,11 +195,11 @@ final class Catalog {
      * Returns a table's position in the arrays, or a negative number if it does not exist. Ids are never reused and can be sparse, so they cannot
      * serve as array indexes.
      */
-    private int at(final int tableId) {
+    private int positionOf(final int tableId) {
         return Arrays.binarySearch(ids, 0, tableCount, tableId);
     }
 
-    private void ensureRoom() {
+    private void ensureCapacity() {
         if (tableCount == ids.length) {
             final int capacity = tableCount * 2;
             ids = Arrays.copyOf(ids, capacity);

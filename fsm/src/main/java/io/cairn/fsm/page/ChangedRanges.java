@@ -12,8 +12,9 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
  * Iterates, in key order, over the leaves of a pinned table that were modified after a base epoch. Each leaf yields a key range that may have
  * changed, and the entries that the range now contains. The result does not depend on another replica's page layout.
  *
- * <p>Every key that was put or removed after the base epoch lies in one of these ranges; {@code TreeShape.renewHeir} explains why. All other keys are
- * the same in every state from the base to the pinned root. A replica in any of those states can therefore catch up by replacing just these ranges.
+ * <p>Every key that was put or removed after the base epoch lies in one of these ranges; {@code TreeShape.copyInheritingLeaf} explains why. All other
+ * keys are the same in every state from the base to the pinned root. A replica in any of those states can therefore catch up by replacing just these
+ * ranges.
  *
  * <p>A parent page is never older than its children, so the cost is proportional to the amount of change. Iteration does not allocate, and can pause
  * after any leaf as long as the pin is held. Owned by the thread that holds the pin.
@@ -31,7 +32,7 @@ public final class ChangedRanges {
     private int leafId = NULL_PAGE;
     private int depth = -1;
     private int startPageId = NULL_PAGE;
-    private boolean whole;
+    private boolean isFullRangePending;
 
     /** Creates an iterator for pinned roots of the given tables. */
     public ChangedRanges(final Tables tables) {
@@ -55,7 +56,7 @@ public final class ChangedRanges {
         }
         startPageId = view.piece().getInt(Catalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN);
         // An empty table has no page whose epoch shows when it was emptied, so report its entire key space as changed.
-        whole = startPageId == NULL_PAGE;
+        isFullRangePending = startPageId == NULL_PAGE;
         baseEpoch = base;
         depth = -1;
         leafId = NULL_PAGE;
@@ -65,8 +66,8 @@ public final class ChangedRanges {
     /** Advances to the next changed range. Returns false if there are no more ranges. */
     public boolean next() {
         catalogRoot.checkReadable();
-        if (whole) {
-            whole = false;
+        if (isFullRangePending) {
+            isFullRangePending = false;
             leafId = NULL_PAGE;
             return true;
         }
@@ -200,7 +201,7 @@ public final class ChangedRanges {
 
     /** Returns true if a page was modified after the base epoch. Checks the epoch that the arena has recorded first, to avoid reading old pages. */
     private boolean isNewer(final int pageId) {
-        return arena.birth(pageId) > baseEpoch && PageDescriptor.epoch(arena.address(pageId)) > baseEpoch;
+        return arena.birthEpoch(pageId) > baseEpoch && PageDescriptor.epoch(arena.address(pageId)) > baseEpoch;
     }
 
     private int copyKey(final long page, final int index, final MutableDirectBuffer dst, final int dstOffset) {

@@ -38,8 +38,8 @@ final class Epochs {
         /** The root pages of subtrees that had been dropped, but not yet freed, when this root was frozen. */
         final int[] dropped;
         /** The head of the list of retired pages that wait for this root to be unpinned. Accessed only by {@link PageReclaimer}. */
-        int heldHead = PageArena.NULL_PAGE;
-        int heldTail = PageArena.NULL_PAGE;
+        int deferredHead = PageArena.NULL_PAGE;
+        int deferredTail = PageArena.NULL_PAGE;
         private volatile int pins;
         private volatile IntPredicate narrowedTo;
 
@@ -53,7 +53,7 @@ final class Epochs {
         }
 
         /** Returns true if a pin on this root may still read the page. Valid only after a newer root has replaced this one. */
-        boolean needs(final int pageId) {
+        boolean mayReadPage(final int pageId) {
             return pins != NARROWED_PIN || narrowedTo.test(pageId);
         }
 

@@ -46,7 +46,7 @@ final class KeyBuffer {
         }
         source.boundsCheck(offset, keyLength);
         Bytes.copy(source.byteArray(), source.addressOffset() + offset, bytes, Bytes.ARRAY_BASE, keyLength);
-        limit(keyLength);
+        setLength(keyLength);
     }
 
     /** Grows the array to fit a key of {@code keyLength} bytes, preserving its content. */
@@ -68,11 +68,11 @@ final class KeyBuffer {
     void set(final KeyBuffer other, final int keyLength) {
         reserve(keyLength);
         System.arraycopy(other.bytes, 0, bytes, 0, keyLength);
-        limit(keyLength);
+        setLength(keyLength);
     }
 
     /** Sets the key's length after its bytes have been written to the array, and zeroes the padding. */
-    void limit(final int keyLength) {
+    void setLength(final int keyLength) {
         length = keyLength;
         UnsafeApi.putLong(bytes, Bytes.ARRAY_BASE + keyLength, 0L);
         firstHead = head(0);
@@ -97,13 +97,13 @@ final class KeyBuffer {
     /**
      * Returns the length of the longest common prefix of two keys that can serve as a page prefix. It never includes a long key's overflow reference.
      */
-    int common(final KeyBuffer other) {
-        return Bytes.common(bytes, Math.min(length, shortLengthMax), other.bytes, other.length);
+    int commonPrefixLength(final KeyBuffer other) {
+        return Bytes.commonPrefixLength(bytes, Math.min(length, shortLengthMax), other.bytes, other.length);
     }
 
     /** Sets this key to the shortest separator that is greater than {@code left} and less than or equal to {@code right}. */
-    void separate(final KeyBuffer left, final KeyBuffer right) {
-        final int separatorLength = Bytes.common(left.bytes, left.length, right.bytes, right.length) + 1;
+    void setToSeparator(final KeyBuffer left, final KeyBuffer right) {
+        final int separatorLength = Bytes.commonPrefixLength(left.bytes, left.length, right.bytes, right.length) + 1;
         PageStateException.check(separatorLength <= right.length, "keys out of order at a split");
         set(right, separatorLength);
     }

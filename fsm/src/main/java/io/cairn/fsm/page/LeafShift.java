@@ -30,17 +30,17 @@ final class LeafShift {
     /** Returns the number of entries to move to the sibling to balance the two leaves, or 0 if the sibling cannot take enough. */
     int plan(final long leaf, final long sibling, final boolean isLeftward, final int index, final KeyBuffer key, final int inlineBytes) {
         final int count = SlottedPage.count(leaf);
-        if (pageSize - SlottedPage.usedLength(sibling, pageSize) < roomMin(count, index == (isLeftward ? count : 0))) {
+        if (pageSize - SlottedPage.usedLength(sibling, pageSize) < freeBytesMin(count, index == (isLeftward ? count : 0))) {
             return 0;
         }
         SlottedPage.copyKey(leaf, isLeftward ? count - 1 : 0, moved);
-        siblingPrefix = Math.min(PageEditor.prefixWith(sibling, moved), PageEditor.prefixWith(sibling, key));
+        siblingPrefix = Math.min(PageEditor.prefixLengthWith(sibling, moved), PageEditor.prefixLengthWith(sibling, key));
         if (SlottedPage.prefixLength(sibling) - siblingPrefix > PREFIX_LOSS_MAX) {
             return 0;
         }
-        final int leafPrefix = PageEditor.prefixWith(leaf, key);
-        int siblingLength = editor.lengthUnder(sibling, siblingPrefix);
-        int leafLength = editor.lengthUnder(leaf, leafPrefix) + PageEditor.needed(key.length, leafPrefix, inlineBytes);
+        final int leafPrefix = PageEditor.prefixLengthWith(leaf, key);
+        int siblingLength = editor.lengthWithPrefix(sibling, siblingPrefix);
+        int leafLength = editor.lengthWithPrefix(leaf, leafPrefix) + PageEditor.neededBytes(key.length, leafPrefix, inlineBytes);
         int best = 0;
         int bestLength = pageSize + 1;
         for (int moves = 1; moves <= count && siblingLength < leafLength; moves++) {
@@ -48,8 +48,8 @@ final class LeafShift {
             final int slot = at < index ? at : at - 1;
             final int keyLength = at == index ? key.length : SlottedPage.keyLength(leaf, slot);
             final int inline = at == index ? inlineBytes : LeafValues.inlineLength(SlottedPage.value(SlottedPage.slot(leaf, slot)));
-            siblingLength += PageEditor.needed(keyLength, siblingPrefix, inline);
-            leafLength -= PageEditor.needed(keyLength, leafPrefix, inline);
+            siblingLength += PageEditor.neededBytes(keyLength, siblingPrefix, inline);
+            leafLength -= PageEditor.neededBytes(keyLength, leafPrefix, inline);
             if (Math.max(siblingLength, leafLength) < bestLength) {
                 bestLength = Math.max(siblingLength, leafLength);
                 best = moves;
@@ -62,7 +62,7 @@ final class LeafShift {
      * Returns the free bytes that a sibling needs for a shift to be worthwhile, given that a shift costs as much as a split. The threshold is lower
      * for sequential inserts, which would otherwise never use the sibling's free space.
      */
-    private int roomMin(final int count, final boolean isInOrder) {
+    private int freeBytesMin(final int count, final boolean isInOrder) {
         return pageSize / 32 * (isInOrder ? 6 : count <= FEW_ENTRIES_MAX ? 12 : 15);
     }
 
@@ -90,7 +90,7 @@ final class LeafShift {
             final int inline = LeafValues.inlineLength(field);
             SlottedPage.copyKey(leaf, from + i, moved);
             PageStateException.check(editor.prepare(sibling, moved, inline), "a sibling has no room for the entries planned for it");
-            Bytes.copy(null, SlottedPage.valueAddress(leaf, slot), null, editor.place(sibling, to + i, moved, field, inline), inline);
+            Bytes.copy(null, SlottedPage.valueAddress(leaf, slot), null, editor.insertAt(sibling, to + i, moved, field, inline), inline);
         }
         if (slots > 0) {
             editor.remove(leaf, from, slots);
@@ -98,6 +98,6 @@ final class LeafShift {
         final long target = isPendingMoved ? sibling : leaf;
         final int targetIndex = isPendingMoved ? to + index - from : isLeftward ? index - slots : index;
         PageStateException.check(editor.prepare(target, key, value.inlineLength), "a shift made no room for the entry");
-        value.fill(editor.place(target, targetIndex, key, value.field, value.inlineLength));
+        value.fill(editor.insertAt(target, targetIndex, key, value.field, value.inlineLength));
     }
 }

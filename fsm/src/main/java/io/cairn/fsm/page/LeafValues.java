@@ -44,7 +44,7 @@ final class LeafValues {
 
     /** Returns the total length of a value, given its slot's value field and the address of its inline bytes. */
     static int length(final int field, final long address) {
-        return field >= 0 ? field : pagedLength(field, address) + restLength(field);
+        return field >= 0 ? field : pagedLength(field, address) + tailLength(field);
     }
 
     /** Returns the id of the first overflow page of a chained or split value. */
@@ -63,7 +63,7 @@ final class LeafValues {
     }
 
     /** Returns the number of trailing bytes that a split value stores in the leaf, or 0 for the other forms. */
-    static int restLength(final int field) {
+    static int tailLength(final int field) {
         return isSplit(field) ? (field & INLINE_MASK) - SPLIT_HEADER_LENGTH : 0;
     }
 

@@ -30,7 +30,7 @@ final class LongKeys {
             final int excess = key.length - key.shortLengthMax;
             final int chain = OverflowPages.write(arena, key.bytes, excessAddress, excess);
             UnsafeApi.putLong(key.bytes, excessAddress, (long)excess << Integer.SIZE | chain);
-            key.limit(key.shortLengthMax + REFERENCE_LENGTH);
+            key.setLength(key.shortLengthMax + REFERENCE_LENGTH);
         }
     }
 
@@ -41,7 +41,7 @@ final class LongKeys {
             final long excessAddress = Bytes.ARRAY_BASE + key.shortLengthMax;
             final long reference = UnsafeApi.getLong(key.bytes, excessAddress);
             key.reserve(key.shortLengthMax + excessLength(reference));
-            key.limit(key.shortLengthMax + OverflowPages.read(arena, (int)reference, 0, key.bytes, excessAddress, excessLength(reference)));
+            key.setLength(key.shortLengthMax + OverflowPages.read(arena, (int)reference, 0, key.bytes, excessAddress, excessLength(reference)));
         }
     }
 
@@ -52,14 +52,14 @@ final class LongKeys {
     }
 
     /** Returns the first page of the overflow chain of a slot's key, or {@link PageArena#NULL_PAGE} for a short key. */
-    static int chain(final long page, final int index, final int pageSize) {
+    static int firstOverflowPage(final long page, final int index, final int pageSize) {
         return SlottedPage.keyLength(page, index) > PageDescriptor.keyLengthMax(pageSize) ? (int)reference(page, index) : NULL_PAGE;
     }
 
     /** Retires the overflow chains of any long keys in a range of slots. */
     static void retire(final PageArena arena, final long page, final int from, final int to) {
         for (int i = from; i < to; i++) {
-            OverflowPages.retire(arena, chain(page, i, arena.pageSize()));
+            OverflowPages.retire(arena, firstOverflowPage(page, i, arena.pageSize()));
         }
     }
 

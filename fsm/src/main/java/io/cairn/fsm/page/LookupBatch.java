@@ -32,11 +32,11 @@ public final class LookupBatch {
     /** The number of bytes prefetched per leaf entry, enough for the tail of a typical key and a typical value. */
     private static final int ENTRY_LENGTH = 2 * LINE_LENGTH;
     private static final Outlined<LookupBatch> DESCEND = LookupBatch::descend;
-    private static final Outlined<LookupBatch> TOUCH = (batch, unused) -> batch.touch();
+    private static final Outlined<LookupBatch> PREFETCH = (batch, unused) -> batch.prefetch();
 
     private final PageArena arena;
     private final int pageSize;
-    private final boolean touching;
+    private final boolean mayPrefetch;
     private final int livePagesMin;
     private final KeyBuffer[] keys = new KeyBuffer[CAPACITY + 1];
     private final TreeRoot[] roots = new TreeRoot[CAPACITY + 1];
@@ -59,9 +59,9 @@ public final class LookupBatch {
     private int nextRoute;
     private int routeCount;
     /** True if a leaf of this batch has to be read from disk. Keys beyond the capacity are then still accepted, to start their disk reads early. */
-    private boolean isReading;
+    private boolean needsDiskRead;
     private boolean isScattered;
-    private long touched;
+    private long prefetchSink;
 
     /** Creates a batch for trees in the given arena. */
     public LookupBatch(final PageArena arena) {
@@ -73,7 +73,7 @@ public final class LookupBatch {
         this.livePagesMin = livePagesMin;
         pageSize = arena.pageSize();
         searches = new BranchSearches(CAPACITY, pageSize);
-        touching = SlottedPage.hasTouchedLength(pageSize);
+        mayPrefetch = SlottedPage.mayPrefetchSlots(pageSize);
         for (int i = 0; i < keys.length; i++) {
             keys[i] = new KeyBuffer(PageDescriptor.keyLengthMax(pageSize));
         }
@@ -81,10 +81,10 @@ public final class LookupBatch {
 
     /** Returns true if further keys would be ignored, because the batch is full or the state is too small to benefit from prefetching. */
     public boolean isFull() {
-        if (count == CAPACITY && !isReading) {
+        if (count == CAPACITY && !needsDiskRead) {
             return true;
         }
-        return !touching || arena.livePages() < livePagesMin;
+        return !mayPrefetch || arena.livePages() < livePagesMin;
     }
 
     /**
@@ -134,11 +134,11 @@ public final class LookupBatch {
         if (count < CAPACITY) {
             Outlined.call(DESCEND, this, 0);
         }
-        Outlined.call(TOUCH, this, 0);
+        Outlined.call(PREFETCH, this, 0);
         nextRoute = 0;
         routeCount = count;
         count = 0;
-        isReading = false;
+        needsDiskRead = false;
     }
 
     /** Returns false if most keys in the last {@link #load()} were in the same leaf as the preceding key, so that prefetching gained nothing. */
@@ -196,7 +196,7 @@ public final class LookupBatch {
             chooseLeaves(from, to);
             for (int i = from; i < to; i++) {
                 if (pageIds[i] != NULL_PAGE && arena.addressIfCached(pageIds[i]) == 0) {
-                    isReading = true;
+                    needsDiskRead = true;
                     arena.memory().prefetch(pageIds[i]);
                 }
             }
@@ -206,11 +206,11 @@ public final class LookupBatch {
         return 0;
     }
 
-    private long touch() {
+    private long prefetch() {
         final int guard = arena.enter();
         try {
-            touchLeaves();
-            touchEntries();
+            prefetchLeaves();
+            prefetchEntries();
         } finally {
             arena.exit(guard);
         }
@@ -231,7 +231,7 @@ public final class LookupBatch {
         for (int i = from; i < to; i++) {
             sum += levels[i] == 1 ? UnsafeApi.getLong(pages[i]) + UnsafeApi.getLong(pages[i] + pageSize - Long.BYTES) : 0;
         }
-        touched = sum;
+        prefetchSink = sum;
 
         searches.clear();
         for (int i = from; i < to; i++) {
@@ -271,7 +271,7 @@ public final class LookupBatch {
      * Prefetches the header and slots of each leaf. The loops are short and do not branch on the loaded data, so the CPU can overlap their cache
      * misses.
      */
-    private void touchLeaves() {
+    private void prefetchLeaves() {
         int moves = 0;
         for (int i = 0; i < count; i++) {
             pages[i] = pageIds[i] == NULL_PAGE ? 0 : arena.addressIfCached(pageIds[i]);
@@ -285,7 +285,7 @@ public final class LookupBatch {
         for (int i = 0; i < count; i++) {
             sum += pages[i] == 0 ? 0 : SlottedPage.prefetchMoreSlots(pages[i]);
         }
-        touched = sum;
+        prefetchSink = sum;
     }
 
     /**
@@ -306,7 +306,7 @@ public final class LookupBatch {
         return siblingCount + 2;
     }
 
-    private void touchEntries() {
+    private void prefetchEntries() {
         int siblingCount = 0;
         for (int i = 0; i < count; i++) {
             hashes[i] = keys[i].hash();
@@ -329,6 +329,6 @@ public final class LookupBatch {
         for (int i = 0; i < siblingCount; i++) {
             sum += siblings[i] == 0 ? 0 : UnsafeApi.getLong(siblings[i]);
         }
-        touched = sum;
+        prefetchSink = sum;
     }
 }

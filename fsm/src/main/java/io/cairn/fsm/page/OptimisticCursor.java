@@ -121,6 +121,6 @@ public final class OptimisticCursor {
                 loaded += UnsafeApi.getByte(page + (SlottedPage.heapOffset(SlottedPage.slot(page, i)) & tree.pageSize - 1));
             }
         }
-        BoundedSearch.keep(loaded);
+        BoundedSearch.consume(loaded);
     }
 }

@@ -94,7 +94,7 @@ public final class OptimisticTree {
     private int copyPagedIfCached(final long version, final int leafId, final int field, final long address, final byte[] target) {
         final int chain = LeafValues.firstPage(address);
         final int paged = LeafValues.pagedLength(field, address);
-        final int rest = LeafValues.restLength(field);
+        final int rest = LeafValues.tailLength(field);
         if (!isUnchanged(leafId, version) || paged > Math.min(target.length - rest, OverflowPages.pieceLengthMax(pageSize)) ||
             arena.addressIfCached(chain) == 0) {
             return CONFLICT;
@@ -114,9 +114,9 @@ public final class OptimisticTree {
             final long page = arena.address(pageId);
             // Prefetch only leaves and their parents. Higher levels stay in the CPU cache.
             if (parentLevel == 1) {
-                BoundedSearch.keep(SlottedPage.prefetch(page, pageSize));
+                BoundedSearch.consume(SlottedPage.prefetch(page, pageSize));
             } else if (parentLevel == 2) {
-                BoundedSearch.keep(SlottedPage.prefetchBranch(page, pageSize));
+                BoundedSearch.consume(SlottedPage.prefetchBranch(page, pageSize));
             }
             parentLevel = PageDescriptor.level(page);
             final boolean isLeaf = SlottedPage.isLeaf(page);
@@ -185,10 +185,10 @@ public final class OptimisticTree {
     /** Returns a copy of the key of an entry that was found at {@code version}, or null on a conflict. */
     public byte[] key(final long version, final long entry) {
         final byte[] stored = storedKey(version, entry);
-        return stored == null || stored.length <= shortLengthMax ? stored : wholeKey(version, stored);
+        return stored == null || stored.length <= shortLengthMax ? stored : fullKey(version, stored);
     }
 
-    private byte[] wholeKey(final long version, final byte[] stored) {
+    private byte[] fullKey(final long version, final byte[] stored) {
         final long reference = UnsafeApi.getLong(stored, Bytes.ARRAY_BASE + shortLengthMax);
         final byte[] key = Arrays.copyOf(stored, shortLengthMax + LongKeys.excessLength(reference));
         return copyChain(version, (int)reference, shortLengthMax, key, shortLengthMax, key.length) ? key : null;
@@ -275,7 +275,7 @@ public final class OptimisticTree {
         if (!isUnchanged(leafId, version)) {
             return null;
         }
-        final int length = paged + LeafValues.restLength(field);
+        final int length = paged + LeafValues.tailLength(field);
         final byte[] value = new byte[length - Objects.checkIndex(skip, length + 1)];
         final int restAt = Math.max(0, paged - skip);
         final long rest = address + LeafValues.SPLIT_HEADER_LENGTH + skip + restAt - paged;
@@ -328,7 +328,7 @@ public final class OptimisticTree {
             final int middle = low + high >>> 1;
             byte[] other = storedKey(version, entry(pageId, middle));
             if (other != null && other.length > shortLengthMax && Arrays.equals(other, 0, shortLengthMax, key, 0, shortLengthMax)) {
-                other = wholeKey(version, other);
+                other = fullKey(version, other);
             }
             if (other == null) {
                 return SEARCH_CONFLICT;

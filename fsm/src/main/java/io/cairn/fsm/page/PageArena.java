@@ -25,8 +25,8 @@ public final class PageArena implements AutoCloseable {
     public static final int EXTENT_PAGES_DEFAULT = 4096;
 
     private static final int RECLAIM_STEPS = 4;
-    private static final int TIDY_DROP_STEPS = 16;
-    private static final int TIDY_RECLAIM_STEPS = 256;
+    private static final int IDLE_DROP_STEPS = 16;
+    private static final int IDLE_RECLAIM_STEPS = 256;
     private static final int[] NO_PAGES = {};
     private static final VarHandle AVAILABLE;
 
@@ -48,7 +48,7 @@ public final class PageArena implements AutoCloseable {
     private final Epochs epochs = new Epochs();
     private final PageReclaimer reclaimer;
     private final PageEditor editor;
-    private final IntConsumer dropper = this::drop;
+    private final IntConsumer dropChild = this::drop;
     /** The version stamps for optimistic reads, or null if no other thread reads live pages. */
     private PageVersions versions;
     private long epoch = 1;
@@ -61,8 +61,8 @@ public final class PageArena implements AutoCloseable {
     private int droppedHead = NULL_PAGE;
     private volatile int droppedCount;
     private boolean isBetweenChanges;
-    private volatile boolean closed;
-    private boolean freed;
+    private volatile boolean isClosed;
+    private boolean isFreed;
     @SuppressWarnings("unused")
     private long available;
 
@@ -199,7 +199,7 @@ public final class PageArena implements AutoCloseable {
      * Releases a guard and returns a new one, so that a long loop does not delay the reuse of cache memory. All page addresses obtained earlier
      * become invalid.
      */
-    int renew(final int guard) {
+    int renewGuard(final int guard) {
         exit(guard);
         return enter();
     }
@@ -217,8 +217,8 @@ public final class PageArena implements AutoCloseable {
      * Returns the epoch in which a page was last written, without reading the page. For a restored page that has not been modified since, returns the
      * epoch of the restored root.
      */
-    long birth(final int pageId) {
-        return lists.birth(pageId);
+    long birthEpoch(final int pageId) {
+        return lists.birthEpoch(pageId);
     }
 
     PageLists lists() {
@@ -254,7 +254,7 @@ public final class PageArena implements AutoCloseable {
         if (versions != null) {
             versions.close();
         }
-        closed = true;
+        isClosed = true;
         VarHandle.fullFence();
         freeIfUnpinned();
     }
@@ -264,7 +264,7 @@ public final class PageArena implements AutoCloseable {
      * sees the close, or {@link #close()} sees the updated pin count.
      */
     boolean isClosed() {
-        return closed;
+        return isClosed;
     }
 
     /** Returns the number of pins currently held. May be called from any thread. */
@@ -274,8 +274,8 @@ public final class PageArena implements AutoCloseable {
 
     /** Releases the memory of a closed arena if no pins remain. May be called from any thread. */
     synchronized void freeIfUnpinned() {
-        if (!freed && epochs.pinned() == 0) {
-            freed = true;
+        if (!isFreed && epochs.pinned() == 0) {
+            isFreed = true;
             memory.close();
         }
     }
@@ -296,7 +296,7 @@ public final class PageArena implements AutoCloseable {
     private void restorePages(final int first, final long liveBits, final long birth) {
         for (int i = Math.min(Long.SIZE, pageCount - first) - 1; i >= 0; i--) {
             if ((liveBits >>> i & 1) != 0) {
-                lists.restored(first + i, birth);
+                lists.markRestored(first + i, birth);
             } else {
                 free(first + i);
             }
@@ -322,7 +322,7 @@ public final class PageArena implements AutoCloseable {
         return epochs;
     }
 
-    void track(final PageVersions pageVersions) {
+    void trackVersions(final PageVersions pageVersions) {
         PageStateException.check(versions == null, "the arena has PageVersions already");
         versions = pageVersions;
     }
@@ -351,7 +351,7 @@ public final class PageArena implements AutoCloseable {
 
     /** Allocates a page in the current epoch, initializes it as empty, and returns its id. */
     int allocate(final int type, final int level) {
-        final int pageId = take();
+        final int pageId = takeFreePage();
         final long page = address(pageId);
         UnsafeApi.putLong(page + PageDescriptor.EPOCH_OFFSET, epoch);
         UnsafeApi.putLong(page + PageDescriptor.PAGE_ID_OFFSET, pageId | (long)type << 32 | (long)level << 40);
@@ -370,10 +370,10 @@ public final class PageArena implements AutoCloseable {
         if (!reclaimer.isShared(pageId, PageDescriptor.epoch(original))) {
             memory.modify(pageId);
             PageDescriptor.epoch(address(pageId), epoch);
-            lists.born(pageId, epoch);
+            lists.markAllocated(pageId, epoch);
             return pageId;
         }
-        final int copyId = take();
+        final int copyId = takeFreePage();
         final long copy = address(copyId);
         UnsafeApi.copyMemory(original, copy, pageSize);
         PageDescriptor.epoch(copy, epoch);
@@ -387,10 +387,10 @@ public final class PageArena implements AutoCloseable {
      * contains it can be read.
      */
     void retire(final int pageId) {
-        final long birth = lists.birth(pageId);
+        final long birth = lists.birthEpoch(pageId);
         PageStateException.check(lists.isAlive(pageId, epoch), "the page to retire is not live");
         livePages--;
-        lists.died(pageId, epoch);
+        lists.markRetired(pageId, epoch);
         if (birth == epoch) {
             free(pageId);
             publishAvailable();
@@ -418,7 +418,7 @@ public final class PageArena implements AutoCloseable {
             final long page = address(pageId);
             droppedHead = lists.link(pageId);
             droppedCount--;
-            PageLinks.forEach(page, pageSize, dropper);
+            PageLinks.forEach(page, pageSize, dropChild);
         } finally {
             exit(guard);
         }
@@ -448,11 +448,11 @@ public final class PageArena implements AutoCloseable {
         int work = 0;
         isBetweenChanges = true;
         try {
-            while (work < TIDY_DROP_STEPS && dropStep()) {
+            while (work < IDLE_DROP_STEPS && dropStep()) {
                 work++;
             }
-            for (; work < TIDY_RECLAIM_STEPS && reclaimer.hasCandidate(floor()); work++) {
-                final int pageId = reclaimer.take(floor(), 1);
+            for (; work < IDLE_RECLAIM_STEPS && reclaimer.hasCandidate(reclaimableEpoch()); work++) {
+                final int pageId = reclaimer.take(reclaimableEpoch(), 1);
                 if (pageId != NULL_PAGE) {
                     free(pageId);
                 }
@@ -465,15 +465,15 @@ public final class PageArena implements AutoCloseable {
     }
 
     private void freeUnreadable() {
-        int pageId = reclaimer.take(floor(), Integer.MAX_VALUE);
+        int pageId = reclaimer.take(reclaimableEpoch(), Integer.MAX_VALUE);
         while (pageId != NULL_PAGE) {
             free(pageId);
-            pageId = reclaimer.take(floor(), Integer.MAX_VALUE);
+            pageId = reclaimer.take(reclaimableEpoch(), Integer.MAX_VALUE);
         }
         publishAvailable();
     }
 
-    private int take() {
+    private int takeFreePage() {
         if (droppedHead != NULL_PAGE) {
             dropStep();
         }
@@ -486,7 +486,7 @@ public final class PageArena implements AutoCloseable {
             }
             freeUnreadable();
             if (freeHead == NULL_PAGE) {
-                throw exhausted();
+                throw exhaustedError();
             }
         }
         final int pageId = freeHead == NULL_PAGE ? pageCount : freeHead;
@@ -498,7 +498,7 @@ public final class PageArena implements AutoCloseable {
             freePages--;
         }
         memory.claim(pageId);
-        lists.born(pageId, epoch);
+        lists.markAllocated(pageId, epoch);
         livePages++;
         publishAvailable();
         return pageId;
@@ -506,17 +506,17 @@ public final class PageArena implements AutoCloseable {
 
     private void reclaimSome() {
         // Reclaim up to two pages per allocation, so that a backlog of retired pages shrinks.
-        final int first = reclaimer.take(floor(), RECLAIM_STEPS);
+        final int first = reclaimer.take(reclaimableEpoch(), RECLAIM_STEPS);
         if (first != NULL_PAGE) {
             free(first);
-            final int second = reclaimer.take(floor(), RECLAIM_STEPS);
+            final int second = reclaimer.take(reclaimableEpoch(), RECLAIM_STEPS);
             if (second != NULL_PAGE) {
                 free(second);
             }
         }
     }
 
-    private long floor() {
+    private long reclaimableEpoch() {
         final FrozenRoot newest = epochs.newest();
         return newest == null ? epoch : newest.epoch();
     }
@@ -551,7 +551,7 @@ public final class PageArena implements AutoCloseable {
         AVAILABLE.setOpaque(this, (long)freePages + pagesCeiling - pageCount);
     }
 
-    private PageStateException exhausted() {
+    private PageStateException exhaustedError() {
         return new PageStateException("the page arena is exhausted: " + pageCount + " pages of " + pageSize + " bytes (bound " + pagesMax +
             "), " + livePages + " live, " + reclaimer.count() + " retired but still readable: raise state.memory.max, or release old views");
     }

@@ -60,13 +60,13 @@ final class PageEditor {
     boolean prepare(final long page, final KeyBuffer key, final int inlineBytes) {
         final int prefix = prefixLength(page);
         if (prefix != 0 && !key.startsWith(SlottedPage.prefixAddress(page), prefix)) {
-            final int target = count(page) <= firstKey(page) ? 0 : prefixWith(page, key);
-            if (lengthUnder(page, target) + needed(key.length, target, inlineBytes) > pageSize) {
+            final int target = count(page) <= firstKey(page) ? 0 : prefixLengthWith(page, key);
+            if (lengthWithPrefix(page, target) + neededBytes(key.length, target, inlineBytes) > pageSize) {
                 return false;
             }
             layOut(page, target);
         }
-        final int needed = needed(key.length, prefixLength(page), inlineBytes);
+        final int needed = neededBytes(key.length, prefixLength(page), inlineBytes);
         final int contiguous = heapTop(page) - HEADER_LENGTH - count(page) * SLOT_LENGTH;
         if (needed <= contiguous) {
             return true;
@@ -82,7 +82,7 @@ final class PageEditor {
      * Inserts a key at a slot index, after {@link #prepare} has made room. Returns the address at which the caller must write the value's inline
      * bytes.
      */
-    long place(final long page, final int index, final KeyBuffer key, final int value, final int inlineBytes) {
+    long insertAt(final long page, final int index, final KeyBuffer key, final int value, final int inlineBytes) {
         final int prefix = prefixLength(page);
         final int suffix = key.length - prefix;
         final int tail = tailLength(suffix);
@@ -116,7 +116,7 @@ final class PageEditor {
     }
 
     /** Inserts the first slot of an empty branch, which has a child but no key. */
-    void placeFirstChild(final long page, final int child) {
+    void insertFirstChild(final long page, final int child) {
         PageStateException.check(count(page) == 0, "the first child comes first");
         writeSlot(slot(page, 0), 0L, heapTop(page), 0, child);
         header(page, 1, heapTop(page), deadBytes(page));
@@ -142,7 +142,7 @@ final class PageEditor {
             writeSlot(from, 0L, heapTop(page), 0, value(from));
         }
         if (remaining == 0) {
-            empty(page);
+            clear(page);
         } else {
             header(page, remaining, heapTop(page), dead);
         }
@@ -166,11 +166,11 @@ final class PageEditor {
         for (int i = from; i < to; i++) {
             final long slot = slot(source, i);
             if (!leaf && i == 0) {
-                placeFirstChild(target, value(slot));
+                insertFirstChild(target, value(slot));
             } else {
                 SlottedPage.copyKey(source, i, lastKey);
                 final int inlineBytes = leaf ? inlineLength(value(slot)) : 0;
-                final long inline = place(target, count(target), lastKey, value(slot), inlineBytes);
+                final long inline = insertAt(target, count(target), lastKey, value(slot), inlineBytes);
                 Bytes.copy(null, SlottedPage.valueAddress(source, slot), null, inline, inlineBytes);
             }
         }
@@ -194,7 +194,7 @@ final class PageEditor {
     /** Removes all but the first {@code count} slots and compacts the heap. */
     void truncate(final long page, final int count) {
         copyToScratch(page);
-        empty(page);
+        clear(page);
         append(scratch, 0, count, page);
     }
 
@@ -218,16 +218,16 @@ final class PageEditor {
         }
         SlottedPage.copyKey(page, first, firstKey);
         SlottedPage.copyKey(page, count - 1, lastKey);
-        final int common = Math.min(firstKey.common(lastKey), firstKey.common(key));
+        final int common = Math.min(firstKey.commonPrefixLength(lastKey), firstKey.commonPrefixLength(key));
         final int prefix = prefixLength(page);
-        if (common < prefix + PREFIX_LENGTH_MIN || lengthUnder(page, common) > lengthUnder(page, prefix)) {
+        if (common < prefix + PREFIX_LENGTH_MIN || lengthWithPrefix(page, common) > lengthWithPrefix(page, prefix)) {
             return false;
         }
         layOut(page, common);
         return true;
     }
 
-    /** Shortens the page prefix to {@code prefix} bytes. The caller must check with {@link #lengthUnder} that the entries will still fit. */
+    /** Shortens the page prefix to {@code prefix} bytes. The caller must check with {@link #lengthWithPrefix} that the entries will still fit. */
     void shortenPrefix(final long page, final int prefix) {
         if (prefix < prefixLength(page)) {
             layOut(page, prefix);
@@ -238,7 +238,7 @@ final class PageEditor {
     int mergedLength(final long left, final long right, final KeyBuffer separator) {
         final int prefix = mergedPrefix(left, right, separator);
         final int separatorNeed = isLeaf(left) ? 0 : tailLength(separator.length - prefix);
-        return lengthUnder(left, prefix) + lengthUnder(right, prefix) - HEADER_LENGTH - prefix + separatorNeed;
+        return lengthWithPrefix(left, prefix) + lengthWithPrefix(right, prefix) - HEADER_LENGTH - prefix + separatorNeed;
     }
 
     /**
@@ -254,7 +254,7 @@ final class PageEditor {
         if (isLeaf(left)) {
             append(right, 0, count(right), left);
         } else {
-            place(left, count(left), separator, SlottedPage.child(right, 0), 0);
+            insertAt(left, count(left), separator, SlottedPage.child(right, 0), 0);
             append(right, 1, count(right), left);
         }
     }
@@ -262,7 +262,7 @@ final class PageEditor {
     private int mergedPrefix(final long left, final long right, final KeyBuffer separator) {
         boundingKey(left, firstKey(left), separator, firstKey);
         boundingKey(right, count(right) - 1, separator, lastKey);
-        return worthwhile(firstKey.common(lastKey));
+        return usefulPrefixLength(firstKey.commonPrefixLength(lastKey));
     }
 
     /** Copies a slot's key into {@code key}. Uses the separator instead if the slot has no key, as in an empty leaf or a branch with one child. */
@@ -275,7 +275,7 @@ final class PageEditor {
     }
 
     /** Returns the number of bytes, including the header, that a page would occupy with a prefix of the given length. */
-    int lengthUnder(final long page, final int prefix) {
+    int lengthWithPrefix(final long page, final int prefix) {
         final int current = prefixLength(page);
         if (prefix == current) {
             return usedLength(page, pageSize);
@@ -295,7 +295,7 @@ final class PageEditor {
         final int count = count(page);
         copyToScratch(page);
         if (prefix == prefixLength(page)) {
-            empty(page);
+            clear(page);
         } else {
             final int first = firstKey(page);
             if (count > first) {
@@ -315,10 +315,10 @@ final class PageEditor {
     private void prefixAtEnd(final long page, final int prefix) {
         UnsafeApi.putShort(page + PREFIX_LENGTH_OFFSET, (short)prefix);
         UnsafeApi.putShort(page + PREFIX_OFFSET_OFFSET, (short)(prefix == 0 ? 0 : pageSize - prefix));
-        empty(page);
+        clear(page);
     }
 
-    private void empty(final long page) {
+    private void clear(final long page) {
         header(page, 0, heapEnd(page, pageSize), 0);
     }
 
@@ -327,22 +327,22 @@ final class PageEditor {
     }
 
     /** Returns the length of the prefix that a page can keep if {@code key} is inserted, or 0 if that prefix would be too short to be worthwhile. */
-    static int prefixWith(final long page, final KeyBuffer key) {
+    static int prefixLengthWith(final long page, final KeyBuffer key) {
         final long prefixAddress = SlottedPage.prefixAddress(page);
         final int length = Math.min(prefixLength(page), key.length);
         int i = 0;
         while (i < length && UnsafeApi.getByte(prefixAddress + i) == key.bytes[i]) {
             i++;
         }
-        return worthwhile(i);
+        return usefulPrefixLength(i);
     }
 
-    private static int worthwhile(final int common) {
+    private static int usefulPrefixLength(final int common) {
         return common >= PREFIX_LENGTH_MIN ? common : 0;
     }
 
     /** Returns the slot and heap bytes that an entry needs in a page with the given prefix length. */
-    static int needed(final int keyLength, final int prefix, final int inlineBytes) {
+    static int neededBytes(final int keyLength, final int prefix, final int inlineBytes) {
         return SLOT_LENGTH + tailLength(keyLength - prefix) + inlineBytes;
     }
 

@@ -20,7 +20,7 @@ final class PageLinks {
         }
         final boolean isLeaf = SlottedPage.isLeaf(page);
         for (int i = 0, count = SlottedPage.count(page); i < count; i++) {
-            offer(LongKeys.chain(page, i, pageSize), consumer);
+            offer(LongKeys.firstOverflowPage(page, i, pageSize), consumer);
             offer(isLeaf ? LeafValues.ownedPage(page, i) : SlottedPage.child(page, i), consumer);
         }
     }

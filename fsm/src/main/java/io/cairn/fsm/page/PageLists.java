@@ -41,28 +41,28 @@ final class PageLists {
         links[pageId >>> extentShift][pageId & extentMask] = next;
     }
 
-    long birth(final int pageId) {
+    long birthEpoch(final int pageId) {
         return lifetimes[pageId >>> extentShift][2 * (pageId & extentMask)];
     }
 
-    long death(final int pageId) {
+    long deathEpoch(final int pageId) {
         return lifetimes[pageId >>> extentShift][2 * (pageId & extentMask) + 1];
     }
 
-    void born(final int pageId, final long epoch) {
+    void markAllocated(final int pageId, final long epoch) {
         final long[] extent = lifetimes[pageId >>> extentShift];
         EPOCH.setOpaque(extent, 2 * (pageId & extentMask), epoch);
         EPOCH.setRelease(extent, 2 * (pageId & extentMask) + 1, ALIVE);
     }
 
-    /** Like {@link #born}, but with plain stores. Used during a restore, before the arena is visible to other threads. */
-    void restored(final int pageId, final long epoch) {
+    /** Like {@link #markAllocated}, but with plain stores. Used during a restore, before the arena is visible to other threads. */
+    void markRestored(final int pageId, final long epoch) {
         final long[] extent = lifetimes[pageId >>> extentShift];
         extent[2 * (pageId & extentMask)] = epoch;
         extent[2 * (pageId & extentMask) + 1] = ALIVE;
     }
 
-    void died(final int pageId, final long epoch) {
+    void markRetired(final int pageId, final long epoch) {
         EPOCH.setRelease(lifetimes[pageId >>> extentShift], 2 * (pageId & extentMask) + 1, epoch);
     }
 

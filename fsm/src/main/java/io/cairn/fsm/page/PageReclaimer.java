@@ -22,7 +22,7 @@ final class PageReclaimer {
     private final List<Epochs.Epoch> pinned = new ArrayList<>();
     private int queueHead = NULL_PAGE;
     private int queueTail = NULL_PAGE;
-    private int againHead = NULL_PAGE;
+    private int recheckHead = NULL_PAGE;
     private int count;
     private long seenReleaseCount;
 
@@ -50,30 +50,30 @@ final class PageReclaimer {
     /**
      * Removes and returns a retired page that no reader can reach, or {@link PageArena#NULL_PAGE} if none is found.
      *
-     * @param floor the lowest epoch whose root can still gain a new pin.
+     * @param reclaimableEpoch the lowest epoch whose root can still gain a new pin.
      * @param steps the maximum number of pages to examine.
      */
-    int take(final long floor, final int steps) {
+    int take(final long reclaimableEpoch, final int steps) {
         dropUnpinned();
         for (int i = 0; i < steps; i++) {
-            final int pageId = againHead != NULL_PAGE ? takeAgain() : takeQueued(floor);
+            final int pageId = recheckHead != NULL_PAGE ? takeRecheck() : takeQueued(reclaimableEpoch);
             if (pageId == NULL_PAGE) {
                 return NULL_PAGE;
             }
-            final Epochs.Epoch holder = newestPinned(lists.birth(pageId), lists.death(pageId) - 1);
+            final Epochs.Epoch holder = newestPinned(lists.birthEpoch(pageId), lists.deathEpoch(pageId) - 1);
             if (holder == null) {
                 count--;
                 return pageId;
             }
-            file(pageId, holder);
+            deferUntilUnpinned(pageId, holder);
         }
         return NULL_PAGE;
     }
 
     /** Returns true if {@link #take} has at least one retired page to examine. */
-    boolean hasCandidate(final long floor) {
+    boolean hasCandidate(final long reclaimableEpoch) {
         dropUnpinned();
-        return againHead != NULL_PAGE || queueHead != NULL_PAGE && lists.death(queueHead) <= floor;
+        return recheckHead != NULL_PAGE || queueHead != NULL_PAGE && lists.deathEpoch(queueHead) <= reclaimableEpoch;
     }
 
     /** Makes {@code root} the newest frozen root, or clears the newest root if it is null. The replaced root is tracked while it is pinned. */
@@ -91,7 +91,7 @@ final class PageReclaimer {
     boolean isShared(final int pageId, final long birth) {
         dropUnpinned();
         for (int i = pinned.size() - 1; i >= 0 && pinned.get(i).root.epoch() >= birth; i--) {
-            if (pinned.get(i).needs(pageId)) {
+            if (pinned.get(i).mayReadPage(pageId)) {
                 return true;
             }
         }
@@ -110,9 +110,9 @@ final class PageReclaimer {
             final Epochs.Epoch epoch = pinned.get(i);
             if (epoch.isPinned()) {
                 pinned.set(kept++, epoch);
-            } else if (epoch.heldHead != NULL_PAGE) {
-                lists.link(epoch.heldTail, againHead);
-                againHead = epoch.heldHead;
+            } else if (epoch.deferredHead != NULL_PAGE) {
+                lists.link(epoch.deferredTail, recheckHead);
+                recheckHead = epoch.deferredHead;
             }
         }
         while (pinned.size() > kept) {
@@ -120,15 +120,15 @@ final class PageReclaimer {
         }
     }
 
-    private int takeAgain() {
-        final int pageId = againHead;
-        againHead = lists.link(pageId);
+    private int takeRecheck() {
+        final int pageId = recheckHead;
+        recheckHead = lists.link(pageId);
         return pageId;
     }
 
-    private int takeQueued(final long floor) {
+    private int takeQueued(final long reclaimableEpoch) {
         final int pageId = queueHead;
-        if (pageId == NULL_PAGE || lists.death(pageId) > floor) {
+        if (pageId == NULL_PAGE || lists.deathEpoch(pageId) > reclaimableEpoch) {
             return NULL_PAGE;
         }
         queueHead = lists.link(pageId);
@@ -153,11 +153,11 @@ final class PageReclaimer {
         return low > 0 && pinned.get(low - 1).root.epoch() >= from ? pinned.get(low - 1) : null;
     }
 
-    private void file(final int pageId, final Epochs.Epoch epoch) {
-        if (epoch.heldHead == NULL_PAGE) {
-            epoch.heldTail = pageId;
+    private void deferUntilUnpinned(final int pageId, final Epochs.Epoch epoch) {
+        if (epoch.deferredHead == NULL_PAGE) {
+            epoch.deferredTail = pageId;
         }
-        lists.link(pageId, epoch.heldHead);
-        epoch.heldHead = pageId;
+        lists.link(pageId, epoch.deferredHead);
+        epoch.deferredHead = pageId;
     }
 }

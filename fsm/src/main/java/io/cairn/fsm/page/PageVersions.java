@@ -48,7 +48,7 @@ public final class PageVersions {
      */
     public PageVersions(final PageArena arena, final long version) {
         cells[PUBLISHED] = version;
-        arena.track(this);
+        arena.trackVersions(this);
     }
 
     /** Atomically makes all changes since the previous call visible to readers. The version must be greater than the previous one. */

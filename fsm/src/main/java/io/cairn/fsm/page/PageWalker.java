@@ -17,7 +17,7 @@ public final class PageWalker {
     private final PageArena arena;
     private final int[] pageIds = new int[DEPTH_MAX];
     private final int[] indexes = new int[DEPTH_MAX];
-    private final boolean[] ofCatalog = new boolean[DEPTH_MAX];
+    private final boolean[] isCatalogPage = new boolean[DEPTH_MAX];
     private int depth = -1;
     private int startPageId = NULL_PAGE;
     private int chainPageId = NULL_PAGE;
@@ -65,7 +65,7 @@ public final class PageWalker {
                 if (step >> 1 >= SlottedPage.count(parent)) {
                     depth--;
                 } else if ((step & 1) == 0) {
-                    enterChain(LongKeys.chain(parent, step >> 1, arena.pageSize()));
+                    enterChain(LongKeys.firstOverflowPage(parent, step >> 1, arena.pageSize()));
                 } else if (descend(parent, step >> 1)) {
                     return true;
                 }
@@ -109,9 +109,9 @@ public final class PageWalker {
         final long slot = SlottedPage.slot(parent, index);
         final int value = SlottedPage.value(slot);
         if (!SlottedPage.isLeaf(parent)) {
-            return enter(value, ofCatalog[depth]);
+            return enter(value, isCatalogPage[depth]);
         }
-        if (ofCatalog[depth]) {
+        if (isCatalogPage[depth]) {
             final int rootId = UnsafeApi.getInt(SlottedPage.valueAddress(parent, slot) + Catalog.ROOT_OFFSET);
             return rootId != NULL_PAGE && enter(rootId, false);
         }
@@ -137,7 +137,7 @@ public final class PageWalker {
         depth++;
         pageIds[depth] = pageId;
         indexes[depth] = 0;
-        ofCatalog[depth] = catalog;
+        isCatalogPage[depth] = catalog;
         currentId = pageId;
         return true;
     }

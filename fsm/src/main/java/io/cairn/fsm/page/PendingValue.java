@@ -31,7 +31,7 @@ final class PendingValue {
      * The minimum number of bytes that a value in a shared page keeps in the leaf. This limits the number of shared pages per leaf, all of which a
      * split may have to rewrite.
      */
-    private final int sharedRestMin;
+    private final int sharedTailLengthMin;
     private Object base;
     private long address;
     private int firstPageId;
@@ -44,7 +44,7 @@ final class PendingValue {
         version1InlineMax = PageDescriptor.inlineLengthMax(arena.pageSize());
         inlineMax = halfLength - SLOT_LENGTH;
         sharedLengthMax = pieceLength * 7 / 10;
-        sharedRestMin = pieceLength * 3 / 32;
+        sharedTailLengthMin = pieceLength * 3 / 32;
     }
 
     void wrap(final DirectBuffer buffer, final int offset, final int valueLength) {
@@ -94,7 +94,7 @@ final class PendingValue {
 
     private void prepareLarge(final int restMax) {
         final int chainRest = length % pieceLength;
-        final int sharedRest = Math.max(sharedRestMin, length - halfLength);
+        final int sharedRest = Math.max(sharedTailLengthMin, length - halfLength);
         if (length > pieceLength && chainRest > 0 && chainRest <= restMax) {
             split(0, chainRest);
             firstPageId = OverflowPages.write(arena, base, address, pagedLength);

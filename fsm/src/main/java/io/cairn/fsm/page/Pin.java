@@ -54,7 +54,7 @@ public final class Pin implements AutoCloseable {
      * @throws IllegalStateException if this pin holds no root or has been narrowed.
      */
     public Pin again() {
-        requireWholeRoot();
+        requireFullRoot();
         final Pin second = new Pin(arena, epochs);
         epochs.pin(held);
         second.held = held;
@@ -70,11 +70,11 @@ public final class Pin implements AutoCloseable {
      * @throws IllegalStateException if this pin holds no root or has already been narrowed.
      */
     public void narrow(final IntPredicate isNeeded) {
-        requireWholeRoot();
+        requireFullRoot();
         isNarrowed = held.tryNarrow(isNeeded);
     }
 
-    private void requireWholeRoot() {
+    private void requireFullRoot() {
         if (root == null || isNarrowed) {
             throw new IllegalStateException(root == null ? "the pin holds no root: acquire it first" : "the pin is narrowed: acquire another");
         }
@@ -107,7 +107,7 @@ public final class Pin implements AutoCloseable {
         return arena;
     }
 
-    int[] dropped() {
+    int[] droppedPages() {
         return held.dropped;
     }
 

@@ -67,7 +67,7 @@ public final class RangePatch {
         final DirectBuffer value,
         final int valueOffset,
         final int valueLength) {
-        goTo(key, keyOffset, keyLength);
+        advanceTo(key, keyOffset, keyLength);
         if (!tree.find(key, keyOffset, keyLength, view) || !isEqual(value, valueOffset, valueLength)) {
             tree.put(key, keyOffset, keyLength, value, valueOffset, valueLength);
         }
@@ -75,7 +75,7 @@ public final class RangePatch {
 
     /** Supplies the next entry of the range by its key alone, keeping the value that the tree already has. */
     public void keep(final DirectBuffer key, final int keyOffset, final int keyLength) {
-        goTo(key, keyOffset, keyLength);
+        advanceTo(key, keyOffset, keyLength);
         if (!tree.find(key, keyOffset, keyLength, view)) {
             throw new IllegalStateException("an entry that is to be kept is not there");
         }
@@ -90,7 +90,7 @@ public final class RangePatch {
     }
 
     /** Removes the existing keys between the previously supplied entry and this key, then advances the position past this key. */
-    private void goTo(final DirectBuffer key, final int offset, final int length) {
+    private void advanceTo(final DirectBuffer key, final int offset, final int length) {
         if (length < 0 || length > keyLengthMax) {
             throw new IllegalArgumentException("a key of " + length + " bytes");
         }
@@ -103,7 +103,7 @@ public final class RangePatch {
             removeUpTo(key, offset, length);
         }
         position.putBytes(0, key, offset, length);
-        stepBehind(length);
+        advancePast(length);
     }
 
     private boolean isPastEnd(final DirectBuffer key, final int offset, final int length) {
@@ -118,7 +118,7 @@ public final class RangePatch {
      * Advances the position to the next possible key by appending a zero byte. If the key already has the maximum length, increments its last byte
      * below 0xFF and truncates the key there.
      */
-    private void stepBehind(final int length) {
+    private void advancePast(final int length) {
         if (length < keyLengthMax) {
             position.putByte(length, (byte)0);
             positionLength = length + 1;

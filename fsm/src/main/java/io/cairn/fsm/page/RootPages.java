@@ -21,7 +21,7 @@ public final class RootPages {
     public RootPages(final Pin pin) {
         arena = pin.arena();
         epoch = pin.root().epoch();
-        for (final int pageId : pin.dropped()) {
+        for (final int pageId : pin.droppedPages()) {
             dropped.addInt(pageId);
         }
     }
@@ -36,7 +36,7 @@ public final class RootPages {
 
     /** Returns true if a live page was written after {@code baseEpoch}, which must be the epoch of an earlier root of the same state. */
     public boolean isNewer(final int pageId, final long baseEpoch) {
-        return arena.birth(pageId) > baseEpoch;
+        return arena.birthEpoch(pageId) > baseEpoch;
     }
 
     /** Returns the next page that appears live but belongs to a dropped subtree, or {@link PageArena#NULL_PAGE} if there are no more. */

@@ -43,11 +43,11 @@ final class SharedPages {
      * Gives the right leaf its own copy of every shared page that both leaves refer to, then repacks both. Call this after moving entries between the
      * leaves.
      */
-    static void separate(final PageArena arena, final long left, final long right) {
+    static void unshare(final PageArena arena, final long left, final long right) {
         for (int i = 0, count = SlottedPage.count(right); i < count; i++) {
             final int pageId = pageOf(right, i);
             if (pageId != NULL_PAGE && find(left, 0, SlottedPage.count(left), pageId) >= 0) {
-                refer(right, i, write(arena, null, bytesOf(arena, right, i), halfLength(arena.pageSize())), 0);
+                setReference(right, i, write(arena, null, bytesOf(arena, right, i), halfLength(arena.pageSize())), 0);
             }
         }
         pack(arena, left);
@@ -64,25 +64,25 @@ final class SharedPages {
                     waiting = i;
                 } else {
                     final boolean isHost = arena.isCurrent(arena.address(pageId));
-                    join(arena, leaf, isHost ? i : waiting, isHost ? waiting : i);
+                    mergeHalves(arena, leaf, isHost ? i : waiting, isHost ? waiting : i);
                     waiting = -1;
                 }
             }
         }
     }
 
-    private static void join(final PageArena arena, final long leaf, final int host, final int guest) {
+    private static void mergeHalves(final PageArena arena, final long leaf, final int host, final int guest) {
         final int half = halfLength(arena.pageSize());
         final int hostHalf = SlottedPage.value(SlottedPage.slot(leaf, host)) & LeafValues.SECOND_HALF;
         int pageId = pageOf(leaf, host);
         if (!arena.isCurrent(arena.address(pageId))) {
             pageId = arena.copy(pageId);
-            refer(leaf, host, pageId, hostHalf);
+            setReference(leaf, host, pageId, hostHalf);
         }
         arena.beforeChange(pageId);
         UnsafeApi.copyMemory(bytesOf(arena, leaf, guest), arena.address(pageId) + HEADER_LENGTH + (hostHalf == 0 ? half : 0), half);
         arena.retire(pageOf(leaf, guest));
-        refer(leaf, guest, pageId, hostHalf ^ LeafValues.SECOND_HALF);
+        setReference(leaf, guest, pageId, hostHalf ^ LeafValues.SECOND_HALF);
     }
 
     private static int pageOf(final long leaf, final int index) {
@@ -95,7 +95,7 @@ final class SharedPages {
         return arena.address(pageOf(leaf, index)) + HEADER_LENGTH + LeafValues.pagedOffset(field, arena.pageSize());
     }
 
-    private static void refer(final long leaf, final int index, final int pageId, final int secondHalf) {
+    private static void setReference(final long leaf, final int index, final int pageId, final int secondHalf) {
         final long slot = SlottedPage.slot(leaf, index);
         SlottedPage.value(slot, SlottedPage.value(slot) & ~LeafValues.SECOND_HALF | secondHalf);
         UnsafeApi.putInt(SlottedPage.valueAddress(leaf, slot), pageId);

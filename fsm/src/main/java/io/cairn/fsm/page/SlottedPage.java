@@ -18,7 +18,7 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_OFFSET;
  */
 final class SlottedPage {
     /** The number of bytes prefetched from the start of a leaf: the header and 26 slots, which covers a leaf of typical entries. */
-    private static final int TOUCHED_LENGTH = 448;
+    private static final int PREFETCH_LENGTH = 448;
     private static final int LINEAR_COUNT_MAX = 48;
     private static final int BLOCK = 16;
 
@@ -142,11 +142,11 @@ final class SlottedPage {
         if (order >= 0) {
             return order == 0 ? index : ~index;
         }
-        return searchBehind(page, slots, prefix, index + 1, upperBound(slots, index + 1, count, head), head, key);
+        return searchByFullKey(page, slots, prefix, index + 1, upperBound(slots, index + 1, count, head), head, key);
     }
 
     /** Returns true if the slot at {@code index} exists and contains the key. Always returns false for a long key. */
-    static boolean holds(final long page, final int index, final KeyBuffer key) {
+    static boolean hasKeyAt(final long page, final int index, final KeyBuffer key) {
         if (index >= count(page) || key.isLong()) {
             return false;
         }
@@ -170,8 +170,8 @@ final class SlottedPage {
     }
 
     /**
-     * Prefetches the additional slots of a leaf with many small entries, up to the same offset as {@link #touchSlots(long)}. Call {@link #prefetch}
-     * first.
+     * Prefetches the additional slots of a leaf with many small entries, up to the same offset as {@link #prefetchSlots(long)}. Call
+     * {@link #prefetch} first.
      */
     static long prefetchMoreSlots(final long page) {
         final int last = HEADER_LENGTH + count(page) * SLOT_LENGTH - Long.BYTES;
@@ -200,9 +200,9 @@ final class SlottedPage {
             UnsafeApi.getInt(page + Math.min(offset + 192, last)) + UnsafeApi.getInt(page + last);
     }
 
-    /** Returns true if pages of this size are large enough for {@link #touchSlots(long)} to stay in bounds. */
-    static boolean hasTouchedLength(final int pageSize) {
-        return pageSize >= TOUCHED_LENGTH;
+    /** Returns true if pages of this size are large enough for {@link #prefetchSlots(long)} to stay in bounds. */
+    static boolean mayPrefetchSlots(final int pageSize) {
+        return pageSize >= PREFETCH_LENGTH;
     }
 
     /**
@@ -210,7 +210,7 @@ final class SlottedPage {
      *
      * @return a value derived from all loads, which the caller must store so that the JIT compiler cannot eliminate them.
      */
-    static long touchSlots(final long page) {
+    static long prefetchSlots(final long page) {
         return UnsafeApi.getLong(page) ^ UnsafeApi.getLong(page + 64) ^ UnsafeApi.getLong(page + 128) ^ UnsafeApi.getLong(page + 192) ^
             UnsafeApi.getLong(page + 256) ^ UnsafeApi.getLong(page + 320) ^ UnsafeApi.getLong(page + 384);
     }
@@ -232,7 +232,7 @@ final class SlottedPage {
      *
      * @return a value derived from all loads, which the caller must store so that the JIT compiler cannot eliminate them.
      */
-    static long touchEntries(final long page, final int pageSize) {
+    static long prefetchEntries(final long page, final int pageSize) {
         long touched = 0;
         for (int i = 0, count = count(page); i < count; i++) {
             // Clamp the offset, because an entry with no heap bytes may point to the end of the page.
@@ -281,7 +281,7 @@ final class SlottedPage {
     }
 
     /** Binary-searches a range of slots by comparing full keys. Needed only in the rare case that several keys have the same head. */
-    private static int searchBehind(
+    private static int searchByFullKey(
         final long page,
         final long slots,
         final int prefix,
@@ -330,7 +330,7 @@ final class SlottedPage {
         if (suffix > 8) {
             Bytes.copy(null, page + heapOffset(slot), key.bytes, Bytes.ARRAY_BASE + prefix + 8, suffix - 8);
         }
-        key.limit(prefix + suffix);
+        key.setLength(prefix + suffix);
     }
 
     static int keyLength(final long page, final int index) {

@@ -43,7 +43,7 @@ final class SplitPoint {
             return first == 0 || count < 4 ? count : count - 1;
         }
 
-        pendingLength = PageEditor.needed(key.length, prefix, inlineBytes);
+        pendingLength = PageEditor.neededBytes(key.length, prefix, inlineBytes);
         pendingHead = key.head(prefix);
         pendingSuffixLength = key.length - prefix;
         final int margin = first == 0 || count < 3 ? 1 : 2;

@@ -17,7 +17,7 @@ final class SubtreeSizes {
     }
 
     /** Returns the number of entries in a leaf or in a branch's subtree, or 0 if it is unknown. */
-    static long of(final long page) {
+    static long entryCount(final long page) {
         return SlottedPage.isLeaf(page) ? SlottedPage.count(page) : PageDescriptor.treeSize(page);
     }
 
@@ -56,7 +56,7 @@ final class SubtreeSizes {
         prefetch(arena, branch, 0, SlottedPage.count(branch));
         long sum = 0;
         for (int i = 0, count = SlottedPage.count(branch); i < count; i++) {
-            final long entries = of(arena.address(SlottedPage.child(branch, i)));
+            final long entries = entryCount(arena.address(SlottedPage.child(branch, i)));
             if (entries == 0) {
                 return 0;
             }

@@ -15,12 +15,12 @@ final class TreePath {
     int leafDepth = -1;
 
     private final PageArena arena;
-    private final boolean touching;
-    private long touched;
+    private final boolean mayPrefetch;
+    private long prefetchSink;
 
     TreePath(final PageArena arena) {
         this.arena = arena;
-        touching = SlottedPage.hasTouchedLength(arena.pageSize());
+        mayPrefetch = SlottedPage.mayPrefetchSlots(arena.pageSize());
     }
 
     /** Descends to the leaf whose range contains the key, and returns the leaf's address. */
@@ -35,7 +35,7 @@ final class TreePath {
             final boolean isLeafNext = PageDescriptor.level(page) == 1;
             pageId = SlottedPage.child(page, index);
             page = arena.address(pageId);
-            touched += isLeafNext ? SlottedPage.prefetch(page, arena.pageSize()) : SlottedPage.prefetchBranch(page, arena.pageSize());
+            prefetchSink += isLeafNext ? SlottedPage.prefetch(page, arena.pageSize()) : SlottedPage.prefetchBranch(page, arena.pageSize());
         }
         enter(depth, pageId, page, 0);
         leafDepth = depth;
@@ -104,7 +104,7 @@ final class TreePath {
         }
         indexes[depth]++;
         descendEdge(depth + 1, SlottedPage.child(pages[depth], indexes[depth]), false);
-        touchAround(1);
+        prefetchForScan(1);
         return true;
     }
 
@@ -119,7 +119,7 @@ final class TreePath {
         }
         indexes[depth]--;
         descendEdge(depth + 1, SlottedPage.child(pages[depth], indexes[depth]), true);
-        touchAround(-1);
+        prefetchForScan(-1);
         return true;
     }
 
@@ -176,11 +176,11 @@ final class TreePath {
      * Prefetches the entries of the current leaf and the slots of the next leaf in the scan direction. A scan then incurs one round of cache misses
      * per leaf instead of one per entry.
      */
-    private void touchAround(final int step) {
-        if (!touching) {
+    private void prefetchForScan(final int step) {
+        if (!mayPrefetch) {
             return;
         }
-        long sum = SlottedPage.touchEntries(pages[leafDepth], arena.pageSize());
+        long sum = SlottedPage.prefetchEntries(pages[leafDepth], arena.pageSize());
         if (leafDepth > 0) {
             final long parent = pages[leafDepth - 1];
             final int neighbour = indexes[leafDepth - 1] + step;
@@ -190,11 +190,11 @@ final class TreePath {
                 if (page == 0) {
                     arena.memory().prefetch(pageId);
                 } else {
-                    sum ^= SlottedPage.touchSlots(page);
+                    sum ^= SlottedPage.prefetchSlots(page);
                 }
             }
         }
-        touched = sum;
+        prefetchSink = sum;
     }
 
     private void enter(final int depth, final int pageId, final long page, final int index) {

@@ -114,6 +114,6 @@ final class TreeReader {
             page = arena.address(SlottedPage.child(page, index));
         }
         leaf = page;
-        return SlottedPage.holds(page, LookupBatch.slotAt(route, 0), key);
+        return SlottedPage.hasKeyAt(page, LookupBatch.slotAt(route, 0), key);
     }
 }

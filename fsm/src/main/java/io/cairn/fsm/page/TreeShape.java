@@ -17,7 +17,7 @@ final class TreeShape {
      * would waste too much space.
      */
     private static final int SHIFT_READ_ENTRIES_MAX = 3;
-    private static final Outlined<TreeShape> MAKE_ROOM = (shape, index) -> shape.makeRoomAndInsert(index) ? 1 : 0;
+    private static final Outlined<TreeShape> REBALANCE_AND_INSERT = (shape, index) -> shape.rebalanceAndInsert(index) ? 1 : 0;
     private static final Outlined<TreeShape> SHRINK = (shape, unused) -> shape.shrinkPath();
 
     private final PageArena arena;
@@ -33,7 +33,7 @@ final class TreeShape {
     private KeyBuffer insertedKey;
     private PendingValue insertedValue;
     private KeyBuffer separator;
-    private KeyBuffer risingKey;
+    private KeyBuffer promotedKey;
 
     TreeShape(final PageArena arena, final TreePath path, final TreeRoot root) {
         this.arena = arena;
@@ -48,11 +48,11 @@ final class TreeShape {
         leftKey = new KeyBuffer(keyLengthMax);
         rightKey = new KeyBuffer(keyLengthMax);
         separator = new KeyBuffer(keyLengthMax);
-        risingKey = new KeyBuffer(keyLengthMax);
+        promotedKey = new KeyBuffer(keyLengthMax);
     }
 
     /** Creates an empty leaf as the root of an empty tree, and points the path at it. */
-    void plant() {
+    void createRoot() {
         root.pageId = arena.allocate(TYPE_LEAF, 0);
         path.descendEdge(root.pageId, false);
         path.indexes[0] = 0;
@@ -67,20 +67,20 @@ final class TreeShape {
     boolean insert(final int index, final KeyBuffer key, final PendingValue value) {
         final long leaf = path.pages[path.leafDepth];
         if (editor.prepare(leaf, key, value.inlineLength)) {
-            value.fill(editor.place(leaf, index, key, value.field, value.inlineLength));
+            value.fill(editor.insertAt(leaf, index, key, value.field, value.inlineLength));
             return true;
         }
         insertedKey = key;
         insertedValue = value;
-        return Outlined.call(MAKE_ROOM, this, index) != 0;
+        return Outlined.call(REBALANCE_AND_INSERT, this, index) != 0;
     }
 
-    private boolean makeRoomAndInsert(final int index) {
+    private boolean rebalanceAndInsert(final int index) {
         final long leaf = path.pages[path.leafDepth];
         final KeyBuffer key = insertedKey;
         final PendingValue value = insertedValue;
         if (editor.adoptPrefix(leaf, key) && editor.prepare(leaf, key, value.inlineLength)) {
-            value.fill(editor.place(leaf, index, key, value.field, value.inlineLength));
+            value.fill(editor.insertAt(leaf, index, key, value.field, value.inlineLength));
             return true;
         }
         final boolean isAppended = index == SlottedPage.count(leaf) && path.isRightmost(path.leafDepth);
@@ -111,7 +111,7 @@ final class TreeShape {
             }
             depth--;
         }
-        shorten();
+        collapseRoot();
         return 0;
     }
 
@@ -120,7 +120,7 @@ final class TreeShape {
         final long parent = path.pages[depth];
         final int count = SlottedPage.count(parent);
         if (to - from < count) {
-            renewHeir(parent, from > 0 ? from - 1 : to, from > 0);
+            copyInheritingLeaf(parent, from > 0 ? from - 1 : to, from > 0);
         }
         // If the first child is removed, the new first child loses its separator key, so retire that key's overflow chain too.
         LongKeys.retire(arena, parent, from, from == 0 ? Math.min(to + 1, count) : to);
@@ -166,8 +166,8 @@ final class TreeShape {
      * if it was the first child, to the following leaf. If that leaf kept its old epoch, the deleted keys would lie in a range that appears
      * unchanged. If the branch has no other child, it becomes empty and is removed from its own parent in the same way.
      */
-    private void renewHeir(final long parent, final int heirIndex, final boolean isBefore) {
-        long page = currentChild(parent, heirIndex);
+    private void copyInheritingLeaf(final long parent, final int inheritorIndex, final boolean isBefore) {
+        long page = currentChild(parent, inheritorIndex);
         while (!SlottedPage.isLeaf(page)) {
             page = currentChild(page, isBefore ? SlottedPage.count(page) - 1 : 0);
         }
@@ -207,13 +207,13 @@ final class TreeShape {
         shift.move(leaf, sibling, isLeftward, moves, index, key, value);
         final int rightIndex = Math.max(siblingIndex, path.indexes[depth]);
         final int rightId = SlottedPage.child(parent, rightIndex);
-        separate(isLeftward ? sibling : leaf, isLeftward ? leaf : sibling);
+        computeSeparator(isLeftward ? sibling : leaf, isLeftward ? leaf : sibling);
         LongKeys.retire(arena, parent, rightIndex, rightIndex + 1);
         arena.beforeChange(path.pageIds[depth]);
         if (!editor.replaceKey(parent, rightIndex, separator)) {
             editor.remove(parent, rightIndex, 1);
             path.indexes[depth] = rightIndex - 1;
-            raise(depth, rightId);
+            insertSeparator(depth, rightId);
         }
         return true;
     }
@@ -232,35 +232,35 @@ final class TreeShape {
         }
         final long target = inLeft ? left : right;
         PageStateException.check(editor.prepare(target, key, value.inlineLength), "half a leaf has no room for an entry");
-        value.fill(editor.place(target, inLeft ? index : index - point, key, value.field, value.inlineLength));
+        value.fill(editor.insertAt(target, inLeft ? index : index - point, key, value.field, value.inlineLength));
         PageDescriptor.treeSize(left, 0);
-        separate(left, right);
-        raise(path.leafDepth - 1, rightId);
+        computeSeparator(left, right);
+        insertSeparator(path.leafDepth - 1, rightId);
     }
 
     /**
      * Computes a new {@code separator} for two leaves after entries have moved between them. Also ensures that the leaves have no shared overflow
      * page in common.
      */
-    private void separate(final long left, final long right) {
-        SharedPages.separate(arena, left, right);
+    private void computeSeparator(final long left, final long right) {
+        SharedPages.unshare(arena, left, right);
         LongKeys.copyKey(arena, left, SlottedPage.count(left) - 1, leftKey);
         LongKeys.copyKey(arena, right, 0, rightKey);
-        separator.separate(leftKey, rightKey);
+        separator.setToSeparator(leftKey, rightKey);
         LongKeys.store(arena, separator);
     }
 
     /**
      * Inserts {@code separator} and the page to its right into the branch at {@code fromDepth}. Splits propagate upwards, and may create a new root.
      */
-    private void raise(final int fromDepth, final int rightPageId) {
+    private void insertSeparator(final int fromDepth, final int rightPageId) {
         int childId = rightPageId;
         for (int depth = fromDepth; depth >= 0; depth--) {
             final long page = path.pages[depth];
             final int index = path.indexes[depth] + 1;
             arena.beforeChange(path.pageIds[depth]);
             if (editor.prepare(page, separator, 0) || editor.adoptPrefix(page, separator) && editor.prepare(page, separator, 0)) {
-                editor.place(page, index, separator, childId, 0);
+                editor.insertAt(page, index, separator, childId, 0);
                 return;
             }
             childId = splitBranch(page, depth, index, childId);
@@ -272,9 +272,9 @@ final class TreeShape {
         final long oldRoot = path.pages[0];
         final int newRootId = arena.allocate(TYPE_BRANCH, PageDescriptor.level(oldRoot) + 1);
         final long newRoot = arena.address(newRootId);
-        editor.placeFirstChild(newRoot, path.pageIds[0]);
+        editor.insertFirstChild(newRoot, path.pageIds[0]);
         PageStateException.check(editor.prepare(newRoot, separator, 0), "an empty root has no room for a separator");
-        editor.place(newRoot, 1, separator, childId, 0);
+        editor.insertAt(newRoot, 1, separator, childId, 0);
         root.pageId = newRootId;
     }
 
@@ -291,22 +291,22 @@ final class TreeShape {
         final long right = arena.address(rightId);
         editor.inheritPrefix(right, left);
         if (point == index) {
-            editor.placeFirstChild(right, childId);
+            editor.insertFirstChild(right, childId);
             editor.append(left, point, count, right);
             editor.truncate(left, point);
             return rightId;
         }
-        final int rising = point < index ? point : point - 1;
-        SlottedPage.copyKey(left, rising, risingKey);
-        editor.placeFirstChild(right, SlottedPage.child(left, rising));
-        editor.append(left, rising + 1, count, right);
-        editor.truncate(left, rising);
+        final int promoted = point < index ? point : point - 1;
+        SlottedPage.copyKey(left, promoted, promotedKey);
+        editor.insertFirstChild(right, SlottedPage.child(left, promoted));
+        editor.append(left, promoted + 1, count, right);
+        editor.truncate(left, promoted);
         final long target = index < point ? left : right;
         PageStateException.check(editor.prepare(target, separator, 0), "half a branch has no room for a separator");
-        editor.place(target, index < point ? index : index - point, separator, childId, 0);
+        editor.insertAt(target, index < point ? index : index - point, separator, childId, 0);
         final KeyBuffer placed = separator;
-        separator = risingKey;
-        risingKey = placed;
+        separator = promotedKey;
+        promotedKey = placed;
         return rightId;
     }
 
@@ -352,7 +352,7 @@ final class TreeShape {
     }
 
     /** Reduces the tree's height by removing roots that have a single child, and removes the root if it is empty. */
-    private void shorten() {
+    private void collapseRoot() {
         int rootId = path.pageIds[0];
         long page = path.pages[0];
         while (!SlottedPage.isLeaf(page) && SlottedPage.count(page) == 1) {

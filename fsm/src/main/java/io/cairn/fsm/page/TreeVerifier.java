@@ -27,8 +27,8 @@ public final class TreeVerifier {
     private final LivePages live;
     private final KeyBuffer lastKey;
     private final KeyBuffer key;
-    private boolean lastKeyIncluded;
-    private boolean anyKey;
+    private boolean isLastKeySeparator;
+    private boolean hasLastKey;
     private long entries;
     private int guard;
 
@@ -56,8 +56,8 @@ public final class TreeVerifier {
         if (root.catalogRoot() != NULL_PAGE) {
             verifier.guard = arena.enter();
             try {
-                verifier.tree(root.catalogRoot(), root.epoch());
-                verifier.tables(root.catalogRoot());
+                verifier.checkTree(root.catalogRoot(), root.epoch());
+                verifier.checkTables(root.catalogRoot());
             } finally {
                 arena.exit(verifier.guard);
             }
@@ -66,7 +66,7 @@ public final class TreeVerifier {
     }
 
     /** Verifies each catalog entry and its table's tree. The catalog's own tree structure must already have been verified. */
-    private void tables(final int catalogRoot) {
+    private void checkTables(final int catalogRoot) {
         final TreePath path = new TreePath(arena);
         path.descendEdge(catalogRoot, false);
         int nextTableId = -1;
@@ -88,7 +88,7 @@ public final class TreeVerifier {
                 } else {
                     require(tableId > 0 && tableId < nextTableId, pageId, "table id " + tableId + " is not below " + nextTableId);
                     if (rootId != NULL_PAGE) {
-                        tree(rootId, PageDescriptor.epoch(leaf));
+                        checkTree(rootId, PageDescriptor.epoch(leaf));
                         path.refresh();
                     }
                 }
@@ -96,22 +96,22 @@ public final class TreeVerifier {
         } while (path.nextLeaf());
     }
 
-    private void tree(final int rootId, final long epochMax) {
+    private void checkTree(final int rootId, final long epochMax) {
         final int[] pageIds = new int[TreePath.DEPTH_MAX];
         final int[] indexes = new int[TreePath.DEPTH_MAX];
         final long[] entriesBefore = new long[TreePath.DEPTH_MAX];
         entries = 0;
-        anyKey = false;
+        hasLastKey = false;
         int depth = 0;
         pageIds[0] = rootId;
         final long root = page(rootId, epochMax);
         final long size = PageDescriptor.treeSize(root);
         require(PageDescriptor.level(root) < TreePath.DEPTH_MAX && PageDescriptor.level(root) >= 0, rootId, "level out of range");
         while (depth >= 0) {
-            guard = arena.renew(guard);
+            guard = arena.renewGuard(guard);
             final long page = arena.address(pageIds[depth]);
             if (SlottedPage.isLeaf(page)) {
-                leaf(page);
+                checkLeaf(page);
                 depth--;
                 continue;
             }
@@ -125,7 +125,7 @@ public final class TreeVerifier {
             }
             if (index > 0) {
                 loadKey(page, index);
-                inOrder(page, true);
+                checkOrder(page, true);
             }
             final int childId = SlottedPage.child(page, index);
             final long child = page(childId, PageDescriptor.epoch(page));
@@ -139,12 +139,12 @@ public final class TreeVerifier {
         require(entries == size, rootId, "the tree's size is " + size + " but it has " + entries + " entries");
     }
 
-    private void leaf(final long page) {
+    private void checkLeaf(final long page) {
         final int count = SlottedPage.count(page);
         for (int i = 0; i < count; i++) {
             loadKey(page, i);
-            inOrder(page, false);
-            value(page, i);
+            checkOrder(page, false);
+            checkValue(page, i);
         }
         entries += count;
     }
@@ -154,12 +154,12 @@ public final class TreeVerifier {
             final long reference = LongKeys.reference(page, index);
             final int excess = LongKeys.excessLength(reference);
             require(excess > 0 && excess <= BTree.KEY_LENGTH_MAX - keyLengthMax, PageDescriptor.pageId(page), "a long key has the wrong length");
-            chain(page, (int)reference, excess);
+            checkChain(page, (int)reference, excess);
         }
         LongKeys.copyKey(arena, page, index, key);
     }
 
-    private void value(final long leaf, final int index) {
+    private void checkValue(final long leaf, final int index) {
         final int pageId = PageDescriptor.pageId(leaf);
         final long slot = SlottedPage.slot(leaf, index);
         final int field = SlottedPage.value(slot);
@@ -168,20 +168,20 @@ public final class TreeVerifier {
             require(field == 0 || SlottedPage.keyLength(leaf, index) + field <= lengthMax, pageId, "an inline value is too long");
             return;
         }
-        require(!LeafValues.isSplit(field) || !isVersion1 && LeafValues.restLength(field) > 0, pageId, "a split value is malformed");
+        require(!LeafValues.isSplit(field) || !isVersion1 && LeafValues.tailLength(field) > 0, pageId, "a split value is malformed");
         final long address = SlottedPage.valueAddress(leaf, slot);
         final int firstPageId = LeafValues.firstPage(address);
         final int paged = LeafValues.pagedLength(field, address);
         require(paged > 0 && paged <= BTree.VALUE_LENGTH_MAX, pageId, "a value has the wrong length");
         if (!LeafValues.isShared(field)) {
             require(LeafValues.pagedOffset(field, pageSize) == 0, pageId, "a value begins in the second half of a page that is not shared");
-            chain(leaf, firstPageId, paged);
+            checkChain(leaf, firstPageId, paged);
             return;
         }
         require(firstPageId != NULL_PAGE && paged <= SharedPages.halfLength(pageSize), pageId, "a value does not fit into its half of a page");
         final int partner = SharedPages.find(leaf, 0, index, firstPageId);
         if (partner < 0) {
-            chain(leaf, firstPageId, OverflowPages.pieceLengthMax(pageSize));
+            checkChain(leaf, firstPageId, OverflowPages.pieceLengthMax(pageSize));
             require(PageDescriptor.overflowNext(arena.address(firstPageId)) == NULL_PAGE, firstPageId, "is shared but has a next page");
         } else {
             final boolean isOtherHalf = ((SlottedPage.value(SlottedPage.slot(leaf, partner)) ^ field) & LeafValues.SECOND_HALF) != 0;
@@ -193,23 +193,23 @@ public final class TreeVerifier {
      * Checks that {@code key} is greater than the previously visited key or separator. The only exception is that a leaf's first key may equal the
      * separator before it.
      */
-    private void inOrder(final long page, final boolean separator) {
-        if (anyKey) {
+    private void checkOrder(final long page, final boolean separator) {
+        if (hasLastKey) {
             final int order = java.util.Arrays.compareUnsigned(key.bytes, 0, key.length, lastKey.bytes, 0, lastKey.length);
-            final boolean mayBeEqual = lastKeyIncluded && !separator;
+            final boolean mayBeEqual = isLastKeySeparator && !separator;
             require(mayBeEqual ? order >= 0 : order > 0, PageDescriptor.pageId(page), "keys are not in order");
         }
         lastKey.set(key, key.length);
-        anyKey = true;
-        lastKeyIncluded = separator;
+        hasLastKey = true;
+        isLastKeySeparator = separator;
     }
 
-    private void chain(final long leaf, final int firstPageId, final int length) {
+    private void checkChain(final long leaf, final int firstPageId, final int length) {
         final long epoch = PageDescriptor.epoch(leaf);
         long remaining = length;
         int pageId = firstPageId;
         while (pageId != NULL_PAGE) {
-            final long page = header(pageId, epoch);
+            final long page = checkHeader(pageId, epoch);
             require(PageDescriptor.type(page) == TYPE_OVERFLOW, pageId, "is not an overflow page, but a key or value overflows to it");
             require(PageDescriptor.level(page) == 0 && PageDescriptor.treeSize(page) == 0 &&
                 UnsafeApi.getShort(page + PageDescriptor.PREFIX_OFFSET_OFFSET) == 0, pageId, "header bytes are not zero");
@@ -221,7 +221,7 @@ public final class TreeVerifier {
         require(remaining == 0, firstPageId, "an overflow chain differs by " + remaining + " bytes from its value");
     }
 
-    private long header(final int pageId, final long epochMax) {
+    private long checkHeader(final int pageId, final long epochMax) {
         require(pageId >= 0 && pageId < pageCount, pageId, "page id is not below " + pageCount);
         require(live.add(pageId), pageId, "is reached twice");
         final long page = arena.address(pageId);
@@ -232,7 +232,7 @@ public final class TreeVerifier {
     }
 
     private long page(final int pageId, final long epochMax) {
-        final long page = header(pageId, epochMax);
+        final long page = checkHeader(pageId, epochMax);
         final int type = PageDescriptor.type(page);
         require(type == TYPE_LEAF || type == TYPE_BRANCH, pageId, "type " + type + " is neither leaf nor branch");
         final boolean leaf = type == TYPE_LEAF;
@@ -255,7 +255,7 @@ public final class TreeVerifier {
             require(keyed ? prefix + suffix <= keyLengthMax || isLong : suffix == 0, pageId, "slot " + i + " has a key of the wrong length");
             require(suffix >= 8 || SlottedPage.head(slot) << (suffix << 3) == 0, pageId, "slot " + i + " has a head that is not padded");
             final long length = (long)SlottedPage.tailLength(suffix) + (leaf ? LeafValues.inlineLength(SlottedPage.value(slot)) : 0);
-            require(!leaf || LeafValues.restLength(SlottedPage.value(slot)) >= 0, pageId, "a split value is shorter than its header");
+            require(!leaf || LeafValues.tailLength(SlottedPage.value(slot)) >= 0, pageId, "a split value is shorter than its header");
             final int offset = SlottedPage.heapOffset(slot);
             require(offset >= top && offset + length <= end || length == 0, pageId, "slot " + i + " points outside the heap");
             used += (int)Math.min(length, pageSize);

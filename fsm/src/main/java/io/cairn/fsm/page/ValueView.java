@@ -26,7 +26,7 @@ public final class ValueView {
     private int inlineOffset;
     private int nextPageId = NULL_PAGE;
     /** The number of trailing bytes of a split value, stored in the leaf, that {@link #nextPiece()} has not returned yet. */
-    private int restLength;
+    private int tailLength;
     /**
      * The page that holds the current piece. With a page cache, {@code piece} may contain only the first bytes until {@link #piece()} copies the
      * rest.
@@ -70,19 +70,19 @@ public final class ValueView {
 
     /** Advances to the next piece of the value. Returns false if there are no more pieces. */
     public boolean nextPiece() {
-        if (nextPageId == NULL_PAGE && restLength == 0) {
+        if (nextPageId == NULL_PAGE && tailLength == 0) {
             return false;
         }
         final int guard = arena.enter();
         try {
             if (nextPageId == NULL_PAGE) {
                 final long leaf = arena.address(leafId);
-                setPiece(leaf, leaf + inlineOffset + LeafValues.SPLIT_HEADER_LENGTH, restLength);
-                restLength = 0;
+                setPiece(leaf, leaf + inlineOffset + LeafValues.SPLIT_HEADER_LENGTH, tailLength);
+                tailLength = 0;
             } else {
                 final long page = arena.address(nextPageId);
                 final long address = page + PageDescriptor.HEADER_LENGTH + LeafValues.pagedOffset(field, arena.pageSize());
-                setPiece(page, address, Math.min(PageDescriptor.overflowLength(page), length - restLength));
+                setPiece(page, address, Math.min(PageDescriptor.overflowLength(page), length - tailLength));
                 nextPageId = PageDescriptor.overflowNext(page);
             }
             return true;
@@ -125,11 +125,11 @@ public final class ValueView {
         length = LeafValues.length(field, address);
         if (field >= 0) {
             nextPageId = NULL_PAGE;
-            restLength = 0;
+            tailLength = 0;
             setPiece(leaf, address, field);
         } else {
             nextPageId = LeafValues.firstPage(address);
-            restLength = LeafValues.restLength(field);
+            tailLength = LeafValues.tailLength(field);
             nextPiece();
         }
     }

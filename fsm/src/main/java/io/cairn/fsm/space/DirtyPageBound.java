@@ -46,7 +46,7 @@ public final class DirtyPageBound {
     }
 
     /** Describes the state to which the following bounds apply. {@code timerPages} is its {@link StateMachine#timerPagesBound}. */
-    public DirtyPageBound of(final TreeCensus shape, final long live, final long timerPages) {
+    public DirtyPageBound forState(final TreeCensus shape, final long live, final long timerPages) {
         if (census != shape) {
             census = shape;
         }
@@ -63,40 +63,40 @@ public final class DirtyPageBound {
             return deletes(1);
         }
         if (templateId == DeleteRangeDecoder.TEMPLATE_ID || templateId == DropTableDecoder.TEMPLATE_ID) {
-            return changed(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
+            return changedPages(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
         }
         if (templateId == BatchDecoder.TEMPLATE_ID && reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) >= 0) {
             reader.countBatch(inlineLengthMax, batch);
             return batch();
         }
         // The second put is the row of the expiry index.
-        return changed(0, 2, 1) + newPages(length, length > inlineLengthMax ? 1 : 0);
+        return changedPages(0, 2, 1) + newPages(length, length > inlineLengthMax ? 1 : 0);
     }
 
     /** Returns the bound for a batch that deletes this many keys. */
     public long deletes(final long keys) {
-        return changed(keys, 0, keys);
+        return changedPages(keys, 0, keys);
     }
 
     /** Returns the bound for an entry that changes only the session table. */
     public long session() {
-        return changed(0, 0, 0);
+        return changedPages(0, 0, 0);
     }
 
     /** Returns the bound for the keys and sessions that any one entry may expire. */
     public long expiry() {
         final long keys = Math.min(Limits.EXPIRIES_PER_ENTRY_MAX, expiringKeys);
-        return changed(keys + Limits.SESSION_EXPIRIES_PER_ENTRY_MAX, 0, keys);
+        return changedPages(keys + Limits.SESSION_EXPIRIES_PER_ENTRY_MAX, 0, keys);
     }
 
     private long batch() {
         final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes;
         final long expiryRows = batch.operations - batch.rangeDeletes + EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes;
-        return changed(deletes, batch.rows, expiryRows) + (batch.rows == 0 ? 0 : newPages(batch.rowBytes, batch.largeRows));
+        return changedPages(deletes, batch.rows, expiryRows) + (batch.rows == 0 ? 0 : newPages(batch.rowBytes, batch.largeRows));
     }
 
     /** Returns the existing pages that the operations can change, and the pages that splitting those can add. */
-    private long changed(final long deletes, final long puts, final long removedExpiryRows) {
+    private long changedPages(final long deletes, final long puts, final long removedExpiryRows) {
         final long removals = deletes + Math.min(removedExpiryRows, expiringKeys);
         final long allPuts = puts + SESSION_KEYS;
         final long leaves = Math.min(removals + 2 * allPuts, census.leafPages() + Math.min(allPuts, census.leafPages()));

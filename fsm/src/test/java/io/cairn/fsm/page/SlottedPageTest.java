@@ -24,7 +24,7 @@ class SlottedPageTest {
             final int first = type == PageDescriptor.TYPE_LEAF ? 0 : 1;
             final long page = arena.address(arena.allocate(type, first));
             if (first == 1) {
-                arena.editor().placeFirstChild(page, 7);
+                arena.editor().insertFirstChild(page, 7);
             }
             final TreeSet<Long> keys = new TreeSet<>(Long::compareUnsigned);
             assertEquals(~first, SlottedPage.search(page, first, load(key, 1)));
@@ -32,7 +32,7 @@ class SlottedPageTest {
                 final long added = key.head(0);
                 final int index = SlottedPage.search(page, first, key);
                 assertEquals(~(first + keys.headSet(added).size()), index);
-                arena.editor().place(page, ~index, key, 1, 0);
+                arena.editor().insertAt(page, ~index, key, 1, 0);
                 keys.add(added);
                 for (int i = 0; i < 8; i++) {
                     // Neighbours of what is there: numbers that differ in the last bit, or by what would overflow a signed difference.

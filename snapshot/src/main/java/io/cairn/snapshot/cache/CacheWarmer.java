@@ -42,7 +42,7 @@ final class CacheWarmer {
 
         /** Verifies and decodes a page at {@code address}. Returns false if its record is not buffered or is damaged. */
         boolean tryDecode(final PageLocations locations, final int pageId, final long address, final int pageSize) {
-            final long place = locations.placeOf(pageId);
+            final long place = locations.locationOf(pageId);
             final long position = PageRecord.position(place);
             return PageRecord.isValid(place, pageSize) && position >= start && position + PageRecord.length(place) <= end &&
                 locations.fileOf(pageId) == file &&
@@ -76,33 +76,33 @@ final class CacheWarmer {
     int doWork() {
         int loaded = 0;
         for (int ranges = 0; ranges < RANGES_PER_CALL_MAX && loaded == 0; ranges++) {
-            final Run run = isPending ? claim(pool.roomBytes() / pool.pageSize) : null;
+            final Run run = isPending ? claimRun(pool.availableBytes() / pool.pageSize) : null;
             if (run == null) {
                 return ranges;
             }
             try {
                 loaded = loadRange(run);
             } finally {
-                giveBack(run);
+                recycle(run);
             }
         }
         pool.prefaultHugePage();
         return loaded + 1;
     }
 
-    private synchronized Run claim(final long roomPages) {
-        if (nextPageId >= endPageId || roomPages == 0 || !isPending) {
+    private synchronized Run claimRun(final long freePages) {
+        if (nextPageId >= endPageId || freePages == 0 || !isPending) {
             end();
             return null;
         }
         final Run run = spareRuns.isEmpty() ? new Run() : spareRuns.pop();
         run.fromPageId = nextPageId;
-        nextPageId += (int)Math.min(endPageId - nextPageId, Math.min(RANGE_PAGES, roomPages));
+        nextPageId += (int)Math.min(endPageId - nextPageId, Math.min(RANGE_PAGES, freePages));
         run.toPageId = nextPageId;
         return run;
     }
 
-    private synchronized void giveBack(final Run run) {
+    private synchronized void recycle(final Run run) {
         run.file = null;
         if (isPending) {
             spareRuns.push(run);
@@ -145,12 +145,12 @@ final class CacheWarmer {
      */
     private int fill(final Run run, final int first) {
         run.file = locations.fileOf(first);
-        run.start = PageRecord.position(locations.placeOf(first));
+        run.start = PageRecord.position(locations.locationOf(first));
         long end = run.start;
         int last = first;
         for (int pageId = first; pageId < run.toPageId; pageId++) {
             if (locations.fileOf(pageId) == run.file && pages.isOnDisk(pageId)) {
-                final long place = locations.placeOf(pageId);
+                final long place = locations.locationOf(pageId);
                 final long gap = PageRecord.position(place) - end;
                 if (gap < 0 || gap > GAP_LENGTH_MAX || end + gap + PageRecord.length(place) - run.start > BUFFER_LENGTH) {
                     break;

@@ -69,7 +69,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     private static final int BATCH_GUARD = -1;
     private static final int THREAD = 16;
     private static final int DEPTH = 17;
-    private static final int HELD = 18;
+    private static final int OPEN_GUARD = 18;
     private static final int COUNT = 19;
 
     private final FramePool pool;
@@ -80,13 +80,13 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final AtomicLong sequence = new AtomicLong();
     private final AtomicLong dirty = new AtomicLong();
     /** Counts page allocations and modifications. Only the arena's writer updates it. */
-    private final AtomicLong changes = new AtomicLong();
-    private final AtomicLong frees = new AtomicLong();
+    private final AtomicLong modifyCount = new AtomicLong();
+    private final AtomicLong freeCount = new AtomicLong();
     private final AtomicLong retained = new AtomicLong();
     private final AtomicLong retired = new AtomicLong();
     private volatile long[][] table = new long[1][];
     private volatile int pageCount;
-    private volatile boolean closed;
+    private volatile boolean isClosed;
     private long lastBatchThreadId;
 
     public CachedPages(final FramePool pool) {
@@ -115,12 +115,12 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     /** Returns the cumulative size of the pages allocated or changed in this arena, counting each once per epoch. */
     public long changedBytes() {
-        return changes.get() * pool.pageSize;
+        return modifyCount.get() * pool.pageSize;
     }
 
     /** Returns a counter that increases whenever a page may have stopped needing its file. */
     long changeCount() {
-        return changes.get() + frees.get();
+        return modifyCount.get() + freeCount.get();
     }
 
     public long retainedBytes() {
@@ -133,7 +133,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     public boolean isClosed() {
-        return closed;
+        return isClosed;
     }
 
     @Override
@@ -160,7 +160,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     public boolean addExtent(final int extent) {
         final long[][] grown = extent == table.length ? Arrays.copyOf(table, 2 * extent) : table;
         grown[extent] = new long[EXTENT_PAGES];
-        Arrays.fill(grown[extent], absent(VOID));
+        Arrays.fill(grown[extent], absentEntry(VOID));
         table = grown;
         pageCount = (int)Math.min(Integer.MAX_VALUE, extent + 1L << EXTENT_SHIFT);
         return true;
@@ -200,7 +200,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             if (span.end()) {
                 span.commit("page " + pageId);
             }
-            pool.readSpans.giveBack(span);
+            pool.readSpans.release(span);
         }
         return frame;
     }
@@ -230,25 +230,25 @@ public final class CachedPages implements PageMemory, MissTimes {
             return isInstalled ? frame : 0;
         } finally {
             if (!isInstalled) {
-                pool.giveBack(frame);
+                pool.releaseUnused(frame);
             }
         }
     }
 
     /** Reads and verifies a page at {@code address}. Returns false if the read failed because the entry changed concurrently. */
     private boolean read(final int pageId, final long entry, final long address) {
-        return locations.tryRead(pageId, address) || locations.readAgain(pageId, address, () -> entry(pageId) == entry);
+        return locations.tryRead(pageId, address) || locations.retryRead(pageId, address, () -> entry(pageId) == entry);
     }
 
     private long acquire(final int pageId, final long entry) {
-        return isBackSoon(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
+        return wasRecentlyEvicted(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
     }
 
     /**
      * Returns true if the page was evicted from the probation queue so recently that a cache without that queue would still hold it. The sequence
      * number of an absent entry gives the time of its eviction.
      */
-    private boolean isBackSoon(final long entry) {
+    private boolean wasRecentlyEvicted(final long entry) {
         return (entry & TRIED) != 0 && sequence.get() - ((entry & Long.MAX_VALUE) >>> SEQUENCE_SHIFT) < pool.capacityFrames();
     }
 
@@ -284,7 +284,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public void claim(final int pageId) {
-        changes.lazySet(changes.getPlain() + 1);
+        modifyCount.lazySet(modifyCount.getPlain() + 1);
         for (long entry = entry(pageId); entry > 0; entry = entry(pageId)) {
             if (changeState(pageId, entry, DIRTY | REFERENCED)) {
                 return;
@@ -297,7 +297,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public void modify(final int pageId) {
-        changes.lazySet(changes.getPlain() + 1);
+        modifyCount.lazySet(modifyCount.getPlain() + 1);
         long entry = entry(pageId);
         while (entry < 0 || !changeState(pageId, entry, DIRTY | REFERENCED)) {
             if (address(pageId) == zeroFrame) {
@@ -318,10 +318,10 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public void free(final int pageId) {
         long entry = entry(pageId);
-        while (!(entry > 0 ? changeState(pageId, entry, IDLE) : (entry & VOID) != 0 || replace(pageId, entry, absent(VOID)))) {
+        while (!(entry > 0 ? changeState(pageId, entry, IDLE) : (entry & VOID) != 0 || replace(pageId, entry, absentEntry(VOID)))) {
             entry = entry(pageId);
         }
-        frees.lazySet(frees.getPlain() + 1);
+        freeCount.lazySet(freeCount.getPlain() + 1);
     }
 
     @Override
@@ -338,7 +338,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             if (span.end()) {
                 span.commit("waited for a free frame");
             }
-            pool.readSpans.giveBack(span);
+            pool.readSpans.release(span);
         }
     }
 
@@ -354,9 +354,9 @@ public final class CachedPages implements PageMemory, MissTimes {
             return pool.grace.enter(threadId);
         }
         batch[COUNT]++;
-        if (batch[DEPTH]++ == 0 && (batch[HELD] == 0 || pool.grace.isOld((int)batch[HELD]))) {
+        if (batch[DEPTH]++ == 0 && (batch[OPEN_GUARD] == 0 || pool.grace.isFromPreviousPhase((int)batch[OPEN_GUARD]))) {
             releaseBatchGuard();
-            batch[HELD] = pool.grace.enter(threadId);
+            batch[OPEN_GUARD] = pool.grace.enter(threadId);
             batch[COUNT]--;
         }
         return BATCH_GUARD;
@@ -397,9 +397,9 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     private void releaseBatchGuard() {
-        if (batch[HELD] != 0) {
-            pool.grace.exit((int)batch[HELD]);
-            batch[HELD] = 0;
+        if (batch[OPEN_GUARD] != 0) {
+            pool.grace.exit((int)batch[OPEN_GUARD]);
+            batch[OPEN_GUARD] = 0;
         }
     }
 
@@ -410,7 +410,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public void close() {
-        closed = true;
+        isClosed = true;
         warmer.end();
         pool.unregister(this);
         locations.close();
@@ -419,7 +419,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Initializes this empty arena with the live pages of a chain, which all start out on disk. Runs on the store's thread. */
     public void onRestored(final SnapshotChain chain) {
         // Plain writes suffice, because no other thread can see the arena yet.
-        final long onDisk = absent(0);
+        final long onDisk = absentEntry(0);
         for (int first = 0, word = 0; word < PageBitmap.wordCount(chain.live().pageCount()); first += Long.SIZE, word++) {
             fill(table[first >>> EXTENT_SHIFT], first & EXTENT_MASK, chain.live().word(word), onDisk);
         }
@@ -442,7 +442,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             final long frame = acquire(pageId, entry);
             UnsafeApi.copyMemory(bytes, frame, pool.pageSize);
             if (!replace(pageId, entry, frame | CLEAN)) {
-                pool.giveBack(frame);
+                pool.releaseUnused(frame);
             }
         }
     }
@@ -461,14 +461,14 @@ public final class CachedPages implements PageMemory, MissTimes {
      */
     public void onPublished(final SnapshotChain chain) {
         locations.attach(chain, false, this::markClean);
-        forgetUnneeded();
+        closeUnneededFiles();
     }
 
     /** Makes an old page version evictable once it is in the fsynced part of a snapshot that is still being written. Runs on the store's thread. */
     public void onSynced(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
         final long entry = entry(pageId);
         if (entry > 0 && (entry & (STATE | WRITTEN)) == (RETAINED | WRITTEN)) {
-            locations.placeUnpublished(pageId, file, place, checksum);
+            locations.locateUnpublished(pageId, file, place, checksum);
             markClean(pageId);
         }
     }
@@ -480,7 +480,8 @@ public final class CachedPages implements PageMemory, MissTimes {
             pool.unmap(unmapped -> {
                 for (int pageId = first; pageId < first + EXTENT_PAGES; pageId++) {
                     final long entry = entry(pageId);
-                    if (entry > 0 && (entry & (STATE | RETIRED)) == (CLEAN | RETIRED) && isChosen.test(pageId) && replace(pageId, entry, absent(0))) {
+                    if (entry > 0 && (entry & (STATE | RETIRED)) == (CLEAN | RETIRED) && isChosen.test(pageId) && replace(
+                        pageId, entry, absentEntry(0))) {
                         onUnmapped(entry, unmapped);
                     }
                 }
@@ -492,14 +493,14 @@ public final class CachedPages implements PageMemory, MissTimes {
      * Points the pages that are in published snapshot files at their copies in {@code chain}, and closes the files that are no longer needed. The
      * chain must be a compacted copy of the snapshot that this arena last published or was restored from. Runs on the store's thread.
      */
-    public void onMoved(final SnapshotChain chain) {
+    public void onCompacted(final SnapshotChain chain) {
         locations.attach(chain, true, pageId -> {
         });
-        forgetUnneeded();
+        closeUnneededFiles();
     }
 
     /** Closes the files that no page needs any more. Runs on the store's thread. */
-    void forgetUnneeded() {
+    void closeUnneededFiles() {
         locations.retainIf(pageId -> {
             final long entry = entry(pageId);
             return entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry);
@@ -516,7 +517,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public int warm() {
         final int work = warmer.doWork();
-        return work == 0 && locations.expandSome() ? 1 : work;
+        return work == 0 && locations.expandNextExtents() ? 1 : work;
     }
 
     /** Loads a page from a buffered run, or from its file if the run does not hold it intact. Returns false if the page is not on disk. */
@@ -533,7 +534,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             return true;
         } finally {
             if (!isInstalled) {
-                pool.giveBack(frame);
+                pool.releaseUnused(frame);
             }
         }
     }
@@ -551,7 +552,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             return isInstalled;
         } finally {
             if (!isInstalled) {
-                pool.giveBack(frame);
+                pool.releaseUnused(frame);
             }
         }
     }
@@ -577,7 +578,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
         if (state == CLEAN && (entry & REFERENCED) != 0) {
             replace(pageId, entry, entry & ~REFERENCED);
-        } else if (replace(pageId, entry, absent(state == IDLE ? VOID : 0))) {
+        } else if (replace(pageId, entry, absentEntry(state == IDLE ? VOID : 0))) {
             onUnmapped(entry, unmapped);
         }
     }
@@ -585,7 +586,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Evicts a clean page that has reached the end of the probation queue. The caller holds the pool's lock. */
     void evictFromProbation(final int pageId, final LongArrayList unmapped) {
         final long entry = entry(pageId);
-        if (entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absent(TRIED))) {
+        if (entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absentEntry(TRIED))) {
             onUnmapped(entry, unmapped);
         }
     }
@@ -598,7 +599,7 @@ public final class CachedPages implements PageMemory, MissTimes {
      */
     boolean move(final int pageId, final long frame, final LongArrayList unmapped) {
         final long entry = entry(pageId);
-        final long absent = absent(0);
+        final long absent = absentEntry(0);
         if (entry < 0 || (entry & (STATE | RETIRED)) != CLEAN || !replace(pageId, entry, absent)) {
             return false;
         }
@@ -618,7 +619,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     /** Removes every page from the table and collects the frames. The caller holds the pool's lock. */
     void unmapAll(final LongArrayList unmapped) {
-        final long gone = absent(VOID);
+        final long gone = absentEntry(VOID);
         for (int pageId = 0; pageId < pageCount; pageId++) {
             final long entry = (long)ENTRY.getAndSet(table[pageId >>> EXTENT_SHIFT], pageId & EXTENT_MASK, gone);
             if (entry > 0) {
@@ -657,7 +658,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         return entry < 0 && (entry & VOID) == 0;
     }
 
-    private long absent(final long flags) {
+    private long absentEntry(final long flags) {
         return Long.MIN_VALUE | sequence.incrementAndGet() << SEQUENCE_SHIFT | flags;
     }
 

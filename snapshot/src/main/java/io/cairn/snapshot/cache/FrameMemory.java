@@ -19,14 +19,14 @@ final class FrameMemory {
     private final int extentBytes;
     private final int pageSize;
     private final boolean hugePages;
-    private final LongArrayList returned = new LongArrayList();
-    /** Extents whose frames have all been released. Those frames are not listed in {@link #returned}. */
-    private final LongArrayList vacant = new LongArrayList();
+    private final LongArrayList releasedFrames = new LongArrayList();
+    /** Extents whose frames have all been released. Those frames are not listed in {@link #releasedFrames}. */
+    private final LongArrayList emptyExtents = new LongArrayList();
     /** The extent addresses in ascending order. The parallel array counts the released frames of each extent. */
     private long[] extents = new long[0];
-    private int[] returnedCounts = new int[0];
-    private long nextFresh;
-    private long freshEnd;
+    private int[] releasedCounts = new int[0];
+    private long nextUnusedFrame;
+    private long unusedEnd;
 
     FrameMemory(final ExtentSource source, final int extentBytes, final int pageSize, final boolean hugePages) {
         this.source = source;
@@ -41,19 +41,19 @@ final class FrameMemory {
 
     /** Returns a frame, or 0 if the operating system has no memory. */
     synchronized long take() {
-        if (!returned.isEmpty()) {
-            final long frame = returned.removeAt(returned.size() - 1);
+        if (!releasedFrames.isEmpty()) {
+            final long frame = releasedFrames.removeAt(releasedFrames.size() - 1);
             final int extent = extentOf(frame);
-            if (--returnedCounts[extent] == 0 && hugePages) {
+            if (--releasedCounts[extent] == 0 && hugePages) {
                 advise(extents[extent], extentBytes, Advice.HUGE_PAGE);
             }
             return frame;
         }
-        if (nextFresh == freshEnd && !reuseExtent() && !addExtent()) {
+        if (nextUnusedFrame == unusedEnd && !reuseExtent() && !addExtent()) {
             return 0;
         }
-        nextFresh += pageSize;
-        return nextFresh - pageSize;
+        nextUnusedFrame += pageSize;
+        return nextUnusedFrame - pageSize;
     }
 
     /** Releases frames to the operating system, and sorts the array. No thread may still be reading them. */
@@ -66,7 +66,7 @@ final class FrameMemory {
                 first = i;
             }
         }
-        onReturned(frames);
+        onReleased(frames);
     }
 
     /** Returns an address such that at least {@code frames} resident frames, and not many more, lie at or above it. */
@@ -74,7 +74,7 @@ final class FrameMemory {
         long bytes = frames * pageSize;
         for (int i = extents.length - 1; i >= 0; i--) {
             final long end = extents[i] + extentBytes;
-            final long usedBytes = (end == freshEnd ? nextFresh : end) - extents[i] - (long)returnedCounts[i] * pageSize;
+            final long usedBytes = (end == unusedEnd ? nextUnusedFrame : end) - extents[i] - (long)releasedCounts[i] * pageSize;
             if (usedBytes >= bytes) {
                 return extents[i] + usedBytes - bytes;
             }
@@ -90,31 +90,31 @@ final class FrameMemory {
         }
     }
 
-    private synchronized void onReturned(final long[] frames) {
+    private synchronized void onReleased(final long[] frames) {
         for (final long frame : frames) {
             final int extent = extentOf(frame);
             final long start = extents[extent];
-            returned.addLong(frame);
-            if (returnedCounts[extent]++ == 0 && hugePages) {
+            releasedFrames.addLong(frame);
+            if (releasedCounts[extent]++ == 0 && hugePages) {
                 advise(start, extentBytes, Advice.NO_HUGE_PAGE);
             }
-            if (returnedCounts[extent] == extentBytes / pageSize) {
-                returned.removeIfLong(other -> other >= start && other < start + extentBytes);
-                vacant.addLong(start);
+            if (releasedCounts[extent] == extentBytes / pageSize) {
+                releasedFrames.removeIfLong(other -> other >= start && other < start + extentBytes);
+                emptyExtents.addLong(start);
             }
         }
     }
 
     private boolean reuseExtent() {
-        if (vacant.isEmpty()) {
+        if (emptyExtents.isEmpty()) {
             return false;
         }
 
-        nextFresh = vacant.removeAt(vacant.size() - 1);
-        freshEnd = nextFresh + extentBytes;
-        returnedCounts[extentOf(nextFresh)] = 0;
+        nextUnusedFrame = emptyExtents.removeAt(emptyExtents.size() - 1);
+        unusedEnd = nextUnusedFrame + extentBytes;
+        releasedCounts[extentOf(nextUnusedFrame)] = 0;
         if (hugePages) {
-            advise(nextFresh, extentBytes, Advice.HUGE_PAGE);
+            advise(nextUnusedFrame, extentBytes, Advice.HUGE_PAGE);
         }
         return true;
     }
@@ -127,13 +127,13 @@ final class FrameMemory {
         final int count = extents.length;
         final int at = extentOf(address) + 1;
         extents = Arrays.copyOf(extents, count + 1);
-        returnedCounts = Arrays.copyOf(returnedCounts, count + 1);
+        releasedCounts = Arrays.copyOf(releasedCounts, count + 1);
         System.arraycopy(extents, at, extents, at + 1, count - at);
-        System.arraycopy(returnedCounts, at, returnedCounts, at + 1, count - at);
+        System.arraycopy(releasedCounts, at, releasedCounts, at + 1, count - at);
         extents[at] = address;
-        returnedCounts[at] = 0;
-        nextFresh = address;
-        freshEnd = address + extentBytes;
+        releasedCounts[at] = 0;
+        nextUnusedFrame = address;
+        unusedEnd = address + extentBytes;
         return true;
     }
 

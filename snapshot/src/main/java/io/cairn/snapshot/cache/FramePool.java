@@ -54,21 +54,21 @@ public final class FramePool {
     final AtomicLong batchedGuards = new AtomicLong();
 
     private final FrameMemory memory;
-    private final List<CachedPages> members = new ArrayList<>();
+    private final List<CachedPages> arenas = new ArrayList<>();
     private final FreeFrames free = new FreeFrames();
     private LongArrayList unmapped = new LongArrayList();
-    private LongArrayList waiting = new LongArrayList();
+    private LongArrayList awaitingGrace = new LongArrayList();
     private Probation probation;
     private long zeroFrame;
-    private int handMember;
+    private int handArena;
     private int handPage;
     /** The arena and page id at which the pass that empties the highest frames continues. */
-    private int packMember;
+    private int packArena;
     private int packPage;
     private boolean hasWindow;
     private long windowStartNs;
-    private long spareMin;
-    private long surplus;
+    private long spareFramesMin;
+    private long surplusFrames;
     private volatile long capacity;
     private long reserve;
     private long mapped;
@@ -102,7 +102,7 @@ public final class FramePool {
     }
 
     /** Returns how many bytes of pages can be loaded without evicting any. */
-    public synchronized long roomBytes() {
+    public synchronized long availableBytes() {
         return Math.max(0, capacity - reserve - mapped) * pageSize;
     }
 
@@ -132,24 +132,24 @@ public final class FramePool {
     }
 
     /** Adds an arena to the pool, and returns a shared frame of zeros that must never be written. */
-    synchronized long register(final CachedPages member) {
+    synchronized long register(final CachedPages arena) {
         if (zeroFrame == 0) {
             zeroFrame = memory.take();
             if (zeroFrame == 0) {
                 throw noMemory();
             }
         }
-        members.add(member);
+        arenas.add(arena);
         return zeroFrame;
     }
 
     /** Reclaims all frames of a closing arena. Closing the last arena releases all memory to the operating system. */
-    synchronized void unregister(final CachedPages member) {
-        unmap(member::unmapAll);
-        members.remove(member);
+    synchronized void unregister(final CachedPages arena) {
+        unmap(arena::unmapAll);
+        arenas.remove(arena);
         handPage = 0;
         probation = new Probation((int)reserve);
-        if (members.isEmpty()) {
+        if (arenas.isEmpty()) {
             releaseAll();
         }
     }
@@ -182,16 +182,16 @@ public final class FramePool {
     }
 
     /** Like {@link #acquire}, for a page that was not used recently. If the cache is full, that page will be among the first to be evicted. */
-    synchronized long acquireOnProbation(final CachedPages member, final int pageId) {
+    synchronized long acquireOnProbation(final CachedPages arena, final int pageId) {
         final long frame = acquire();
         if (mapped > capacity - reserve - BATCH_FRAMES_MAX) {
-            probation.add(member, pageId);
+            probation.add(arena, pageId);
         }
         return frame;
     }
 
     /** Takes back an acquired frame that was never installed in a page table. */
-    synchronized void giveBack(final long frame) {
+    synchronized void releaseUnused(final long frame) {
         mapped--;
         free.add(frame);
     }
@@ -207,7 +207,7 @@ public final class FramePool {
      * started.
      */
     private boolean isShortOfFrames() {
-        final int pending = waiting.size() + unmapped.size();
+        final int pending = awaitingGrace.size() + unmapped.size();
         return pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
     }
 
@@ -236,11 +236,11 @@ public final class FramePool {
     private int prefault(final int countMin) {
         final long[] frames;
         synchronized (this) {
-            final long count = Math.min(PREFAULT_FRAMES_MAX, Math.min(framesAhead() - spare(), capacity - reserve - resident));
-            if (count < countMin || members.isEmpty()) {
+            final long count = Math.min(PREFAULT_FRAMES_MAX, Math.min(framesAhead() - spareFrames(), capacity - reserve - resident));
+            if (count < countMin || arenas.isEmpty()) {
                 return 0;
             }
-            frames = takeFresh((int)count);
+            frames = allocateFrames((int)count);
         }
         // Start with the highest frame. Another thread may still be faulting in the huge page of the lowest, and both would zero it.
         for (int i = frames.length - 1; i >= 0; i--) {
@@ -250,7 +250,7 @@ public final class FramePool {
             for (final long frame : frames) {
                 free.add(frame);
             }
-            if (members.isEmpty()) {
+            if (arenas.isEmpty()) {
                 releaseAll();
             }
         }
@@ -258,7 +258,7 @@ public final class FramePool {
     }
 
     /** Takes frames from the operating system; fewer than {@code count} if it has no more memory. */
-    private long[] takeFresh(final int count) {
+    private long[] allocateFrames(final int count) {
         final long[] frames = new long[count];
         for (int i = 0; i < count; i++) {
             frames[i] = memory.take();
@@ -271,7 +271,7 @@ public final class FramePool {
     }
 
     /** Returns the number of resident frames that hold no live page. */
-    private long spare() {
+    private long spareFrames() {
         return idle.get() + resident - mapped;
     }
 
@@ -281,15 +281,15 @@ public final class FramePool {
             final int evicted = mapped > capacity - reserve ? evict(false) : 0;
             advance();
             updateSurplus(nowNs);
-            final int packed = surplus > 0 ? pack() : 0;
-            final long due = Math.max(Math.min(surplus, free.highCount()), Math.min(resident - capacity, free.size()));
+            final int packed = surplusFrames > 0 ? pack() : 0;
+            final long due = Math.max(Math.min(surplusFrames, free.highCount()), Math.min(resident - capacity, free.size()));
             if (due <= 0) {
                 return evicted + packed;
             }
 
             frames = free.takeHighFirst((int)Math.min(due, RETURN_FRAMES_MAX));
-            surplus = Math.max(0, surplus - frames.length);
-            spareMin = Math.max(0, spareMin - frames.length);
+            surplusFrames = Math.max(0, surplusFrames - frames.length);
+            spareFramesMin = Math.max(0, spareFramesMin - frames.length);
             resident -= frames.length;
         }
         memory.release(frames);
@@ -298,16 +298,16 @@ public final class FramePool {
 
     /** Updates the surplus, which is the number of frames that stayed unused throughout the last time window. */
     private void updateSurplus(final long nowNs) {
-        final long spare = Math.max(0, spare() - framesAhead() - Math.min(reserve, BATCH_FRAMES_MAX));
-        spareMin = Math.min(spareMin, spare);
-        surplus = Math.min(surplus, spare);
+        final long spare = Math.max(0, spareFrames() - framesAhead() - Math.min(reserve, BATCH_FRAMES_MAX));
+        spareFramesMin = Math.min(spareFramesMin, spare);
+        surplusFrames = Math.min(surplusFrames, spare);
         if (!hasWindow || nowNs - windowStartNs >= SPARE_WINDOW_NS) {
             hasWindow = true;
             windowStartNs = nowNs;
-            surplus = spareMin;
-            spareMin = spare;
-            free.divideAt(surplus == 0 ? FreeFrames.UNDIVIDED : memory.startOfHighest(surplus));
-            packMember = 0;
+            surplusFrames = spareFramesMin;
+            spareFramesMin = spare;
+            free.divideAt(surplusFrames == 0 ? FreeFrames.UNDIVIDED : memory.startOfHighest(surplusFrames));
+            packArena = 0;
             packPage = 0;
         }
     }
@@ -316,10 +316,10 @@ public final class FramePool {
      * Performs one step of emptying the highest frames. Frames with dirty pages are skipped until a later window. Returns 0 if nothing is left to do.
      */
     private int pack() {
-        final boolean isSweeping = surplus > free.size() && idle.get() > 0 && unmapped.isEmpty();
+        final boolean isSweeping = surplusFrames > free.size() && idle.get() > 0 && unmapped.isEmpty();
         if (isSweeping) {
             evict(true);
-        } else if (packMember >= members.size() || !unmapped.isEmpty()) {
+        } else if (packArena >= arenas.size() || !unmapped.isEmpty()) {
             return 0;
         } else {
             moveDown();
@@ -329,15 +329,15 @@ public final class FramePool {
     }
 
     private void moveDown() {
-        final CachedPages member = members.get(packMember);
-        final int end = (int)Math.min(member.pageCount(), (long)packPage + HAND_STEPS_MAX);
+        final CachedPages arena = arenas.get(packArena);
+        final int end = (int)Math.min(arena.pageCount(), (long)packPage + HAND_STEPS_MAX);
         for (; packPage < end && unmapped.size() < BATCH_FRAMES_MAX; packPage++) {
-            if (member.addressIfCached(packPage) >= free.limit()) {
+            if (arena.addressIfCached(packPage) >= free.limit()) {
                 final int before = unmapped.size();
-                member.visit(packPage, true, unmapped);
+                arena.visit(packPage, true, unmapped);
                 if (unmapped.size() == before && free.lowCount() > 0) {
                     final long frame = free.takeLowFirst();
-                    if (member.move(packPage, frame, unmapped)) {
+                    if (arena.move(packPage, frame, unmapped)) {
                         mapped++;
                     } else {
                         free.add(frame);
@@ -346,8 +346,8 @@ public final class FramePool {
                 mapped -= unmapped.size() - before;
             }
         }
-        if (packPage >= member.pageCount()) {
-            packMember++;
+        if (packPage >= arena.pageCount()) {
+            packArena++;
             packPage = 0;
         }
     }
@@ -357,7 +357,7 @@ public final class FramePool {
      * would have to read branch pages from disk.
      */
     private int evict(final boolean isIdleOnly) {
-        if (members.isEmpty() || !isIdleOnly && mapped - dirty.get() - retained.get() <= capacity / 8) {
+        if (arenas.isEmpty() || !isIdleOnly && mapped - dirty.get() - retained.get() <= capacity / 8) {
             return 0;
         }
         final int wanted = isIdleOnly ? RETURN_FRAMES_MAX : (int)Math.max(1, Math.min(reserve / 4, BATCH_FRAMES_MAX));
@@ -367,11 +367,11 @@ public final class FramePool {
             probationEvictions += unmapped.size() - before;
         }
         for (int step = 0; step < HAND_STEPS_MAX && unmapped.size() - before < wanted; step++) {
-            final CachedPages member = members.get(handMember < members.size() ? handMember : 0);
-            if (handPage < member.pageCount()) {
-                member.visit(handPage++, isIdleOnly, unmapped);
+            final CachedPages arena = arenas.get(handArena < arenas.size() ? handArena : 0);
+            if (handPage < arena.pageCount()) {
+                arena.visit(handPage++, isIdleOnly, unmapped);
             } else {
-                handMember = (handMember + 1) % members.size();
+                handArena = (handArena + 1) % arenas.size();
                 handPage = 0;
             }
         }
@@ -383,14 +383,14 @@ public final class FramePool {
 
     /** Frees the frames whose grace period has ended, and starts a new grace period for those unmapped since. */
     private void advance() {
-        for (int round = 0; round < 2 && waiting.size() + unmapped.size() > 0 && grace.isOver(); round++) {
-            for (int i = 0; i < waiting.size(); i++) {
-                free.add(waiting.getLong(i));
+        for (int round = 0; round < 2 && awaitingGrace.size() + unmapped.size() > 0 && grace.hasElapsed(); round++) {
+            for (int i = 0; i < awaitingGrace.size(); i++) {
+                free.add(awaitingGrace.getLong(i));
             }
-            waiting.clear();
+            awaitingGrace.clear();
             if (!unmapped.isEmpty()) {
-                final LongArrayList emptied = waiting;
-                waiting = unmapped;
+                final LongArrayList emptied = awaitingGrace;
+                awaitingGrace = unmapped;
                 unmapped = emptied;
                 grace.begin();
             }

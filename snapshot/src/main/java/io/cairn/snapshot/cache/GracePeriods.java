@@ -58,12 +58,12 @@ final class GracePeriods {
     }
 
     /** Returns true if this open guard is from the previous phase, and so delays the current grace period. */
-    boolean isOld(final int guard) {
+    boolean isFromPreviousPhase(final int guard) {
         return ((guard ^ phase) & 1) != 0;
     }
 
     /** Returns true if all guards of the previous phase have been closed. The caller holds the pool's lock. */
-    boolean isOver() {
+    boolean hasElapsed() {
         final int parity = ~phase & 1;
         for (int stripe = 1; stripe <= STRIPES; stripe++) {
             final int guard = stripe * STRIPE_LONGS + parity;
@@ -85,7 +85,7 @@ final class GracePeriods {
         return (counters.get(guard) & OPEN_MASK) == 0;
     }
 
-    /** Starts a grace period. The caller holds the pool's lock and has checked {@link #isOver()}. */
+    /** Starts a grace period. The caller holds the pool's lock and has checked {@link #hasElapsed()}. */
     void begin() {
         phase = phase + 1;
     }

@@ -2,8 +2,8 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.chain.ChainElement;
-import io.cairn.snapshot.chain.PagePlaces;
 import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.chain.StoredLocations;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageFile;
@@ -55,7 +55,7 @@ public final class PageLocations {
     private int nextToExpand;
     private volatile Findings damage;
     private volatile boolean isDamaged;
-    private boolean closed;
+    private boolean isClosed;
     /** How many more prefetches are allowed. Unsynchronized, because a lost update only changes the number of prefetches by one. */
     private int prefetchCredit;
     /**
@@ -76,27 +76,27 @@ public final class PageLocations {
         }
     }
 
-    private record RestoredFile(OpenFile file, PagePlaces places) {
+    private record RestoredFile(OpenFile file, StoredLocations locations) {
     }
 
     private static final class Extent {
         private final OpenFile[] files = new OpenFile[EXTENT_PAGES];
         /** The file position, encoding and length of each page, packed as described in {@link PageRecord}. */
-        private final long[] places = new long[EXTENT_PAGES];
+        private final long[] locations = new long[EXTENT_PAGES];
         private final int[] checksums = new int[EXTENT_PAGES];
 
-        void set(final int pageId, final OpenFile file, final long place, final int checksum) {
-            places[pageId & EXTENT_MASK] = place;
+        void set(final int pageId, final OpenFile file, final long location, final int checksum) {
+            locations[pageId & EXTENT_MASK] = location;
             checksums[pageId & EXTENT_MASK] = checksum;
             files[pageId & EXTENT_MASK] = file;
-            file.neededBytes += PageRecord.length(place);
+            file.neededBytes += PageRecord.length(location);
         }
 
         /** Subtracts a page from its file's usage counts. */
-        void uncount(final int slot) {
+        void subtractUsage(final int slot) {
             if (files[slot] != null) {
                 files[slot].pages--;
-                files[slot].neededBytes -= PageRecord.length(places[slot]);
+                files[slot].neededBytes -= PageRecord.length(locations[slot]);
             }
         }
     }
@@ -130,8 +130,8 @@ public final class PageLocations {
         final List<RestoredFile> opened = new ArrayList<>();
         restored = opened;
         for (final ChainElement element : chain.elements()) {
-            final RestoredFile next = new RestoredFile(open(element), element.places());
-            next.file.pages = next.places.count();
+            final RestoredFile next = new RestoredFile(open(element), element.locations());
+            next.file.pages = next.locations.count();
             opened.add(next);
         }
         extents = new Extent[(chain.live().pageCount() >>> EXTENT_SHIFT) + 1];
@@ -144,7 +144,7 @@ public final class PageLocations {
     }
 
     /** Expands the next few extents of a restored chain. Returns false if none was left. */
-    boolean expandSome() {
+    boolean expandNextExtents() {
         if (restored.isEmpty()) {
             return false;
         }
@@ -160,12 +160,12 @@ public final class PageLocations {
     }
 
     private void dropRestored() {
-        restored.forEach(source -> source.places.close());
+        restored.forEach(source -> source.locations.close());
         restored = List.of();
     }
 
     private void expandAll() {
-        while (expandSome()) {
+        while (expandNextExtents()) {
             continue;
         }
     }
@@ -175,8 +175,8 @@ public final class PageLocations {
             final Extent extent = new Extent();
             final long first = (long)index << EXTENT_SHIFT;
             for (final RestoredFile source : restored) {
-                source.places.forEach((int)first, (int)Math.min(Integer.MAX_VALUE, first + EXTENT_PAGES),
-                    (pageId, place, checksum) -> extent.set(pageId, source.file, place, checksum));
+                source.locations.forEach((int)first, (int)Math.min(Integer.MAX_VALUE, first + EXTENT_PAGES),
+                    (pageId, location, checksum) -> extent.set(pageId, source.file, location, checksum));
             }
             extents[index] = extent;
         }
@@ -187,19 +187,19 @@ public final class PageLocations {
      * Points each page of a chain at the file that stores it.
      *
      * @param isMove true to skip pages that are not currently located in a published file, because they may have changed since.
-     * @param placed called for each page once it can be read from its new location.
+     * @param onLocated called for each page once it can be read from its new location.
      */
-    synchronized void attach(final SnapshotChain chain, final boolean isMove, final IntConsumer placed) {
+    synchronized void attach(final SnapshotChain chain, final boolean isMove, final IntConsumer onLocated) {
         expandAll();
-        for (int i = 0; i < chain.elements().size() && !closed; i++) {
+        for (int i = 0; i < chain.elements().size() && !isClosed; i++) {
             final ChainElement element = chain.elements().get(i);
             final OpenFile file = open(element);
-            try (PagePlaces places = element.places()) {
-                places.forEach(0, Integer.MAX_VALUE, (pageId, place, checksum) -> {
+            try (StoredLocations places = element.locations()) {
+                places.forEach(0, Integer.MAX_VALUE, (pageId, location, checksum) -> {
                     final OpenFile before = isMove ? fileOf(pageId) : null;
                     if (!isMove || before != null && before.kind == OpenFile.Kind.PUBLISHED) {
-                        place(pageId, file, place, checksum);
-                        placed.accept(pageId);
+                        setLocation(pageId, file, location, checksum);
+                        onLocated.accept(pageId);
                     }
                 });
             }
@@ -209,19 +209,19 @@ public final class PageLocations {
     /**
      * Points a page at the fsynced part of a snapshot that is still being written. The page stays readable even if that snapshot is never published.
      */
-    synchronized void placeUnpublished(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
+    synchronized void locateUnpublished(final int pageId, final UnpublishedFile file, final long location, final int checksum) {
         expandAll();
         if (file.open == null) {
             PageDecoder.prepare();
             file.open = new OpenFile(file.snapshot, file.opener.get(), OpenFile.Kind.UNPUBLISHED);
             files.add(file.open);
         }
-        place(pageId, file.open, place, checksum);
+        setLocation(pageId, file.open, location, checksum);
     }
 
     synchronized OpenFile addScratch(final StorageFile file) {
         final OpenFile scratch = new OpenFile("scratch", file, OpenFile.Kind.SCRATCH);
-        if (closed) {
+        if (isClosed) {
             file.close();
         } else {
             files.add(scratch);
@@ -232,20 +232,20 @@ public final class PageLocations {
     /** Points pages at their copies, which lie consecutively in {@code file} starting at {@code position}. */
     synchronized void move(final IntArrayList pageIds, final OpenFile file, final long position) {
         long next = position;
-        for (int i = 0; i < pageIds.size() && !closed; i++) {
+        for (int i = 0; i < pageIds.size() && !isClosed; i++) {
             final int pageId = pageIds.getInt(i);
-            final int entry = PageRecord.entry(placeOf(pageId));
-            place(pageId, file, PageRecord.place(next, entry), checksumOf(pageId));
+            final int entry = PageRecord.entry(locationOf(pageId));
+            setLocation(pageId, file, PageRecord.location(next, entry), checksumOf(pageId));
             next += PageRecord.length(entry);
         }
         closeUnused();
     }
 
-    private void place(final int pageId, final OpenFile file, final long place, final int checksum) {
+    private void setLocation(final int pageId, final OpenFile file, final long location, final int checksum) {
         final Extent extent = extentFor(pageId);
-        extent.uncount(pageId & EXTENT_MASK);
+        extent.subtractUsage(pageId & EXTENT_MASK);
         file.pages++;
-        extent.set(pageId, file, place, checksum);
+        extent.set(pageId, file, location, checksum);
     }
 
     /** Drops the locations of the pages that fail the predicate, and closes the files that no page needs any more. */
@@ -256,7 +256,7 @@ public final class PageLocations {
             for (int i = 0; all[index] != null && i < EXTENT_PAGES; i++) {
                 final OpenFile file = all[index].files[i];
                 if (file != null && !isNeeded.test(index << EXTENT_SHIFT | i)) {
-                    all[index].uncount(i);
+                    all[index].subtractUsage(i);
                     all[index].files[i] = null;
                 }
             }
@@ -273,7 +273,7 @@ public final class PageLocations {
     }
 
     synchronized void close() {
-        closed = true;
+        isClosed = true;
         dropRestored();
         extents = new Extent[extents.length];
         files.forEach(file -> file.file.close());
@@ -296,7 +296,7 @@ public final class PageLocations {
      * @return true if the page was read, or false if it is no longer wanted.
      * @throws DamagedPageException if the page is still wanted and cannot be read.
      */
-    synchronized boolean readAgain(final int pageId, final long address, final BooleanSupplier isWanted) {
+    synchronized boolean retryRead(final int pageId, final long address, final BooleanSupplier isWanted) {
         final OpenFile file = fileOf(pageId);
         final Findings findings = new Findings(file == null ? "" : file.snapshot);
         boolean isRead = false;
@@ -320,11 +320,11 @@ public final class PageLocations {
         if (file == null) {
             return;
         }
-        final long place = extent.places[pageId & EXTENT_MASK];
-        if (prefetched[pageId % PREFETCHES_REMEMBERED] != place) {
-            prefetched[pageId % PREFETCHES_REMEMBERED] = place;
+        final long location = extent.locations[pageId & EXTENT_MASK];
+        if (prefetched[pageId % PREFETCHES_REMEMBERED] != location) {
+            prefetched[pageId % PREFETCHES_REMEMBERED] = location;
             prefetchCredit--;
-            file.file.prefetch(PageRecord.position(place), PageRecord.length(place));
+            file.file.prefetch(PageRecord.position(location), PageRecord.length(location));
         }
     }
 
@@ -334,19 +334,19 @@ public final class PageLocations {
         if (file == null) {
             return false;
         }
-        final long place = extent.places[pageId & EXTENT_MASK];
-        final String failure = PageRecord.isValid(place, pageSize) ? readRecord(file.file, place, address) :
+        final long location = extent.locations[pageId & EXTENT_MASK];
+        final String failure = PageRecord.isValid(location, pageSize) ? readRecord(file.file, location, address) :
             "its entry names an unknown encoding or an impossible length";
         if (failure != null && findings != null) {
-            findings.add(PageFile.FILE_NAME, PageRecord.position(place), pageId, failure);
+            findings.add(PageFile.FILE_NAME, PageRecord.position(location), pageId, failure);
         }
-        return failure == null && PageDecoder.read(pageId, place, extent.checksums[pageId & EXTENT_MASK], address, address, pageSize, findings);
+        return failure == null && PageDecoder.read(pageId, location, extent.checksums[pageId & EXTENT_MASK], address, address, pageSize, findings);
     }
 
     /** Reads a page's stored bytes to {@code address}. Returns an error message, or null on success. */
-    String readRecord(final StorageFile file, final long place, final long address) {
-        final long position = PageRecord.position(place);
-        final int length = PageRecord.length(place);
+    String readRecord(final StorageFile file, final long location, final long address) {
+        final long position = PageRecord.position(location);
+        final int length = PageRecord.length(location);
         final ByteBuffer buffer = FrameBuffer.wrap(address, length);
         try {
             return file.read(position, buffer) == length ? null : "the file ends before the page";
@@ -360,9 +360,9 @@ public final class PageLocations {
         return extent == null ? null : extent.files[pageId & EXTENT_MASK];
     }
 
-    long placeOf(final int pageId) {
+    long locationOf(final int pageId) {
         final Extent extent = extentOf(pageId);
-        return extent == null ? 0 : extent.places[pageId & EXTENT_MASK];
+        return extent == null ? 0 : extent.locations[pageId & EXTENT_MASK];
     }
 
     int checksumOf(final int pageId) {

@@ -45,7 +45,7 @@ public final class RemovedFiles {
         boolean isRemoved(String snapshot);
 
         /** Returns the disk space currently available for a scratch file. */
-        long roomBytes();
+        long availableBytes();
 
         int sliceBytes();
 
@@ -92,7 +92,7 @@ public final class RemovedFiles {
         final long changes = pages.changeCount();
         if (!removed.isEmpty() && changes != seenChanges) {
             seenChanges = changes;
-            pages.forgetUnneeded();
+            pages.closeUnneededFiles();
             findRemoved();
         }
     }
@@ -138,7 +138,7 @@ public final class RemovedFiles {
             removed.stream().filter(file -> !isSparse(file)).sorted(Comparator.comparingLong(file -> -file.neededBytes))
                 .skip(FILES_MAX / 2).forEach(wanted::add);
         }
-        final long roomBytes = store.roomBytes();
+        final long roomBytes = store.availableBytes();
         final List<OpenFile> sources = new ArrayList<>();
         long lengthBytes = 0;
         for (final OpenFile file : wanted) {

@@ -25,7 +25,7 @@ final class ScratchCopy implements AutoCloseable {
     private final List<OpenFile> sources;
     private final OpenFile target;
     private final ByteBuffer buffer;
-    private final IntArrayList sliced = new IntArrayList();
+    private final IntArrayList slicePageIds = new IntArrayList();
     private final int pageSize;
     private final int pageCount;
     private int nextPageId;
@@ -53,10 +53,10 @@ final class ScratchCopy implements AutoCloseable {
      * @throws StorageException if the scratch file cannot be written.
      */
     int copySlice() {
-        sliced.clear();
+        slicePageIds.clear();
         int length = 0;
         final int end = (int)Math.min(pageCount, (long)nextPageId + SLICE_STEPS);
-        for (; nextPageId < end && sliced.size() < SLICE_PAGES && length + pageSize <= buffer.capacity(); nextPageId++) {
+        for (; nextPageId < end && slicePageIds.size() < SLICE_PAGES && length + pageSize <= buffer.capacity(); nextPageId++) {
             final OpenFile file = locations.fileOf(nextPageId);
             if (file != null && file.isCopySource) {
                 length += read(file, nextPageId, length);
@@ -65,7 +65,7 @@ final class ScratchCopy implements AutoCloseable {
         if (length > 0) {
             target.file.write(position, buffer.clear().limit(length));
             target.file.force();
-            locations.move(sliced, target, position);
+            locations.move(slicePageIds, target, position);
             position += length;
             // Release the buffer's memory after each slice, so that closing the store during a copy leaks nothing.
             NativeMemory.release(buffer);
@@ -78,11 +78,11 @@ final class ScratchCopy implements AutoCloseable {
      * the damage.
      */
     private int read(final OpenFile file, final int pageId, final int offset) {
-        final long place = locations.placeOf(pageId);
+        final long place = locations.locationOf(pageId);
         final long address = BufferUtil.address(buffer) + offset;
         if (PageRecord.isValid(place, pageSize) && locations.readRecord(file.file, place, address) == null &&
             Checksums.of(address, PageRecord.length(place)) == locations.checksumOf(pageId)) {
-            sliced.addInt(pageId);
+            slicePageIds.addInt(pageId);
             return PageRecord.length(place);
         }
         file.isCopySource = false;

@@ -91,12 +91,12 @@ public final class ChainElement implements AutoCloseable {
             BufferUtil.free(memory);
             // From format 3 on, only a full verification checks the combined checksum, so that opening does no per-page work.
             if (findings.total() == before && !header.hasRecords()) {
-                checkFold(header, index, file.checksum(), findings);
+                checkFileChecksum(header, index, file.checksum(), findings);
             }
         }
     }
 
-    private static void checkFold(final PageHeader header, final PageIndex index, final int stated, final Findings findings) {
+    private static void checkFileChecksum(final PageHeader header, final PageIndex index, final int stated, final Findings findings) {
         final Checksums checksums = new Checksums();
         int folded = checksums.fold(0, PageFile.headerChecksum(header));
         for (int rank = 0; rank < index.stored().cardinality(); rank++) {
@@ -114,22 +114,22 @@ public final class ChainElement implements AutoCloseable {
         if (needed != lengthBytes) {
             findings.add(PageFile.FILE_NAME, Math.min(needed, lengthBytes), -1, "the file has " + lengthBytes + " bytes, its pages need " + needed);
         } else {
-            checkFold(header, index, checksum, findings);
+            checkFileChecksum(header, index, checksum, findings);
         }
     }
 
     /** Moves the pages that this snapshot stores from {@code remaining} to its own assigned set. */
     void assign(final PageBitmap remaining) {
         assigned.reset(header.pageCount());
-        assigned.takeFrom(remaining, index.stored());
+        assigned.moveFrom(remaining, index.stored());
     }
 
     /** Returns the file locations of the pages assigned to this snapshot. The caller must close the result. */
-    public PagePlaces places() {
+    public StoredLocations locations() {
         if (header.hasRecords()) {
             PageDecoder.prepare();
         }
-        return new PagePlaces(assigned, index.share());
+        return new StoredLocations(assigned, index.retain());
     }
 
     public StorageFile openPages() {

@@ -75,7 +75,7 @@ public final class ChainPages implements PageProvider, AutoCloseable {
             RecordReader.onReadFailed(source.element, pages, e);
             throw e;
         }
-        final long place = pages.place();
+        final long place = pages.location();
         final int length = PageRecord.length(place);
         final int computed = record == 0 ? 0 : Checksums.of(record, length);
         if (record == 0 || computed != pages.checksum()) {

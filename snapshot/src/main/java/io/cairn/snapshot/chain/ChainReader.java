@@ -115,12 +115,12 @@ public final class ChainReader {
         final StoredPages pages = new StoredPages(element, from, to);
         final long epoch = element.header().epoch();
         try (RecordReader reader = new RecordReader(element, memory.slice(0, length), false, this::onRead)) {
-            for (; pages.isThere(); pages.advance()) {
+            for (; pages.isOnPage(); pages.advance()) {
                 if (!reader.readPage(pages, page)) {
                     continue;
                 }
                 if (PageDescriptor.epoch(page) > epoch) {
-                    element.findings().add(PageFile.FILE_NAME, PageRecord.position(pages.place()), pages.page(),
+                    element.findings().add(PageFile.FILE_NAME, PageRecord.position(pages.location()), pages.page(),
                         "it says it is of epoch " + PageDescriptor.epoch(page) + ", the snapshot is of epoch " + epoch);
                 } else {
                     target.put(pages.page(), page);

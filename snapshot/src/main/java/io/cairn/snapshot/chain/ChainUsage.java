@@ -42,7 +42,7 @@ public final class ChainUsage {
      *
      * @return the damage found, or null. After damage or an exception, the map is invalid until the next successful call.
      */
-    public Findings follow(final List<SnapshotLayout> chain) {
+    public Findings update(final List<SnapshotLayout> chain) {
         final List<String> wanted = chain.stream().map(SnapshotLayout::name).toList();
         if (wanted.equals(names)) {
             return null;

@@ -44,11 +44,11 @@ public final class PageCheck {
         final int pageSize = element.header().pageSize();
         final int length = RecordReader.bufferLength(element, readLength);
         final ByteBuffer memory = NativeMemory.allocate(length + pageSize);
-        final int window = readLength == 0 ? Math.max(1, Math.min(pageSize, PageRecord.length(pages.place()))) : length;
+        final int window = readLength == 0 ? Math.max(1, Math.min(pageSize, PageRecord.length(pages.location()))) : length;
         final boolean checksGaps = readLength > 0 && !element.header().isDense();
         try (RecordReader reader = new RecordReader(element, memory.slice(0, window), false, pace)) {
             int slot = 0;
-            for (; pages.isThere(); slot = pages.page() + 1, pages.advance()) {
+            for (; pages.isOnPage(); slot = pages.page() + 1, pages.advance()) {
                 checkZero(element, reader, slot, checksGaps ? pages.page() : 0);
                 reader.readPage(pages, BufferUtil.address(memory) + length);
             }

@@ -49,7 +49,7 @@ final class RecordReader implements AutoCloseable {
      * @throws StorageException if the file cannot be read.
      */
     long record(final StoredPages pages) {
-        final long place = pages.place();
+        final long place = pages.location();
         final long end = PageRecord.position(place) + PageRecord.length(place);
         if (!PageRecord.isValid(place, element.header().pageSize()) || end > element.lengthBytes()) {
             element.findings().add(PageIndex.FILE_NAME, 0, pages.page(), "its entry names an unknown encoding or an impossible length");
@@ -62,7 +62,7 @@ final class RecordReader implements AutoCloseable {
     boolean readPage(final StoredPages pages, final long page) {
         final long record = record(pages);
         return record != 0 &&
-            PageDecoder.read(pages.page(), pages.place(), pages.checksum(), record, page, element.header().pageSize(), element.findings());
+            PageDecoder.read(pages.page(), pages.location(), pages.checksum(), record, page, element.header().pageSize(), element.findings());
     }
 
     /** Buffers a range of the file, at most one page long, and returns its address. */
@@ -82,7 +82,7 @@ final class RecordReader implements AutoCloseable {
 
     /** Records a failed read of the current page as a finding if it indicates damage, and rethrows it otherwise. */
     static void onReadFailed(final ChainElement element, final StoredPages pages, final StorageException failure) {
-        element.onReadFailed(pages.isThere() ? PageRecord.position(pages.place()) : 0, pages.page(), failure);
+        element.onReadFailed(pages.isOnPage() ? PageRecord.position(pages.location()) : 0, pages.page(), failure);
     }
 
     @Override

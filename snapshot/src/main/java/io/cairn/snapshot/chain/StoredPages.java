@@ -28,7 +28,7 @@ final class StoredPages {
         skip();
     }
 
-    boolean isThere() {
+    boolean isOnPage() {
         return page < end;
     }
 
@@ -36,8 +36,8 @@ final class StoredPages {
         return page < end ? page : -1;
     }
 
-    long place() {
-        return element.index().place(page, rank, bytesBefore);
+    long location() {
+        return element.index().location(page, rank, bytesBefore);
     }
 
     int checksum() {

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 /**
  * Deletes directory trees through {@link StorageIo}, which can delete only single files and empty directories.
  *
- * <p>FUSE and NFS keep a deleted file under a hidden name while it is open. Its directory then remains, which is not an error; {@link Leftovers}
- * deletes it later.
+ * <p>FUSE and NFS keep a deleted file under a hidden name while it is open. Its directory then remains, which is not an error;
+ * {@link LeftoverDirectories} deletes it later.
  */
 public final class DirectoryTree {
     private static final int DEPTH_MAX = 8;

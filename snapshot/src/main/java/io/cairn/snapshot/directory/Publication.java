@@ -27,7 +27,7 @@ public final class Publication {
     private final Path snapshots;
     private final String name;
     private final Path tmp;
-    private boolean renamed;
+    private boolean isRenamed;
 
     public Publication(final StorageIo io, final Path snapshots, final String name) {
         this.io = io;
@@ -51,14 +51,14 @@ public final class Publication {
         FileBytes.writeAll(io, tmp.resolve(SnapshotLayout.MANIFEST_NAME), manifest);
         io.forceDirectory(tmp);
         io.rename(tmp, snapshots.resolve(name));
-        renamed = true;
+        isRenamed = true;
         io.forceDirectory(snapshots);
     }
 
     /** Deletes the snapshot's files. The next open deletes any temporary directory that remains. */
     public void discard() {
         try {
-            if (renamed) {
+            if (isRenamed) {
                 DirectoryTree.retire(io, io::delete, snapshots, name);
             } else {
                 DirectoryTree.delete(io, tmp);

@@ -59,7 +59,7 @@ public final class SnapshotDirectory {
      *
      * @return an error message, or null on success.
      */
-    public String setAside(final String name) {
+    public String quarantine(final String name) {
         final Path aside = dir.resolve(name + SnapshotNames.DAMAGED);
         try {
             DirectoryTree.delete(io, aside);
@@ -81,7 +81,7 @@ public final class SnapshotDirectory {
     }
 
     /** Durably renames a quarantined snapshot back to its original name. */
-    public void takeBack(final String name) {
+    public void unquarantine(final String name) {
         io.rename(dir.resolve(name + SnapshotNames.DAMAGED), dir.resolve(name));
         io.forceDirectory(dir);
     }
@@ -97,8 +97,8 @@ public final class SnapshotDirectory {
     }
 
     /**
-     * Creates an unlinked sparse file. It is created in its own {@code .tmp} directory, so that {@link Leftovers} or the next open cleans up after a
-     * failure or a crash, and after the hidden name that FUSE and NFS keep for an open file.
+     * Creates an unlinked sparse file. It is created in its own {@code .tmp} directory, so that {@link LeftoverDirectories} or the next open cleans
+     * up after a failure or a crash, and after the hidden name that FUSE and NFS keep for an open file.
      */
     public StorageFile createScratch(final long lengthBytes) {
         final Path holder = dir.resolve(SnapshotNames.of(0, 0, uniqueCreatedMs(0, 0, 0)) + SnapshotNames.TMP);

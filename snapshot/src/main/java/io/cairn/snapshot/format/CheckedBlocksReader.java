@@ -28,7 +28,7 @@ final class CheckedBlocksReader implements AutoCloseable {
     /** Uses the C heap rather than a direct buffer, because its size grows with the state and could exceed the JVM's direct memory limit. */
     private final NativeBlock memory;
     private final UnsafeBuffer payload;
-    private boolean valid;
+    private boolean isValid;
 
     private CheckedBlocksReader(final int lengthBytes) {
         memory = new NativeBlock(lengthBytes);
@@ -57,7 +57,7 @@ final class CheckedBlocksReader implements AutoCloseable {
                 findings.add(expected.name(), 0, -1, "every block is intact, but the file is not the one the manifest names: checksum " +
                     Checksums.hex(checksum) + ", the manifest says " + Checksums.hex(expected.checksum()));
             }
-            reader.valid = findings.total() == before;
+            reader.isValid = findings.total() == before;
             return reader;
         }
     }
@@ -91,7 +91,7 @@ final class CheckedBlocksReader implements AutoCloseable {
     }
 
     boolean isValid() {
-        return valid;
+        return isValid;
     }
 
     int lengthBytes() {

@@ -58,7 +58,7 @@ final class CheckedBlocksWriter {
     /** Pads the last block and writes all buffered blocks. */
     void finish() {
         if (payloadOffset > 0 || blockNumber == 0) {
-            sealBlock();
+            finishBlock();
         }
         flush();
     }
@@ -73,11 +73,11 @@ final class CheckedBlocksWriter {
 
     private void reserve(final int length) {
         if (payloadOffset + length > PAYLOAD_LENGTH) {
-            sealBlock();
+            finishBlock();
         }
     }
 
-    private void sealBlock() {
+    private void finishBlock() {
         buffer.setMemory(blockOffset + payloadOffset, PAYLOAD_LENGTH - payloadOffset, (byte)0);
         buffer.putInt(blockOffset + NUMBER_OFFSET, blockNumber++, LITTLE_ENDIAN);
         final int crc = Checksums.of(buffer, blockOffset, CRC_OFFSET);

@@ -7,7 +7,7 @@ import java.util.List;
 public final class Findings {
     private static final int COUNT_MAX = 1_000;
     private final String snapshot;
-    private final List<Finding> found = new ArrayList<>();
+    private final List<Finding> findings = new ArrayList<>();
     private long total;
 
     public Findings(final String snapshot) {
@@ -20,8 +20,8 @@ public final class Findings {
 
     public synchronized void add(final String file, final long offset, final int page, final String message) {
         total++;
-        if (found.size() < COUNT_MAX) {
-            found.add(new Finding(file, offset, page, message));
+        if (findings.size() < COUNT_MAX) {
+            findings.add(new Finding(file, offset, page, message));
         }
     }
 
@@ -44,6 +44,6 @@ public final class Findings {
 
     /** Returns the retained findings in the order in which they were found. */
     public synchronized List<Finding> list() {
-        return List.copyOf(found);
+        return List.copyOf(findings);
     }
 }

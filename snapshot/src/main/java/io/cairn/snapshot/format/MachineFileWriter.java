@@ -18,7 +18,7 @@ public final class MachineFileWriter implements AutoCloseable {
     private final Path dir;
     private final PageHeader header;
     private final SnapshotBuffers buffers;
-    private final long forceBytes;
+    private final long syncBytes;
     private StorageFile index;
     private CheckedBlocksWriter indexWriter;
     private StorageFile target;
@@ -26,17 +26,17 @@ public final class MachineFileWriter implements AutoCloseable {
     private String path;
     private int buffered;
     private long position;
-    private long unforcedBytes;
+    private long unsyncedBytes;
     private int checksum;
     private long bytesWritten;
 
     /** Creates a writer for the snapshot directory {@code dir}. Nothing is created there until the first file is started. */
-    public MachineFileWriter(final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final long forceBytes) {
+    public MachineFileWriter(final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final long syncBytes) {
         this.io = io;
         this.dir = dir;
         this.header = header;
         this.buffers = buffers;
-        this.forceBytes = forceBytes;
+        this.syncBytes = syncBytes;
     }
 
     /** Starts a file that {@link #write} appends to. The previous file must have been ended. */
@@ -45,13 +45,13 @@ public final class MachineFileWriter implements AutoCloseable {
         target = io.open(dir.resolve(path), OpenMode.CREATE_NEW);
     }
 
-    /** Starts copying an existing file; {@link #takeSlice} copies the data. */
+    /** Starts copying an existing file; {@link #adoptSlice} copies the data. */
     public void beginCopy(final Path original, final String name) {
         source = io.open(original, OpenMode.READ);
         begin(name);
     }
 
-    /** Moves an existing file into the snapshot without copying it; {@link #takeSlice} then reads it to compute its checksums. */
+    /** Moves an existing file into the snapshot without copying it; {@link #adoptSlice} then reads it to compute its checksums. */
     public void beginInPlace(final Path original, final String name) {
         start(name);
         io.rename(original, dir.resolve(path));
@@ -68,7 +68,7 @@ public final class MachineFileWriter implements AutoCloseable {
         path = MachineFiles.relativePath(name);
         buffered = 0;
         position = 0;
-        unforcedBytes = 0;
+        unsyncedBytes = 0;
         checksum = 0;
     }
 
@@ -91,12 +91,12 @@ public final class MachineFileWriter implements AutoCloseable {
     }
 
     /** Returns true while an existing file is being copied or checksummed. */
-    public boolean isTaking() {
+    public boolean isAdopting() {
         return source != null;
     }
 
     /** Copies or checksums the next slice of the existing file. Returns its length, or 0 at the end of the file. */
-    public int takeSlice() {
+    public int adoptSlice() {
         final int length = (int)Math.min(buffers.slice().capacity(), source.size() - position);
         if (length > 0) {
             FileBytes.readFully(source, position, buffers.slice(), 0, length);
@@ -114,11 +114,11 @@ public final class MachineFileWriter implements AutoCloseable {
         }
         if (target != null && buffered > 0) {
             target.write(position, buffers.slice(), 0, buffered);
-            unforcedBytes += buffered;
+            unsyncedBytes += buffered;
             bytesWritten += buffered;
-            if (unforcedBytes >= forceBytes) {
+            if (unsyncedBytes >= syncBytes) {
                 target.force();
-                unforcedBytes = 0;
+                unsyncedBytes = 0;
             }
         }
         position += buffered;

@@ -114,7 +114,7 @@ public final class PageBitmap {
      * Moves the pages that are in both {@code source} and {@code filter} from {@code source} to this set. The filter must have the same bound as this
      * set.
      */
-    public void takeFrom(final PageBitmap source, final PageBitmap filter) {
+    public void moveFrom(final PageBitmap source, final PageBitmap filter) {
         for (int i = 0, count = wordCount(Math.min(pageCount, source.pageCount)); i < count; i++) {
             final long taken = source.words[i] & filter.words[i];
             source.word(i, source.words[i] & ~taken);

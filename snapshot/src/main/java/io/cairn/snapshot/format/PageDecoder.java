@@ -92,7 +92,7 @@ public final class PageDecoder {
             }
             return true;
         }
-        final ByteBuffer scratch = take();
+        final ByteBuffer scratch = acquireBuffer();
         try {
             final long address = BufferUtil.address(scratch);
             UnsafeApi.copyMemory(record, address, length);
@@ -105,11 +105,11 @@ public final class PageDecoder {
         } catch (final LZ4Exception | IndexOutOfBoundsException malformed) {
             return false;
         } finally {
-            giveBack(scratch);
+            releaseBuffer(scratch);
         }
     }
 
-    private static ByteBuffer take() {
+    private static ByteBuffer acquireBuffer() {
         for (int i = 0, slot = firstSlot(); i < BUFFERS; i++, slot = nextSlot(slot)) {
             final ByteBuffer buffer = FREE.get(slot);
             if (buffer != null && FREE.compareAndSet(slot, buffer, null)) {
@@ -119,7 +119,7 @@ public final class PageDecoder {
         return ALLOCATED.getAndIncrement() < DIRECT_BUFFERS ? ByteBuffer.allocateDirect(2 * SIZE) : NativeMemory.allocate(2 * SIZE);
     }
 
-    private static void giveBack(final ByteBuffer buffer) {
+    private static void releaseBuffer(final ByteBuffer buffer) {
         for (int i = 0, slot = firstSlot(); i < BUFFERS; i++, slot = nextSlot(slot)) {
             if (FREE.get(slot) == null && FREE.compareAndSet(slot, null, buffer)) {
                 return;

@@ -27,7 +27,7 @@ public final class PageFileWriter implements AutoCloseable {
     private final IntSupplier uncachedBytes;
     private final PageHeader header;
     private final PageBitmap stored;
-    private final LongSupplier forceBytes;
+    private final LongSupplier syncBytes;
     private final StorageFile pages;
     private final StorageFile index;
     private final CheckedBlocksWriter indexWriter;
@@ -41,7 +41,7 @@ public final class PageFileWriter implements AutoCloseable {
      * does not cover it.
      */
     private NativeBlock records;
-    private long unforcedBytes;
+    private long unsyncedBytes;
     private int syncedPages;
     private int syncedEndPage;
 
@@ -51,11 +51,11 @@ public final class PageFileWriter implements AutoCloseable {
      * @param uncachedBytes called before each slice. It returns the length of a direct I/O write, or 0 to write through the OS page cache.
      */
     public PageFileWriter(
-        final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier forceBytes,
+        final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier syncBytes,
         final IntSupplier uncachedBytes) {
         this.uncachedBytes = uncachedBytes;
         this.buffers = buffers;
-        this.forceBytes = forceBytes;
+        this.syncBytes = syncBytes;
         this.header = header;
         stored = header.isIncremental() ? buffers.stored() : buffers.live();
         final Path file = dir.resolve(PageFile.FILE_NAME);
@@ -104,7 +104,7 @@ public final class PageFileWriter implements AutoCloseable {
         final long start = header.isDense() ? position : PageFile.position(nextPage, pageSize);
         // Direct I/O requires the data to have the same block alignment in memory as in the file.
         final int offset = isUncached ? (int)(start % BLOCK_LENGTH) : 0;
-        final int capacity = (int)(isUncached ? Math.min(slice.capacity(), forceBytes.getAsLong()) : slice.capacity()) - offset;
+        final int capacity = (int)(isUncached ? Math.min(slice.capacity(), syncBytes.getAsLong()) : slice.capacity()) - offset;
         final int gapMax = Math.max(pageSize, GAP_BYTES_MAX);
         int length = 0;
         for (int count = 0; count < capacity / pageSize && !isComplete(); count++) {
@@ -121,8 +121,8 @@ public final class PageFileWriter implements AutoCloseable {
             pages.write(start, slice, 0, length);
         }
         position = start + length;
-        unforcedBytes += length;
-        if (unforcedBytes >= forceBytes.getAsLong()) {
+        unsyncedBytes += length;
+        if (unsyncedBytes >= syncBytes.getAsLong()) {
             sync();
         }
         return length;
@@ -161,7 +161,7 @@ public final class PageFileWriter implements AutoCloseable {
 
     private void sync() {
         pages.force();
-        unforcedBytes = 0;
+        unsyncedBytes = 0;
         syncedPages = writtenPages;
         syncedEndPage = nextPage;
     }
@@ -197,12 +197,12 @@ public final class PageFileWriter implements AutoCloseable {
     }
 
     /** Visits each page that has been written and fsynced. */
-    public void forEachSynced(final PlaceConsumer consumer) {
+    public void forEachSynced(final LocationConsumer consumer) {
         long next = PageFile.HEADER_LENGTH;
         for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
             final long record = UnsafeApi.getLong(records.address() + (long)rank * Long.BYTES);
             final int entry = (int)record;
-            final long place = PageRecord.place(header.isDense() ? next : PageFile.position(page, header.pageSize()), entry);
+            final long place = PageRecord.location(header.isDense() ? next : PageFile.position(page, header.pageSize()), entry);
             consumer.onPage(page, place, (int)(record >>> Integer.SIZE));
             next += PageRecord.length(entry);
         }

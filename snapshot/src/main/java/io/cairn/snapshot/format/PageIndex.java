@@ -27,7 +27,7 @@ public final class PageIndex implements AutoCloseable {
     private final PageBitmap stored = new PageBitmap();
     private final int checksumsOffset;
     private final PageHeader header;
-    private final AtomicInteger owners = new AtomicInteger(1);
+    private final AtomicInteger referenceCount = new AtomicInteger(1);
 
     private PageIndex(final CheckedBlocksReader reader, final int checksumsOffset, final PageHeader header) {
         this.header = header;
@@ -138,8 +138,8 @@ public final class PageIndex implements AutoCloseable {
     }
 
     /** Returns the {@linkplain PageRecord packed location} of a stored page, given the total length of the records before it. */
-    public long place(final int page, final int rank, final long bytesBefore) {
-        return PageRecord.place(header.isDense() ? PageFile.HEADER_LENGTH + bytesBefore : PageFile.position(page, header.pageSize()), entry(rank));
+    public long location(final int page, final int rank, final long bytesBefore) {
+        return PageRecord.location(header.isDense() ? PageFile.HEADER_LENGTH + bytesBefore : PageFile.position(page, header.pageSize()), entry(rank));
     }
 
     private static int stride(final PageHeader header) {
@@ -147,14 +147,14 @@ public final class PageIndex implements AutoCloseable {
     }
 
     /** Increments the reference count. Each owner must close the index once, and the last close frees the memory. */
-    public PageIndex share() {
-        owners.getAndIncrement();
+    public PageIndex retain() {
+        referenceCount.getAndIncrement();
         return this;
     }
 
     @Override
     public void close() {
-        if (owners.decrementAndGet() == 0) {
+        if (referenceCount.decrementAndGet() == 0) {
             reader.close();
         }
     }

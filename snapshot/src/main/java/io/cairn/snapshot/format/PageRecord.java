@@ -24,7 +24,7 @@ public final class PageRecord {
     }
 
     /** Combines a file position and an index entry. If the entry has reserved bits set, the result fails {@link #isValid}. */
-    public static long place(final long position, final int entry) {
+    public static long location(final long position, final int entry) {
         return position << ENTRY_BITS | (entry >>> ENTRY_BITS == 0 ? entry : 0);
     }
 

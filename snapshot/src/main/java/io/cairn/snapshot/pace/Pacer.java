@@ -9,7 +9,7 @@ import java.util.function.LongPredicate;
 /**
  * Throttles background I/O by a byte rate, by the log's {@link IoBudget}, or by both. An agent polls {@link #allows}; a thread that may block calls
  * {@link #await}. A caller that is up to 2 ms late catches up, but idle time earns no credit, so there are no bursts. A caller that is never idle
- * uses {@link #spentSteadily} instead. Not thread-safe.
+ * uses {@link #recordBytesWithCredit} instead. Not thread-safe.
  */
 public final class Pacer {
     private static final long LATE_MAX_NS = 2_000_000L;
@@ -19,7 +19,7 @@ public final class Pacer {
     private final long bytesPerSecond;
     private final IoBudget budget;
     private final NanoClock clock;
-    private boolean hasSpent;
+    private boolean hasRateDeadline;
     private long rateUntilNs;
     private boolean isPausing;
     private long pauseUntilNs;
@@ -44,7 +44,7 @@ public final class Pacer {
 
     /** Returns the time until the next slice of work may start, or 0 if it may start now. */
     public long delayNs(final long nowNs) {
-        return Math.max(0, Math.max(hasSpent ? rateUntilNs - nowNs : 0, isPausing ? pauseUntilNs - nowNs : 0));
+        return Math.max(0, Math.max(hasRateDeadline ? rateUntilNs - nowNs : 0, isPausing ? pauseUntilNs - nowNs : 0));
     }
 
     /** Returns the time at which the rate limit allows more bytes. Meaningful only while it delays the caller. */
@@ -53,27 +53,27 @@ public final class Pacer {
     }
 
     /** Counts bytes against the rate limit. */
-    public void spent(final long bytes, final long nowNs) {
-        pay(bytes, hasSpent && nowNs - rateUntilNs <= LATE_MAX_NS ? rateUntilNs : nowNs);
+    public void recordBytes(final long bytes, final long nowNs) {
+        advanceDeadline(bytes, hasRateDeadline && nowNs - rateUntilNs <= LATE_MAX_NS ? rateUntilNs : nowNs);
     }
 
     /**
-     * Like {@link #spent}, but a late caller may make up for up to 0.1 s. On a busy host every wake-up is late, and without that credit the caller
-     * would get one slice per wake-up, whatever the rate.
+     * Like {@link #recordBytes}, but a late caller may make up for up to 0.1 s. On a busy host every wake-up is late, and without that credit the
+     * caller would get one slice per wake-up, whatever the rate.
      */
-    public void spentSteadily(final long bytes, final long nowNs) {
-        pay(bytes, hasSpent ? nowNs - Math.min(nowNs - rateUntilNs, CREDIT_MAX_NS) : nowNs);
+    public void recordBytesWithCredit(final long bytes, final long nowNs) {
+        advanceDeadline(bytes, hasRateDeadline ? nowNs - Math.min(nowNs - rateUntilNs, CREDIT_MAX_NS) : nowNs);
     }
 
-    private void pay(final long bytes, final long fromNs) {
+    private void advanceDeadline(final long bytes, final long fromNs) {
         if (bytesPerSecond > 0 && bytes > 0) {
             rateUntilNs = fromNs + (long)(bytes * 1e9 / bytesPerSecond);
-            hasSpent = true;
+            hasRateDeadline = true;
         }
     }
 
     /** Charges the time since {@code startNs} to the I/O budget if {@code work} is positive, and returns {@code work}. */
-    public int charge(final long startNs, final int work) {
+    public int chargeBudget(final long startNs, final int work) {
         isPausing = budget != null && work > 0;
         if (isPausing) {
             final long endNs = clock.nanoTime();
@@ -84,7 +84,7 @@ public final class Pacer {
 
     /** Cancels the current delay. */
     public void reset() {
-        hasSpent = false;
+        hasRateDeadline = false;
         isPausing = false;
     }
 
@@ -96,8 +96,8 @@ public final class Pacer {
      * @param keepWaiting called with the current time at least once, and after each park. Returning false ends the wait.
      */
     public void await(final long bytes, final long parkMaxNs, final LongPredicate keepWaiting) {
-        spentSteadily(bytes, clock.nanoTime());
-        charge(sliceStartNs, 1);
+        recordBytesWithCredit(bytes, clock.nanoTime());
+        chargeBudget(sliceStartNs, 1);
         long nowNs = clock.nanoTime();
         while (keepWaiting.test(nowNs) && !allows(nowNs)) {
             LockSupport.parkNanos(Math.min(parkMaxNs, delayNs(nowNs)));

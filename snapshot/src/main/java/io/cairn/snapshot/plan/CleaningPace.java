@@ -38,7 +38,7 @@ public final class CleaningPace {
     /** The uncompressed size of the state. */
     public long pageBytes;
     /** The other bytes written since the base snapshot: half of the log, as in the waste, plus the state machine's files. */
-    public long otherBytes;
+    public long logAndMachineBytes;
     /** The bytes of log that are retained only for the fallback. */
     public long logBytes;
     /** The maximum number of bytes that the snapshot may copy. */
@@ -60,7 +60,7 @@ public final class CleaningPace {
     }
 
     /** Returns the peak free space needed to clean a whole chain, if each file is deleted as soon as it has been cleaned. */
-    public static long roomBytes(final long[] storedBytes, final long[] liveBytes) {
+    public static long peakSpaceBytes(final long[] storedBytes, final long[] liveBytes) {
         long needed = 0;
         long freed = 0;
         for (int i = 0; i < storedBytes.length; i++) {
@@ -80,7 +80,7 @@ public final class CleaningPace {
         final long allowance = (4 * stateBytes() + Math.max(0, pageBytes - stateBytes())) / 5;
         final double excess = (double)(wasteBytes() - allowance) / Math.max(1, stateBytes());
         final double copiedPerWritten = Math.max(0, excess) + GAIN_BEYOND_KNEE * Math.max(0, excess - KNEE);
-        final long paced = roundToFiles((long)((changedBytes + otherBytes) * Math.min(COPIED_PER_WRITTEN_MAX, copiedPerWritten)));
+        final long paced = roundToFiles((long)((changedBytes + logAndMachineBytes) * Math.min(COPIED_PER_WRITTEN_MAX, copiedPerWritten)));
         int dueCount = wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : compactedCount;
         while (dueCount < liveBytes.length && liveBytes[dueCount] * CHEAP_FILE_FACTOR <= storedBytes[dueCount]) {
             dueCount++;
@@ -94,7 +94,7 @@ public final class CleaningPace {
         long whole = 0;
         for (final long live : liveBytes) {
             if (whole + live > bytes) {
-                return live > changedBytes + otherBytes ? bytes : bytes - whole >= ROUND_UP_SHARE * live ? whole + live : whole;
+                return live > changedBytes + logAndMachineBytes ? bytes : bytes - whole >= ROUND_UP_SHARE * live ? whole + live : whole;
             }
             whole += live;
         }

@@ -7,30 +7,30 @@ package io.cairn.snapshot.plan;
  */
 final class Grants {
     /** This fraction of the margin is given to nobody. It covers the file system's own blocks, and the overhead of small snapshots. */
-    private static final int MARGINS_PER_CUSHION = 8;
+    private static final int UNGRANTED_MARGIN_DIVISOR = 8;
 
     private Grants() {
     }
 
-    static long cushionBytes(final long marginBytes) {
-        return marginBytes / MARGINS_PER_CUSHION;
+    static long ungrantedBytes(final long marginBytes) {
+        return marginBytes / UNGRANTED_MARGIN_DIVISOR;
     }
 
     /** Returns the bytes of free space that each written byte needs. With a mandatory fallback, it is copied once more before anything is freed. */
-    static int weight(final PlanLimits limits) {
+    static int spaceFactor(final PlanLimits limits) {
         return Headroom.mustKeepFallback(limits) ? 2 : 1;
     }
 
     /** Returns the spare space that the waiting command needs, or 0 if none waits. A command that adds data must also leave the margin free. */
     static long commandBytes(final PlanLimits limits, final Measurements now, final long marginBytes) {
-        final long keptBytes = now.isCommandGrowth ? marginBytes - cushionBytes(marginBytes) : 0;
-        return now.commandBytes == 0 ? 0 : weight(limits) * now.commandBytes + keptBytes;
+        final long keptBytes = now.isCommandGrowth ? marginBytes - ungrantedBytes(marginBytes) : 0;
+        return now.commandBytes == 0 ? 0 : spaceFactor(limits) * now.commandBytes + keptBytes;
     }
 
     /** Sets the grants to writers and the limit of cleaning, and returns the bytes that they may take together. */
     static long divide(final PlanLimits limits, final Measurements now, final long spareBytes, final long marginBytes, final Plan plan) {
-        final int weight = weight(limits);
-        final long headroomBytes = spareBytes + cushionBytes(marginBytes) - marginBytes;
+        final int weight = spaceFactor(limits);
+        final long headroomBytes = spareBytes + ungrantedBytes(marginBytes) - marginBytes;
         final long commandBytes = commandBytes(limits, now, marginBytes) <= spareBytes ? weight * now.commandBytes : 0;
         final long awaitedBytes = Math.max(commandBytes, weight * now.entryBytes <= spareBytes ? weight * now.entryBytes : 0);
         final long grantBytes = Math.max(0, (spareBytes + awaitedBytes + 1) / 2);
@@ -50,14 +50,14 @@ final class Grants {
      * <p>If the cause may be temporary (an open view, or a failed snapshot that would fit), deletes get nothing extra and a follower stops applying.
      * Any other node keeps applying, because it cannot wait that long.
      */
-    static void overdraw(final Measurements now, final long marginBytes, final Plan plan) {
-        final boolean mayPass = plan.isHeldByViews || now.isFailing && now.freeBytes >= Headroom.snapshotBytes(now);
+    static void grantFromReserve(final Measurements now, final long marginBytes, final Plan plan) {
+        final boolean mayPass = plan.isPinnedByViews || now.isFailing && now.freeBytes >= Headroom.snapshotBytes(now);
         if (!mayPass) {
             final long commandBytes = now.isCommandGrowth || now.commandBytes > plan.deleteReserveBytes ? 0 : now.commandBytes;
-            plan.deleteGrantBytes = Math.max(plan.deleteGrantBytes, Math.max(commandBytes, cushionBytes(marginBytes)));
+            plan.deleteGrantBytes = Math.max(plan.deleteGrantBytes, Math.max(commandBytes, ungrantedBytes(marginBytes)));
         }
         if (!mayPass || !now.isFollowing) {
-            plan.applyGrantBytes = Math.max(plan.deleteGrantBytes, Math.max(now.entryBytes, cushionBytes(marginBytes)));
+            plan.applyGrantBytes = Math.max(plan.deleteGrantBytes, Math.max(now.entryBytes, ungrantedBytes(marginBytes)));
         }
     }
 
@@ -71,13 +71,13 @@ final class Grants {
      */
     static long logReserveBytes(final Measurements now, final long takenBytes, final long marginBytes, final boolean isReclaiming, final Plan plan) {
         final boolean needsDeletesFirst = !now.isFollowing && now.isFailing && now.freeBytes < Headroom.snapshotBytes(now);
-        if (now.isLogApart || needsDeletesFirst) {
+        if (now.isLogOnOtherVolume || needsDeletesFirst) {
             return 0;
         }
         if (now.isFollowing) {
             return now.hasUnapplied && now.logUsedBytes >= now.logBytesMin ? takenBytes + marginBytes / 2 : takenBytes;
         }
-        final boolean isStuck = now.isLogFull && !isReclaiming && !now.isFailing && !now.hasUnapplied && !plan.isHeldByViews;
+        final boolean isStuck = now.isLogFull && !isReclaiming && !now.isFailing && !now.hasUnapplied && !plan.isPinnedByViews;
         return isStuck ? Headroom.snapshotBytes(now) : takenBytes;
     }
 }

@@ -30,10 +30,10 @@ final class Headroom {
      */
     private static long cleaningBytes(final PlanLimits limits, final Measurements now) {
         if (mustKeepFallback(limits)) {
-            return now.cycleRoomBytes + Math.max(now.writingBytes - now.copyingBytes, now.unchosenBytes + now.nextDirtyBytes);
+            return now.cycleSpaceBytes + Math.max(now.writingBytes - now.copyingBytes, now.capturedDirtyBytes + now.nextDirtyBytes);
         }
         final long leastBytes = stepBytesMin(limits, now);
-        return Math.max(Math.max(now.cleaningRoomBytes, leastBytes), storedGrowthBytes(now) + leastBytes / 2);
+        return Math.max(Math.max(now.cleaningSpaceBytes, leastBytes), storedGrowthBytes(now) + leastBytes / 2);
     }
 
     /** Returns an upper bound on how much the stored state has grown since the newest snapshot. */
@@ -53,15 +53,15 @@ final class Headroom {
             return 0;
         }
         final long leastBytes = stepBytesMin(limits, now);
-        final long changedBytes = now.unchosenBytes + now.nextDirtyBytes;
-        final long fileBytes = Math.max(leastBytes, now.cleaningRoomBytes / 2) + extraBytes;
-        final long fittingBytes = Math.max(0, copyRoomBytes(now) - changedBytes);
+        final long changedBytes = now.capturedDirtyBytes + now.nextDirtyBytes;
+        final long fileBytes = Math.max(leastBytes, now.cleaningSpaceBytes / 2) + extraBytes;
+        final long fittingBytes = Math.max(0, copySpaceBytes(now) - changedBytes);
         return Math.min(mustKeepFallback(limits) ? fittingBytes : Long.MAX_VALUE, Math.max(leastBytes / 2, fileBytes - changedBytes));
     }
 
     /** Returns by how much a compaction would lower the cleaning reserve, because it replaces a large file with smaller ones. */
     static long excessReserveBytes(final PlanLimits limits, final Measurements now) {
-        return mustKeepFallback(limits) ? 0 : Math.max(0, now.cleaningRoomBytes - fileBytesMax(limits, now));
+        return mustKeepFallback(limits) ? 0 : Math.max(0, now.cleaningSpaceBytes - fileBytesMax(limits, now));
     }
 
     /** Returns the size up to which a file is not worth dividing. */
@@ -79,9 +79,9 @@ final class Headroom {
      * Returns the free space beyond what is needed, if all dead bytes and the log were reclaimed. Unless the fallback is mandatory, it depends on the
      * volume and the live data alone. So neither a restart nor the progress of cleaning changes whether the data fits.
      */
-    static long potentialBytes(final PlanLimits limits, final Measurements now) {
+    static long spareAfterReclaimBytes(final PlanLimits limits, final Measurements now) {
         final long shrunkBytes = (long)((double)now.liveStoredBytes * Math.min(now.shrunkBytes, now.liveBytes) / Math.max(1, now.liveBytes));
-        final long logBytes = now.isLogApart ? 0 : now.logUsedBytes;
+        final long logBytes = now.isLogOnOtherVolume ? 0 : now.logUsedBytes;
         final long keptBytes = Math.min(logBytes, now.logBytesMin) + now.machineBytes + 2 * now.overheadBytes;
         if (mustKeepFallback(limits)) {
             return now.freeBytes + now.wasteBytes + logBytes + shrunkBytes - now.liveStoredBytes - keptBytes;
@@ -91,8 +91,8 @@ final class Headroom {
     }
 
     /**
-     * Returns how much of {@link #potentialBytes} the state may never take: room for the largest batch of deletes, and some slack, because cleaning a
-     * completely full volume would copy far more than it frees.
+     * Returns how much of {@link #spareAfterReclaimBytes} the state may never take: room for the largest batch of deletes, and some slack, because
+     * cleaning a completely full volume would copy far more than it frees.
      */
     static long unusableBytes(final Measurements now, final long marginBytes) {
         return Math.max(marginBytes + now.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE, now.largestDeleteBytes + marginBytes / 2);
@@ -119,7 +119,7 @@ final class Headroom {
 
     /** Returns the space needed to finish the snapshot in progress and to write the next one. */
     static long snapshotBytes(final Measurements now) {
-        return now.unwrittenBytes + now.unchosenBytes + now.nextDirtyBytes + now.machineBytes + now.overheadBytes;
+        return now.unwrittenBytes + now.capturedDirtyBytes + now.nextDirtyBytes + now.machineBytes + now.overheadBytes;
     }
 
     /** Returns true if every volume has enough space that a new fallback would not soon have to be dropped again. */
@@ -128,7 +128,7 @@ final class Headroom {
         final long logCapacity = now.logFreeBytes + now.logUsedBytes;
         final long logWanted = 2 * lowWaterBytes(marginBytes(limits, logCapacity)) + Math.min(2 * now.liveStoredBytes, logCapacity / 2);
         final boolean fitsSnapshots = now.freeBytes - neededBytes(limits, now) > 2 * lowWater + 4 * (now.liveStoredBytes + now.machineBytes);
-        final boolean fitsLog = !now.isLogApart || now.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3);
+        final boolean fitsLog = !now.isLogOnOtherVolume || now.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3);
         return !now.isLogFull && fitsSnapshots && fitsLog;
     }
 
@@ -136,12 +136,12 @@ final class Headroom {
     static boolean canCompact(final PlanLimits limits, final Measurements now) {
         // A cleaning cycle that has started, possibly before a restart, continues step by step as long as each step leaves the margin free for
         // deletes.
-        final long stepBytes = Math.max(now.cleaningRoomBytes, stepBytesMin(limits, now)) + marginBytes(limits, now.freeBytes + now.usedBytes);
-        final long cycleBytes = now.isFull || now.isCompacting ? Math.min(now.cycleRoomBytes, stepBytes) : now.cycleRoomBytes;
-        return copyRoomBytes(now) > (mustKeepFallback(limits) ? Math.min(cycleBytes, now.cycleRoomBytesMin) : now.cleaningRoomBytes);
+        final long stepBytes = Math.max(now.cleaningSpaceBytes, stepBytesMin(limits, now)) + marginBytes(limits, now.freeBytes + now.usedBytes);
+        final long cycleBytes = now.isFull || now.isCompacting ? Math.min(now.cycleSpaceBytes, stepBytes) : now.cycleSpaceBytes;
+        return copySpaceBytes(now) > (mustKeepFallback(limits) ? Math.min(cycleBytes, now.cycleSpaceBytesMin) : now.cleaningSpaceBytes);
     }
 
-    private static long copyRoomBytes(final Measurements now) {
+    private static long copySpaceBytes(final Measurements now) {
         return now.freeBytes - now.unwrittenBytes + now.copyingBytes - now.overheadBytes;
     }
 }

@@ -25,7 +25,7 @@ public final class Measurements {
     /** How long the last snapshot took to write. */
     public long durationNs;
 
-    public boolean isDemanded;
+    public boolean isRequested;
 
     /** True if the log since the newest snapshot has a sealed segment that is nearly empty, and that its bytes therefore do not show. */
     public boolean hasNearlyEmptySegment;
@@ -43,7 +43,7 @@ public final class Measurements {
     public boolean isClosing;
     /** Whether a compaction is running, and whether starting one now would be pointless or conflict with a requested one. */
     public boolean isCompacting;
-    public boolean isCompactionBarred;
+    public boolean isCompactionBlocked;
 
     /** True if a snapshot is in progress. The fields from here to {@link #hasTooManyCopies} describe that snapshot. */
     public boolean isWriting;
@@ -60,7 +60,7 @@ public final class Measurements {
     public long freeBytes = Long.MAX_VALUE / 4;
     public long usedBytes;
     /** Whether the log is on a separate volume, the free space there, and the space that the log uses. */
-    public boolean isLogApart;
+    public boolean isLogOnOtherVolume;
     public long logFreeBytes;
     public long logUsedBytes;
     /** True if there is no space for another log segment. */
@@ -69,7 +69,7 @@ public final class Measurements {
     public long nextDirtyBytes;
 
     /** An upper bound on the space for changed pages in the snapshot in progress. It applies until that snapshot has chosen its pages. */
-    public long unchosenBytes;
+    public long capturedDirtyBytes;
     /** True if the log has entries that are not applied yet. */
     public boolean hasUnapplied;
 
@@ -88,7 +88,7 @@ public final class Measurements {
     public boolean isLargestDeleteGuessed;
 
     /** The stored size of the dead pages that open views still need. */
-    public long heldBytes;
+    public long pinnedBytes;
     /** The free space that any snapshot needs beyond its contents. */
     public long overheadBytes;
     /** For the running snapshot or compaction step: the most bytes still to write, the bytes copied from old files, and the total size. */
@@ -96,14 +96,14 @@ public final class Measurements {
     public long copyingBytes;
     public long writingBytes;
     /** The free space needed to clean the whole chain without keeping a fallback. */
-    public long cleaningRoomBytes;
+    public long cleaningSpaceBytes;
     /**
      * The free space needed to compact while keeping a fallback: the remainder of both cleaning cycles, minus the old fallback that the first one
      * frees.
      */
-    public long cycleRoomBytes;
+    public long cycleSpaceBytes;
     /** The peak free space that a compaction with a fallback needs, up to the point where it has freed more than it wrote. */
-    public long cycleRoomBytesMin = Long.MAX_VALUE / 4;
+    public long cycleSpaceBytesMin = Long.MAX_VALUE / 4;
     /** The size of the state machine's own files, which every snapshot writes again. */
     public long machineBytes;
     /** True if the log has been compacted and no fallback snapshot remains from which it can be replayed. */

@@ -24,13 +24,13 @@ public final class Plan {
     public long cleaningBytesMax;
 
     /**
-     * To bound the replay time, write throttling starts after {@code slowAfterBytes} more bytes of log. The bytes remaining up to
-     * {@code slowUntilBytes} are then spread over {@code horizonNs}.
+     * To bound the replay time, write throttling starts after {@code throttleAfterBytes} more bytes of log. The bytes remaining up to
+     * {@code throttleUntilBytes} are then spread over {@code horizonNs}.
      */
-    public long slowAfterBytes;
-    public long slowUntilBytes;
+    public long throttleAfterBytes;
+    public long throttleUntilBytes;
     /** The minimum bytes of log allowed per {@code horizonNs}, so that writers never stall completely. */
-    public long slowRoomBytesMin;
+    public long allowanceBytesMin;
     public long horizonNs;
 
     /** True if the trailing log and spare segments should be deleted to free space. */
@@ -52,10 +52,10 @@ public final class Plan {
     public boolean refusesCommand;
 
     /** True if cleaning would free little, because open views need most of the dead pages. */
-    public boolean isHeldByViews;
+    public boolean isPinnedByViews;
 
     /** The part of the free space that commands which add data may take; negative on a full volume. */
-    public long growthRoomBytes;
+    public long growthHeadroomBytes;
 
     /** The space that the log must leave free on its volume. */
     public long reservedBytes;

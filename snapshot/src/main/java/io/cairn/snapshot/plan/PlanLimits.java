@@ -6,7 +6,7 @@ package io.cairn.snapshot.plan;
  * @param entries triggers a snapshot after this many entries.
  * @param logBytes triggers a snapshot after this many bytes of log.
  * @param ratioPercent triggers a snapshot when the new log reaches this percentage of the chain's size.
- * @param ratioFloorBytes the minimum bytes of log for the ratio trigger.
+ * @param ratioBytesMin the minimum bytes of log for the ratio trigger.
  * @param intervalNs triggers a snapshot when the newest one reaches this age.
  * @param replayNs the limit on the estimated replay time after a crash.
  * @param unitBytes the least amount of log or dirty pages that is worth a snapshot. Other small thresholds are multiples of it.
@@ -14,6 +14,6 @@ package io.cairn.snapshot.plan;
  * @param hasFallback true if a fallback snapshot is kept while there is space.
  */
 public record PlanLimits(
-    long entries, long logBytes, int ratioPercent, long ratioFloorBytes, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,
+    long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,
     boolean hasFallback) {
 }

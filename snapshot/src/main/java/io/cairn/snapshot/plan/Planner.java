@@ -19,11 +19,11 @@ public final class Planner {
      * Sets the minimum write rate. Past the replay limit, writers may still log the size of the throttling range once in this time, or in sixteen
      * horizons if that is longer.
      */
-    private static final long REPLAY_FLOOR_NS = 4_000_000_000L;
+    private static final long MIN_RATE_PERIOD_NS = 4_000_000_000L;
     /** A snapshot starts at this fraction of the replay limit. Starting earlier would throttle writers less, but write much more. */
     private static final double REPLAY_DUE = 0.65;
     /** Writers are throttled between these fractions of the replay limit. The remainder allows for the minimum write rate. */
-    private static final double REPLAY_SLOW = 0.85;
+    private static final double REPLAY_THROTTLE = 0.85;
     private static final double REPLAY_STOP = 0.95;
     /** A snapshot ignores its rate limit if the used fraction of the next snapshot's trigger exceeds HEAD_START + COMPLETION_TARGET * progress. */
     private static final double COMPLETION_TARGET = 0.7;
@@ -58,13 +58,13 @@ public final class Planner {
     public static void plan(final PlanLimits limits, final Measurements now, final Plan plan) {
         final long neededBytes = Headroom.neededBytes(limits, now);
         final long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
-        final long spareBytes = now.freeBytes - neededBytes - Grants.cushionBytes(margin);
-        final long takenBytes = neededBytes + Grants.cushionBytes(margin) + Grants.divide(limits, now, spareBytes, margin, plan);
+        final long spareBytes = now.freeBytes - neededBytes - Grants.ungrantedBytes(margin);
+        final long takenBytes = neededBytes + Grants.ungrantedBytes(margin) + Grants.divide(limits, now, spareBytes, margin, plan);
         plan.temporaryBytesMax = Math.max(0, now.freeBytes - takenBytes - margin / 4);
         plan.scratchBytesMax = now.freeBytes - takenBytes + neededBytes - Headroom.snapshotBytes(now);
         plan.deleteReserveBytes = now.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
 
-        final long potentialBytes = Headroom.potentialBytes(limits, now);
+        final long potentialBytes = Headroom.spareAfterReclaimBytes(limits, now);
         final long capacityLeft = potentialBytes - Headroom.unusableBytes(now, margin);
         final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !now.isFreeing && !now.isLargestDeleteGuessed;
         final boolean isAtCapacity = capacityLeft < 0 && (now.isFull || isSettled);
@@ -72,12 +72,12 @@ public final class Planner {
         long headroom = now.freeBytes - neededBytes - margin;
         long tighterMargin = margin;
         final long logMargin = Headroom.marginBytes(limits, now.logFreeBytes + now.logUsedBytes);
-        if (now.isLogApart && (double)(now.logFreeBytes - logMargin) / logMargin < (double)headroom / margin) {
+        if (now.isLogOnOtherVolume && (double)(now.logFreeBytes - logMargin) / logMargin < (double)headroom / margin) {
             tighterMargin = logMargin;
             headroom = now.logFreeBytes - logMargin;
         }
         plan.headroomBytes = now.isLogFull ? Math.min(0, headroom) : headroom;
-        plan.growthRoomBytes = Math.min(headroom, capacityLeft);
+        plan.growthHeadroomBytes = Math.min(headroom, capacityLeft);
 
         // The stored size of new pages is known only after a snapshot. Until then, stop growth once their uncompressed size exceeds the capacity that
         // is left.
@@ -87,9 +87,9 @@ public final class Planner {
         final boolean isCommandWaiting = !neverFits && !fitsGrant(now, plan);
         final boolean isAwaited = isCommandWaiting || now.entryBytes > plan.applyGrantBytes;
         plan.isShortOfSpace = isAwaited || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
-        plan.isHeldByViews = plan.isShortOfSpace && now.heldBytes >= Math.max(margin / 8, now.deadBytes / 2);
+        plan.isPinnedByViews = plan.isShortOfSpace && now.pinnedBytes >= Math.max(margin / 8, now.deadBytes / 2);
         final boolean isLow = headroom < tighterMargin / 4;
-        plan.cleaningBytesMax = plan.isHeldByViews || isLow && now.hasUnfreedFiles ? 0 : plan.cleaningBytesMax;
+        plan.cleaningBytesMax = plan.isPinnedByViews || isLow && now.hasUnfreedFiles ? 0 : plan.cleaningBytesMax;
         chooseAction(limits, now, tighterMargin, isAwaited, plan);
 
         final boolean isReclaiming = isReclaiming(now, plan);
@@ -98,7 +98,7 @@ public final class Planner {
         plan.isFull = isAtCapacity || staysLow;
         plan.isExhausted = isLow || now.isLogFull || isStalled;
         if (plan.isExhausted && !isReclaiming) {
-            Grants.overdraw(now, margin, plan);
+            Grants.grantFromReserve(now, margin, plan);
         }
         final boolean mustWait = now.commandBytes > 0 && (now.isLogFull || !fitsGrant(now, plan));
         final boolean isWaitUseless = !isReclaiming || neverFits && isSettled;
@@ -117,7 +117,7 @@ public final class Planner {
         if (!now.isWriting) {
             return false;
         }
-        return now.isCacheDirty || now.hasTooManyCopies || plan.slowAfterBytes == 0 || isLate(limits, now);
+        return now.isCacheDirty || now.hasTooManyCopies || plan.throttleAfterBytes == 0 || isLate(limits, now);
     }
 
     private static boolean fitsGrant(final Measurements now, final Plan plan) {
@@ -126,8 +126,8 @@ public final class Planner {
 
     /** Returns true if the waiting command would not fit even after everything is reclaimed. */
     private static boolean neverFits(final PlanLimits limits, final Measurements now, final long potentialBytes, final long margin, final Plan plan) {
-        final boolean isPromised = !now.isCommandGrowth && now.commandBytes <= plan.deleteReserveBytes;
-        return !isPromised && Grants.commandBytes(limits, now, margin) > potentialBytes - Grants.cushionBytes(margin);
+        final boolean isReserved = !now.isCommandGrowth && now.commandBytes <= plan.deleteReserveBytes;
+        return !isReserved && Grants.commandBytes(limits, now, margin) > potentialBytes - Grants.ungrantedBytes(margin);
     }
 
     /** Returns true if work that frees space is running or about to start. Trailing log and spare segments go when a volume becomes short. */
@@ -174,11 +174,11 @@ public final class Planner {
         if (now.entries <= 0) {
             return Reason.NONE;
         }
-        if (now.isDemanded) {
+        if (now.isRequested) {
             return Reason.ON_DEMAND;
         }
         // Every snapshot has a fixed overhead. Without headroom, skip a tiny snapshot if more entries are about to be applied.
-        final long contentBytes = now.nextDirtyBytes + now.logBytes + (plan.isHeldByViews ? 0 : now.shrunkBytes);
+        final long contentBytes = now.nextDirtyBytes + now.logBytes + (plan.isPinnedByViews ? 0 : now.shrunkBytes);
         final boolean isTooSmall = plan.headroomBytes < 0 && now.hasUnapplied && contentBytes < margin / 8;
         final boolean mayPostpone = isTooSmall && !now.isCacheDirty && !now.isFailing;
         if (now.isBackingOff || mayPostpone) {
@@ -223,7 +223,7 @@ public final class Planner {
         if (limits.logBytes() > 0 && now.logBytes >= limits.logBytes()) {
             return Reason.BYTES;
         }
-        if (limits.ratioPercent() > 0 && now.logBytes >= limits.ratioFloorBytes() && now.logBytes >= now.chainBytes / 100.0 * limits.ratioPercent()) {
+        if (limits.ratioPercent() > 0 && now.logBytes >= limits.ratioBytesMin() && now.logBytes >= now.chainBytes / 100.0 * limits.ratioPercent()) {
             return Reason.RATIO;
         }
         return limits.intervalNs() > 0 && now.ageNs >= limits.intervalNs() ? Reason.TIME : Reason.NONE;
@@ -231,7 +231,7 @@ public final class Planner {
 
     private static Reason compactionReason(
         final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
-        if (now.isClosing || now.isCompactionBarred || plan.isHeldByViews || !Headroom.canCompact(limits, now)) {
+        if (now.isClosing || now.isCompactionBlocked || plan.isPinnedByViews || !Headroom.canCompact(limits, now)) {
             return Reason.NONE;
         }
         if (plan.isShortOfSpace) {
@@ -242,7 +242,7 @@ public final class Planner {
             final long worthBytes = Math.max(now.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(plan.headroomBytes, now.liveStoredBytes / 2));
             final long wanted = Math.max(margin / 8 + now.overheadBytes, isLastResort ? 0 : worthBytes);
             final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
-            final long gainBytes = (hasFallback ? now.wasteBytes : now.deadBytes + Headroom.excessReserveBytes(limits, now)) - now.heldBytes;
+            final long gainBytes = (hasFallback ? now.wasteBytes : now.deadBytes + Headroom.excessReserveBytes(limits, now)) - now.pinnedBytes;
             final boolean dropsFallbackFirst = hasFallback && limits.mayDropFallback();
             if (!dropsFallbackFirst && (now.isCompacting || gainBytes >= wanted)) {
                 return Reason.SPACE;
@@ -256,9 +256,9 @@ public final class Planner {
 
     /** Sets the write throttle. The remaining replay time is converted into bytes of log, at the cost per byte since the newest snapshot. */
     private static void limitReplay(final PlanLimits limits, final Measurements now, final Plan plan) {
-        plan.slowAfterBytes = Long.MAX_VALUE / 4;
-        plan.slowUntilBytes = Long.MAX_VALUE / 4;
-        plan.slowRoomBytesMin = 1;
+        plan.throttleAfterBytes = Long.MAX_VALUE / 4;
+        plan.throttleUntilBytes = Long.MAX_VALUE / 4;
+        plan.allowanceBytesMin = 1;
         final double leftNs = now.isWriting && now.progress > HEAD_START ? now.writingNs * (1 - now.progress) / now.progress : now.durationNs;
         plan.horizonNs = HORIZON_MIN_NS + (long)leftNs;
         // Only a leader enforces the limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots fail, and
@@ -268,19 +268,19 @@ public final class Planner {
             return;
         }
         final double bytesPerNs = (double)now.logBytes / now.replayNs;
-        final double afterBytes = (REPLAY_SLOW * limits.replayNs() - now.replayNs) * bytesPerNs;
+        final double afterBytes = (REPLAY_THROTTLE * limits.replayNs() - now.replayNs) * bytesPerNs;
         final double untilBytes = (REPLAY_STOP * limits.replayNs() - now.replayNs) * bytesPerNs;
-        plan.slowAfterBytes = (long)Math.min(Long.MAX_VALUE / 4, Math.max(0, afterBytes));
-        plan.slowUntilBytes = (long)Math.min(Long.MAX_VALUE / 4, Math.max(0, untilBytes));
+        plan.throttleAfterBytes = (long)Math.min(Long.MAX_VALUE / 4, Math.max(0, afterBytes));
+        plan.throttleUntilBytes = (long)Math.min(Long.MAX_VALUE / 4, Math.max(0, untilBytes));
         // Assume that an overdue snapshot needs as much time again as it has already taken.
         final long waitNs = Math.max(plan.horizonNs, now.isWriting ? now.writingNs : 0);
-        plan.slowRoomBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(REPLAY_FLOOR_NS, 16 * waitNs));
+        plan.allowanceBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * plan.horizonNs / Math.max(MIN_RATE_PERIOD_NS, 16 * waitNs));
     }
 
     /** Returns true if the log approaches the next snapshot's trigger faster than the current snapshot is being written. */
     private static boolean isLate(final PlanLimits limits, final Measurements now) {
         // The part of the replay limit that was still unused when this snapshot started.
-        final double roomNs = REPLAY_SLOW * limits.replayNs() - Math.max(0, now.replayNs - now.nextReplayNs);
+        final double roomNs = REPLAY_THROTTLE * limits.replayNs() - Math.max(0, now.replayNs - now.nextReplayNs);
         final double used = Math.max(
             limits.replayNs() == 0 ? 0 : now.nextReplayNs / Math.max(1, roomNs),
             limits.logBytes() == 0 ? 0 : (double)now.nextLogBytes / limits.logBytes());

@@ -20,7 +20,7 @@ public final class SnapshotHistory {
     private long failedNs;
     private int failures;
     private boolean isWriting;
-    private boolean isDemanded;
+    private boolean isRequested;
 
     /** The backoff doubles from {@code backoffMinNs} up to {@code backoffMaxNs}. Until there is a snapshot, its age counts from {@code nowNs}. */
     public SnapshotHistory(final long backoffMinNs, final long backoffMaxNs, final long nowNs) {
@@ -30,7 +30,7 @@ public final class SnapshotHistory {
     }
 
     /** Records that the state was restored from a snapshot, or is empty. {@code logPosition} counts bytes of log and never decreases. */
-    public void restored(final long snapshotIndex, final long logPosition, final long snapshotBytes, final long nowNs) {
+    public void onRestored(final long snapshotIndex, final long logPosition, final long snapshotBytes, final long nowNs) {
         index = snapshotIndex;
         logBytes = logPosition;
         chainBytes = snapshotBytes;
@@ -41,35 +41,35 @@ public final class SnapshotHistory {
      * Backdates the snapshot's age to before this start. Otherwise a node that restarts more often than the interval would never take a snapshot. The
      * wall clock may have been changed, so a time in the future counts as a full interval.
      */
-    public void countsSince(final long sinceMs, final long epochMs, final long intervalNs, final long nowNs) {
+    public void backdate(final long sinceMs, final long epochMs, final long intervalNs, final long nowNs) {
         final boolean isWithin = sinceMs <= epochMs && epochMs - sinceMs < intervalNs / NS_PER_MS;
         timeNs = nowNs - (isWithin ? (epochMs - sinceMs) * NS_PER_MS : intervalNs);
     }
 
     /** Lowers the newest snapshot's index after a snapshot was found damaged, so that the entries it covered count towards the triggers again. */
-    public void newest(final long snapshotIndex) {
+    public void lowerNewestIndex(final long snapshotIndex) {
         index = Math.min(index, snapshotIndex);
     }
 
     /** Requests a snapshot, ignoring any backoff. The request is dropped if nothing was applied since the last snapshot. */
-    public void demand() {
-        isDemanded = true;
+    public void request() {
+        isRequested = true;
     }
 
     /** Records that a snapshot has started, which satisfies all requests so far. */
-    public void begun() {
+    public void onStarted() {
         isWriting = true;
-        isDemanded = false;
+        isRequested = false;
     }
 
-    public void published(final long snapshotIndex, final long logPosition, final long snapshotBytes, final long nowNs) {
-        restored(snapshotIndex, logPosition, snapshotBytes, nowNs);
+    public void onPublished(final long snapshotIndex, final long logPosition, final long snapshotBytes, final long nowNs) {
+        onRestored(snapshotIndex, logPosition, snapshotBytes, nowNs);
         isWriting = false;
         backoffNs = 0;
         failures = 0;
     }
 
-    public void failed(final long nowNs) {
+    public void onFailed(final long nowNs) {
         isWriting = false;
         failures++;
         backoffNs = backoffNs == 0 ? backoffMinNs : backoffNs > backoffMaxNs / 2 ? backoffMaxNs : 2 * backoffNs;
@@ -77,7 +77,7 @@ public final class SnapshotHistory {
     }
 
     /** Records that the snapshot was cancelled, which causes no backoff. */
-    public void cancelled() {
+    public void onCancelled() {
         isWriting = false;
     }
 
@@ -89,12 +89,12 @@ public final class SnapshotHistory {
     /** Fills in the history's fields of {@code now}. The caller must have set {@code isCacheDirty} and {@code isFull} first. */
     public void measure(final long appliedIndex, final long logPosition, final long nowNs, final Measurements now) {
         now.entries = appliedIndex - index;
-        isDemanded &= isWriting || now.entries > 0;
+        isRequested &= isWriting || now.entries > 0;
         now.logBytes = Math.max(0, logPosition - logBytes);
         now.chainBytes = chainBytes;
         now.ageNs = nowNs - timeNs;
         now.isWriting = isWriting;
-        now.isDemanded = isDemanded;
+        now.isRequested = isRequested;
         final boolean isUrgent = now.isCacheDirty || now.isFull;
         now.isBackingOff = failures > 0 && nowNs - failedNs < (isUrgent ? Math.min(backoffNs, URGENT_BACKOFF_MAX_NS) : backoffNs);
     }

@@ -234,7 +234,7 @@ final class PageRecordTest {
     }
 
     private boolean read(final int pageId, final int entry, final long from, final long to) {
-        return PageDecoder.read(pageId, PageRecord.place(4096, entry), Checksums.of(from, PageRecord.length(entry)), from, to, pageSize, null);
+        return PageDecoder.read(pageId, PageRecord.location(4096, entry), Checksums.of(from, PageRecord.length(entry)), from, to, pageSize, null);
     }
 
     private static byte[] bytes(final long address, final int length) {

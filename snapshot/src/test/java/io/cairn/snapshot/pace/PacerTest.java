@@ -38,10 +38,10 @@ final class PacerTest {
         budget.onLogSynced(0, MS);
         nowNs = MS;
 
-        pacer.spent(2, nowNs);
-        assertEquals(7, pacer.charge(0, 7));
+        pacer.recordBytes(2, nowNs);
+        assertEquals(7, pacer.chargeBudget(0, 7));
         assertEquals(3 * MS, pacer.delayNs(nowNs));
-        pacer.spent(2, nowNs);
+        pacer.recordBytes(2, nowNs);
         assertEquals(4 * MS, pacer.delayNs(nowNs));
         pacer.reset();
         assertTrue(pacer.allows(nowNs));
@@ -50,11 +50,11 @@ final class PacerTest {
     @Test
     void shouldGiveNoCreditForIdleTime() {
         final Pacer pacer = new Pacer(1_000, null, () -> nowNs);
-        pacer.spent(1, 0);
-        pacer.spent(1, 2 * MS);
+        pacer.recordBytes(1, 0);
+        pacer.recordBytes(1, 2 * MS);
         assertEquals(2 * MS, pacer.nextNs(), "a millisecond late");
 
-        pacer.spent(1, 5 * MS);
+        pacer.recordBytes(1, 5 * MS);
         assertEquals(6 * MS, pacer.nextNs());
     }
 
@@ -64,7 +64,7 @@ final class PacerTest {
         budget.onLogSynced(0, MS);
         nowNs = MS;
 
-        pacer.charge(0, 0);
+        pacer.chargeBudget(0, 0);
 
         assertTrue(pacer.allows(nowNs));
     }

@@ -116,7 +116,7 @@ final class CleaningTraceTest {
         pace.liveBytes = chain.stream().mapToLong(element -> element.liveBytes).toArray();
         pace.changedBytes = newBytes;
         pace.pageBytes = (Arrays.stream(pace.liveBytes).sum() + newBytes) * 4096 / PAGE_BYTES;
-        pace.otherBytes = puts * LOG_BYTES_PER_PUT / 2;
+        pace.logAndMachineBytes = puts * LOG_BYTES_PER_PUT / 2;
         pace.logBytes = logBytes();
         pace.copyBytesMax = Long.MAX_VALUE / 4;
         // The state counts as a large one, whose step is a share of its size.

@@ -39,8 +39,8 @@ final class PlannerTest {
         now.liveBytes = 600 * MIB;
         now.liveStoredBytes = 300 * MIB;
         now.chainBytes = 300 * MIB;
-        now.cleaningRoomBytes = 100 * MIB;
-        now.cycleRoomBytes = 300 * MIB;
+        now.cleaningSpaceBytes = 100 * MIB;
+        now.cycleSpaceBytes = 300 * MIB;
         now.usedBytes = 600 * MIB;
         now.freeBytes = VOLUME - now.usedBytes;
         now.isLeading = true;
@@ -71,8 +71,8 @@ final class PlannerTest {
             row("ratio", Reason.RATIO, m -> m.logBytes = 1200 * MIB),
             row("ratio below its floor", Reason.NONE, someLog.andThen(m -> m.chainBytes = 1)),
             row("interval", Reason.TIME, m -> m.ageNs = 3600 * SECOND),
-            row("request", Reason.ON_DEMAND, m -> m.isDemanded = true),
-            row("request during a backoff", Reason.ON_DEMAND, backoff.andThen(m -> m.isDemanded = true)),
+            row("request", Reason.ON_DEMAND, m -> m.isRequested = true),
+            row("request during a backoff", Reason.ON_DEMAND, backoff.andThen(m -> m.isRequested = true)),
             row("trigger during a backoff", Reason.NONE, backoff.andThen(m -> m.entries = 1_000)),
             row("end of a backoff", Reason.RETRY, m -> m.isFailing = true),
             row("dirty cache", Reason.DIRTY, m -> m.isCacheDirty = true),
@@ -134,9 +134,9 @@ final class PlannerTest {
         now.isClosing = true;
         assertPlan(Action.NONE, Reason.NONE);
         now.isClosing = false;
-        now.isCompactionBarred = true;
+        now.isCompactionBlocked = true;
         assertPlan(Action.NONE, Reason.NONE);
-        now.isCompactionBarred = false;
+        now.isCompactionBlocked = false;
         now.isIdle = false;
         assertPlan(Action.NONE, Reason.NONE);
     }
@@ -159,7 +159,7 @@ final class PlannerTest {
     void shouldTakeNoSnapshotForAFullLogThatOnlyAnExplicitFallbackKeeps() {
         limits = EXPLICIT_FALLBACK;
         now.isLogFull = true;
-        now.isCompactionBarred = true;
+        now.isCompactionBlocked = true;
         assertPlan(Action.NONE, Reason.NONE);
     }
 
@@ -167,10 +167,10 @@ final class PlannerTest {
     void shouldGoOnWithAnInterruptedCompactionThatFitsBesideAnExplicitFallback() {
         limits = EXPLICIT_FALLBACK;
         now.wasteBytes = now.liveStoredBytes;
-        now.freeBytes = now.cycleRoomBytes / 2;
+        now.freeBytes = now.cycleSpaceBytes / 2;
         now.usedBytes = VOLUME - now.freeBytes;
         assertEquals(0, plan().cleaningBytesMax);
-        now.cycleRoomBytesMin = now.freeBytes / 2;
+        now.cycleSpaceBytesMin = now.freeBytes / 2;
         assertPlan(Action.COMPACT, Reason.SPACE);
     }
 
@@ -180,7 +180,7 @@ final class PlannerTest {
         limits = NO_FALLBACK;
         assertEquals(headroomBytes, plan().headroomBytes);
         limits = EXPLICIT_FALLBACK;
-        assertEquals(headroomBytes - now.cycleRoomBytes + now.cleaningRoomBytes, plan().headroomBytes);
+        assertEquals(headroomBytes - now.cycleSpaceBytes + now.cleaningSpaceBytes, plan().headroomBytes);
     }
 
     /** What is first done at each level, with changes that wait for a snapshot and just after one. */
@@ -244,7 +244,7 @@ final class PlannerTest {
         assertFalse(planWithoutWaste(slackBytes + MIB).isFull);
         now.isFull = planWithoutWaste(slackBytes - MIB).isFull;
         assertTrue(now.isFull);
-        now.cleaningRoomBytes = 0;
+        now.cleaningSpaceBytes = 0;
         assertTrue(plan().isFull, "the order of the files does not matter");
         now.shrunkBytes = 2 * MIB;
         assertFalse(plan().isFull);
@@ -257,7 +257,7 @@ final class PlannerTest {
         now.isFull = planWithoutWaste(9 * MARGIN / 2 - 1).isFull;
         assertTrue(now.isFull);
         now.commandBytes = now.largestDeleteBytes;
-        assertTrue(plan().deleteGrantBytes >= now.commandBytes && plan.deleteGrantBytes < now.freeBytes - now.cleaningRoomBytes);
+        assertTrue(plan().deleteGrantBytes >= now.commandBytes && plan.deleteGrantBytes < now.freeBytes - now.cleaningSpaceBytes);
     }
 
     @Test
@@ -297,11 +297,11 @@ final class PlannerTest {
     void shouldNotCleanWhatViewsHoldNorLetDeletesUseTheReserveMeanwhile() {
         limits = NO_FALLBACK;
         now.deadBytes = 200 * MIB;
-        now.heldBytes = 150 * MIB;
+        now.pinnedBytes = 150 * MIB;
         now.commandBytes = MARGIN;
         assertEquals(Action.NONE, planWithHeadroom(-MARGIN / 2).action);
         assertTrue(plan.cleaningBytesMax == 0 && plan.refusesCommand);
-        now.heldBytes = 0;
+        now.pinnedBytes = 0;
         assertPlan(Action.COMPACT, Reason.SPACE);
         assertFalse(plan.refusesCommand);
     }
@@ -309,7 +309,7 @@ final class PlannerTest {
     @Test
     void shouldSplitAFileWhoseReserveTakesTheHeadroom() {
         limits = NO_FALLBACK;
-        now.cleaningRoomBytes = now.liveStoredBytes;
+        now.cleaningSpaceBytes = now.liveStoredBytes;
         assertEquals(Action.COMPACT, planWithHeadroom(0).action);
     }
 
@@ -338,14 +338,14 @@ final class PlannerTest {
         now.nextDirtyBytes = MIB;
         now.isFull = planWithHeadroom(-MIB).isFull;
         assertTrue(now.isFull && plan().deleteGrantBytes > MIB && plan.growthGrantBytes == 0);
-        assertTrue(plan.reservedBytes > now.nextDirtyBytes + now.cleaningRoomBytes + plan.deleteGrantBytes);
+        assertTrue(plan.reservedBytes > now.nextDirtyBytes + now.cleaningSpaceBytes + plan.deleteGrantBytes);
 
         now.shrunkBytes = 20 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
         now.entries = 0;
         now.deadBytes = 10 * MIB;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertTrue(plan.cleaningBytesMax > 0 && plan.reservedBytes >= now.cleaningRoomBytes);
+        assertTrue(plan.cleaningBytesMax > 0 && plan.reservedBytes >= now.cleaningSpaceBytes);
     }
 
     @Test
@@ -357,7 +357,7 @@ final class PlannerTest {
         now.isLogFull = true;
         now.isFailing = true;
         now.isBackingOff = true;
-        assertTrue(plan().reservedBytes >= now.cleaningRoomBytes + 4 * MIB, "the next attempt needs its room");
+        assertTrue(plan().reservedBytes >= now.cleaningSpaceBytes + 4 * MIB, "the next attempt needs its room");
         now.freeBytes--;
         assertEquals(0, plan().reservedBytes, "no snapshot fits");
 
@@ -365,7 +365,7 @@ final class PlannerTest {
         now.entries = 0;
         assertEquals(3 * MIB, plan().reservedBytes, "nothing else lets a delete in");
         now.hasUnapplied = true;
-        assertTrue(plan().reservedBytes >= now.cleaningRoomBytes + 4 * MIB, "what is logged will change pages");
+        assertTrue(plan().reservedBytes >= now.cleaningSpaceBytes + 4 * MIB, "what is logged will change pages");
     }
 
     @Test
@@ -408,7 +408,7 @@ final class PlannerTest {
     @Test
     void shouldFollowTheShorterOfTwoVolumes() {
         final long headroomBytes = plan().headroomBytes;
-        now.isLogApart = true;
+        now.isLogOnOtherVolume = true;
         now.logFreeBytes = VOLUME;
         assertEquals(headroomBytes, plan().headroomBytes);
         assertEquals(0, plan.reservedBytes, "no snapshot needs the volume of the log");
@@ -430,14 +430,14 @@ final class PlannerTest {
     void shouldSlowWritersSoThatTheReplayBoundHolds() {
         now.logBytes = 20 * MIB;
         now.replayNs = 2 * SECOND;
-        assertEquals(14 * MIB, plan().slowAfterBytes, 1);
-        assertEquals(18 * MIB, plan.slowUntilBytes, 1);
+        assertEquals(14 * MIB, plan().throttleAfterBytes, 1);
+        assertEquals(18 * MIB, plan.throttleUntilBytes, 1);
 
         now.logBytes = 50 * MIB;
         now.replayNs = 5 * SECOND;
-        assertEquals(0, plan().slowAfterBytes);
-        assertEquals(0, plan.slowUntilBytes);
-        assertTrue(plan.slowRoomBytesMin > 0, "writers never stop entirely");
+        assertEquals(0, plan().throttleAfterBytes);
+        assertEquals(0, plan.throttleUntilBytes);
+        assertTrue(plan.allowanceBytesMin > 0, "writers never stop entirely");
     }
 
     @ParameterizedTest
@@ -449,7 +449,7 @@ final class PlannerTest {
         now.isFailing = condition.equals("failing");
         now.isStarting = condition.equals("starting");
         now.isClosing = condition.equals("closing");
-        assertTrue(plan().slowAfterBytes > 100 * MIB);
+        assertTrue(plan().throttleAfterBytes > 100 * MIB);
     }
 
     @Test
@@ -505,8 +505,8 @@ final class PlannerTest {
 
     private Plan planWithoutWaste(final long headroomBytes) {
         limits = NO_FALLBACK;
-        now.cleaningRoomBytes = 2 * MARGIN;
-        now.freeBytes = now.cleaningRoomBytes + MARGIN + headroomBytes;
+        now.cleaningSpaceBytes = 2 * MARGIN;
+        now.freeBytes = now.cleaningSpaceBytes + MARGIN + headroomBytes;
         now.usedBytes = VOLUME - now.freeBytes;
         now.liveStoredBytes = now.usedBytes;
         now.liveBytes = now.usedBytes;

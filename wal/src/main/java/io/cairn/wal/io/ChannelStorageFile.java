@@ -21,7 +21,7 @@ final class ChannelStorageFile implements StorageFile {
      * Heap arrays are transferred in chunks of this length, because the JDK copies each through an equally long direct buffer that the thread
      * retains.
      */
-    private static final int HEAP_PIECE_LENGTH = 64 << 10;
+    private static final int HEAP_CHUNK_LENGTH = 64 << 10;
     private static final int PAGE_LENGTH = 4096;
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(128 << 10).asReadOnlyBuffer();
 
@@ -38,7 +38,7 @@ final class ChannelStorageFile implements StorageFile {
 
     ChannelStorageFile(final Path path, final FileChannel channel, final boolean writable) {
         this.path = path;
-        this.channel = InterruptedChannels.keptOpen(channel);
+        this.channel = InterruptedChannels.makeUninterruptible(channel);
         this.writable = writable;
         readAhead = new ReadAhead(channel);
         direct = new DirectAccess(path, writable);
@@ -188,7 +188,7 @@ final class ChannelStorageFile implements StorageFile {
         final ByteBuffer source = buffer.byteBuffer();
         if (source == null) {
             final byte[] array = buffer.byteArray();
-            return array == null ? null : ByteBuffer.wrap(array, buffer.wrapAdjustment() + offset, Math.min(length, HEAP_PIECE_LENGTH));
+            return array == null ? null : ByteBuffer.wrap(array, buffer.wrapAdjustment() + offset, Math.min(length, HEAP_CHUNK_LENGTH));
         }
         if (source != lastSource) {
             lastSource = source;

@@ -18,7 +18,7 @@ final class DirectAccess {
     private final Path path;
     private final boolean isWritable;
     private FileChannel channel;
-    private boolean isOff = !OperatingSystem.CURRENT.hasLinuxInterfaces();
+    private boolean isDisabled = !OperatingSystem.CURRENT.hasLinuxInterfaces();
 
     DirectAccess(final Path path, final boolean isWritable) {
         this.path = path;
@@ -45,17 +45,17 @@ final class DirectAccess {
 
     private boolean tryTransfer(final long position, final ByteBuffer buffer, final boolean isWrite) {
         final int length = buffer.remaining();
-        if (isOff || !buffer.isDirect() || (position | length | buffer.alignmentOffset(buffer.position(), ALIGNMENT)) % ALIGNMENT != 0) {
+        if (isDisabled || !buffer.isDirect() || (position | length | buffer.alignmentOffset(buffer.position(), ALIGNMENT)) % ALIGNMENT != 0) {
             return false;
         }
         try {
             if (channel == null) {
                 final OpenOption mode = isWritable ? StandardOpenOption.WRITE : StandardOpenOption.READ;
-                channel = InterruptedChannels.keptOpen(FileChannel.open(path, StandardOpenOption.READ, mode, directOption()));
+                channel = InterruptedChannels.makeUninterruptible(FileChannel.open(path, StandardOpenOption.READ, mode, directOption()));
             }
             return (isWrite ? channel.write(buffer, position) : channel.read(buffer, position)) == length;
         } catch (final IOException | ReflectiveOperationException | UnsupportedOperationException refused) {
-            isOff = true;
+            isDisabled = true;
             return false;
         }
     }

@@ -46,7 +46,7 @@ final class DirectoryChange {
         return new DirectoryChange(fromDirectory, fromName, toDirectory, toName, inode, replaced);
     }
 
-    boolean concerns(final SimulatedInode directory) {
+    boolean changesDirectory(final SimulatedInode directory) {
         return fromDirectory == directory || toDirectory == directory;
     }
 
@@ -57,9 +57,9 @@ final class DirectoryChange {
         return inode == earlier.inode ||
             replacesEarlierFile ||
             changesReplacedFile ||
-            touches(earlier.fromDirectory, earlier.fromName) ||
-            touches(earlier.toDirectory, earlier.toName) ||
-            concerns(earlier.inode);
+            changesName(earlier.fromDirectory, earlier.fromName) ||
+            changesName(earlier.toDirectory, earlier.toName) ||
+            changesDirectory(earlier.inode);
     }
 
     void applyToDisk() {
@@ -83,7 +83,7 @@ final class DirectoryChange {
         return new DirectoryChange(copies.get(fromDirectory), fromName, copies.get(toDirectory), toName, copies.get(inode), copies.get(replaced));
     }
 
-    private boolean touches(final SimulatedInode directory, final String name) {
+    private boolean changesName(final SimulatedInode directory, final String name) {
         if (directory == null) {
             return false;
         }

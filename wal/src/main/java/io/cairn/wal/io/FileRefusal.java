@@ -22,7 +22,7 @@ import java.nio.file.attribute.PosixFilePermissions;
  * @hidden
  */
 public final class FileRefusal {
-    private static final long ROOM_MIN = 64 << 10;
+    private static final long FREE_BYTES_MIN = 64 << 10;
 
     private FileRefusal() {
     }
@@ -55,17 +55,18 @@ public final class FileRefusal {
 
     private static boolean isNoSpace(final Path path, final IOException cause, final long neededBytes) {
         final String text = systemText(cause);
-        if (cause instanceof AccessDeniedException || text == null || text.startsWith(PosixMemory.text(PosixMemory.EIO))) {
+        if (cause instanceof AccessDeniedException || text == null || text.startsWith(PosixMemory.errorText(PosixMemory.EIO))) {
             return false;
         }
-        return text.startsWith(PosixMemory.text(PosixMemory.ENOSPC)) || text.startsWith(PosixMemory.text(PosixMemory.EDQUOT)) ||
-            usableBytes(path) < Math.max(ROOM_MIN, neededBytes);
+        return text.startsWith(PosixMemory.errorText(PosixMemory.ENOSPC)) || text.startsWith(PosixMemory.errorText(PosixMemory.EDQUOT)) ||
+            usableBytes(path) < Math.max(FREE_BYTES_MIN, neededBytes);
     }
 
     /** Returns true if {@code cause}, which may be null, reports that the process or the system had no file descriptor left to open a file. */
     public static boolean isOutOfDescriptors(final Throwable cause) {
         final String text = cause instanceof IOException failure ? systemText(failure) : null;
-        return text != null && (text.startsWith(PosixMemory.text(PosixMemory.EMFILE)) || text.startsWith(PosixMemory.text(PosixMemory.ENFILE)));
+        return text != null && (
+            text.startsWith(PosixMemory.errorText(PosixMemory.EMFILE)) || text.startsWith(PosixMemory.errorText(PosixMemory.ENFILE)));
     }
 
     private static String systemText(final IOException cause) {
@@ -74,13 +75,13 @@ public final class FileRefusal {
 
     static long usableBytes(final Path path) {
         try {
-            return Files.getFileStore(existing(path)).getUsableSpace();
+            return Files.getFileStore(nearestExistingPath(path)).getUsableSpace();
         } catch (final IOException unknown) {
             return Long.MAX_VALUE;
         }
     }
 
-    private static Path existing(final Path path) {
+    private static Path nearestExistingPath(final Path path) {
         Path at = path.toAbsolutePath();
         while (at.getParent() != null && !Files.exists(at)) {
             at = at.getParent();
@@ -106,37 +107,37 @@ public final class FileRefusal {
             return "it is not a directory";
         }
         if (cause instanceof AccessDeniedException) {
-            return missingRight(path.toAbsolutePath());
+            return missingPermission(path.toAbsolutePath());
         }
         final String text = systemText(cause);
         return text == null ? cause.getClass().getSimpleName() : text;
     }
 
     /** Describes the first permission that this process lacks along the path to a file. */
-    private static String missingRight(final Path path) {
+    private static String missingPermission(final Path path) {
         for (int i = 0; i < path.getNameCount(); i++) {
             final Path directory = i == 0 ? path.getRoot() : path.getRoot().resolve(path.subpath(0, i));
             if (!Files.exists(directory)) {
                 return "permission denied";
             }
             if (!Files.isExecutable(directory)) {
-                return denied("enter the directory", directory);
+                return permissionDeniedText("enter the directory", directory);
             }
         }
         if (!Files.exists(path)) {
-            return denied("make files in", path.getParent());
+            return permissionDeniedText("make files in", path.getParent());
         }
         if (!Files.isReadable(path)) {
-            return denied("read", path);
+            return permissionDeniedText("read", path);
         }
         if (!Files.isWritable(path)) {
-            return denied("write to", path);
+            return permissionDeniedText("write to", path);
         }
-        return !Files.isWritable(path.getParent()) ? denied("make, rename or delete files in", path.getParent()) :
+        return !Files.isWritable(path.getParent()) ? permissionDeniedText("make, rename or delete files in", path.getParent()) :
             "permission denied, although " + owner(path) + ": something else than its permissions forbids it (a sticky directory, SELinux, AppArmor)";
     }
 
-    private static String denied(final String right, final Path path) {
+    private static String permissionDeniedText(final String right, final Path path) {
         return "permission denied: user " + System.getProperty("user.name") + " may not " + right + " " + path + " (" + owner(path) +
             "); change its permissions, or run as its owner";
     }

@@ -23,25 +23,25 @@ import java.util.concurrent.locks.LockSupport;
  * @hidden
  */
 public final class GradualRemoval implements AutoCloseable {
-    private static final long PIECE_BYTES = 1 << 20;
-    private static final long HURRIED_PIECE_BYTES = 16 << 20;
-    private static final long PIECE_NS = 3_000_000L;
-    private static final long LOOK_NS = 100_000_000L;
+    private static final long CHUNK_BYTES = 1 << 20;
+    private static final long UNTHROTTLED_CHUNK_BYTES = 16 << 20;
+    private static final long CHUNK_INTERVAL_NS = 3_000_000L;
+    private static final long POLL_INTERVAL_NS = 100_000_000L;
     private static final int FILES_MAX = 128;
-    /** Freeing is deferred only while the disk has this many bytes free, plus {@link #ROOM_FACTOR} times the deferred bytes. */
-    private static final long ROOM_BYTES_MIN = 1L << 30;
-    private static final int ROOM_FACTOR = 4;
+    /** Freeing is deferred only while the disk has this many bytes free, plus {@link #FREE_SPACE_FACTOR} times the deferred bytes. */
+    private static final long FREE_BYTES_MIN = 1L << 30;
+    private static final int FREE_SPACE_FACTOR = 4;
     /** The local file systems on which deletion is gradual. Overlayfs is excluded, because opening an image's file for writing would copy it. */
     private static final Set<String> FILE_SYSTEMS = Set.of("ext3", "ext4", "xfs", "btrfs", "f2fs");
 
     private final StorageIo io;
     /** The directory whose free space is checked, or null if {@code io} is not the real file system. */
     private final File dir;
-    private final Deque<NamelessFile> files = new ArrayDeque<>();
+    private final Deque<UnlinkedFile> files = new ArrayDeque<>();
     private long heldBytes;
-    private long workedNs;
+    private long lastWorkNs;
     private long pauseNs;
-    private boolean isHurried;
+    private boolean isUnthrottled;
 
     /**
      * Creates an instance with no pending deletions.
@@ -58,7 +58,7 @@ public final class GradualRemoval implements AutoCloseable {
      * Deletes a file or an empty directory like {@link StorageIo#delete}, but leaves the blocks of a large file for {@link #doWork(long)} to free.
      */
     public void delete(final Path path) {
-        final NamelessFile file = dir != null && files.size() < FILES_MAX ? hold(path) : null;
+        final UnlinkedFile file = dir != null && files.size() < FILES_MAX ? openForRemoval(path) : null;
         if (file != null) {
             // If the delete below fails, the file still has a link, so it is later closed without being truncated.
             files.add(file);
@@ -67,19 +67,19 @@ public final class GradualRemoval implements AutoCloseable {
         io.delete(path);
     }
 
-    private NamelessFile hold(final Path path) {
+    private UnlinkedFile openForRemoval(final Path path) {
         try {
             final long lengthBytes = Files.size(path);
-            final boolean isWorthIt = lengthBytes > 2 * PIECE_BYTES && hasRoom(heldBytes + lengthBytes) &&
+            final boolean isWorthIt = lengthBytes > 2 * CHUNK_BYTES && hasFreeSpace(heldBytes + lengthBytes) &&
                 FILE_SYSTEMS.contains(Files.getFileStore(path).type());
-            return isWorthIt ? NamelessFile.hold(path, lengthBytes) : null;
+            return isWorthIt ? UnlinkedFile.openBeforeUnlink(path, lengthBytes) : null;
         } catch (final IOException unknown) {
             return null;
         }
     }
 
-    private boolean hasRoom(final long bytes) {
-        return dir.getUsableSpace() >= ROOM_BYTES_MIN + ROOM_FACTOR * bytes;
+    private boolean hasFreeSpace(final long bytes) {
+        return dir.getUsableSpace() >= FREE_BYTES_MIN + FREE_SPACE_FACTOR * bytes;
     }
 
     /**
@@ -89,24 +89,24 @@ public final class GradualRemoval implements AutoCloseable {
      * @return 1 if anything was freed or closed, or else 0.
      */
     public int doWork(final long nowNs) {
-        if (files.isEmpty() || pauseNs > 0 && nowNs - workedNs < pauseNs) {
+        if (files.isEmpty() || pauseNs > 0 && nowNs - lastWorkNs < pauseNs) {
             return 0;
         }
-        if (!hasRoom(heldBytes)) {
+        if (!hasFreeSpace(heldBytes)) {
             close();
             return 1;
         }
-        final long pieceBytes = isHurried ? HURRIED_PIECE_BYTES : PIECE_BYTES;
-        isHurried = false;
-        workedNs = nowNs;
-        pauseNs = LOOK_NS;
+        final long pieceBytes = isUnthrottled ? UNTHROTTLED_CHUNK_BYTES : CHUNK_BYTES;
+        isUnthrottled = false;
+        lastWorkNs = nowNs;
+        pauseNs = POLL_INTERVAL_NS;
         // Skip files that are still open elsewhere, so that they do not delay the others.
         for (int i = files.size(); i > 0; i--) {
-            final NamelessFile file = files.poll();
-            final NamelessFile.Sharing sharing = file.sharing();
-            if (sharing != NamelessFile.Sharing.READERS) {
-                pauseNs = PIECE_NS;
-                free(file, sharing, pieceBytes);
+            final UnlinkedFile file = files.poll();
+            final UnlinkedFile.Sharing sharing = file.sharing();
+            if (sharing != UnlinkedFile.Sharing.READERS) {
+                pauseNs = CHUNK_INTERVAL_NS;
+                freeChunk(file, sharing, pieceBytes);
                 return 1;
             }
             files.addLast(file);
@@ -114,9 +114,9 @@ public final class GradualRemoval implements AutoCloseable {
         return 0;
     }
 
-    private void free(final NamelessFile file, final NamelessFile.Sharing sharing, final long pieceBytes) {
+    private void freeChunk(final UnlinkedFile file, final UnlinkedFile.Sharing sharing, final long pieceBytes) {
         heldBytes -= file.lengthBytes();
-        if (sharing == NamelessFile.Sharing.NOBODY && file.cut(pieceBytes)) {
+        if (sharing == UnlinkedFile.Sharing.NOBODY && file.truncateChunk(pieceBytes)) {
             heldBytes += file.lengthBytes();
             files.addFirst(file);
         } else {
@@ -140,8 +140,8 @@ public final class GradualRemoval implements AutoCloseable {
 
     /** Skips the pause before the next chunk and makes that chunk larger. Use this if the disk fills faster than it is being freed. */
     public void hurry() {
-        isHurried = !files.isEmpty();
-        if (pauseNs != LOOK_NS) {
+        isUnthrottled = !files.isEmpty();
+        if (pauseNs != POLL_INTERVAL_NS) {
             pauseNs = 0;
         }
     }
@@ -155,7 +155,7 @@ public final class GradualRemoval implements AutoCloseable {
         while (passedOver < files.size() && !Thread.currentThread().isInterrupted()) {
             pauseNs = 0;
             passedOver = doWork(0) == 0 ? passedOver + 1 : 0;
-            LockSupport.parkNanos(PIECE_NS);
+            LockSupport.parkNanos(CHUNK_INTERVAL_NS);
         }
         close();
     }
@@ -167,7 +167,7 @@ public final class GradualRemoval implements AutoCloseable {
 
     /** Returns true if another chunk is due soon, which is the case if deleted files remain and not all are waiting for a reader to close them. */
     public boolean isFreeing() {
-        return !files.isEmpty() && pauseNs != LOOK_NS;
+        return !files.isEmpty() && pauseNs != POLL_INTERVAL_NS;
     }
 
     /** Frees all remaining blocks at once. The instance can still be used afterwards. */

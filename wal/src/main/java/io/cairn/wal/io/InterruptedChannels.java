@@ -16,7 +16,7 @@ final class InterruptedChannels {
     }
 
     /** Makes a newly opened channel uninterruptible and returns it. */
-    static FileChannel keptOpen(final FileChannel channel) {
+    static FileChannel makeUninterruptible(final FileChannel channel) {
         final long offset = JdkFields.offset(channel.getClass(), "uninterruptible", boolean.class);
         if (offset == JdkFields.MISSING) {
             Fallbacks.report(

@@ -30,7 +30,7 @@ public final class IoBudget {
 
     private volatile boolean hasLogSynced;
     private volatile long logSyncedNs;
-    private volatile long usualSyncNs;
+    private volatile long typicalSyncNs;
     private boolean hasPaused;
     private long pausedUntilNs;
 
@@ -41,14 +41,14 @@ public final class IoBudget {
      * @param usualNs the typical duration of a log fsync.
      */
     public void onLogSynced(final long nowNs, final long usualNs) {
-        usualSyncNs = usualNs;
+        typicalSyncNs = usualNs;
         logSyncedNs = nowNs;
         hasLogSynced = true;
     }
 
     /** Returns the maximum number of bytes that background work should write between two of its own fsyncs. */
     public int sliceBytes() {
-        return (int)Math.max(SLICE_BYTES_MIN, Math.min(SLICE_BYTES_MAX, usualSyncNs / NS_PER_BYTE));
+        return (int)Math.max(SLICE_BYTES_MIN, Math.min(SLICE_BYTES_MAX, typicalSyncNs / NS_PER_BYTE));
     }
 
     private boolean isLogBusy(final long nowNs) {

@@ -42,7 +42,7 @@ public final class MappedStorageIo implements StorageIo {
 
     @Override
     public List<String> list(final Path dir) {
-        return PendingRename.visible(dir, FILES.list(dir));
+        return PendingRename.visibleNames(dir, FILES.list(dir));
     }
 
     @Override
@@ -97,7 +97,7 @@ public final class MappedStorageIo implements StorageIo {
 
     @Override
     public DirectoryLock lockShared(final Path dir) {
-        return SharedDirectoryLock.take(dir);
+        return SharedDirectoryLock.acquire(dir);
     }
 
     @Override

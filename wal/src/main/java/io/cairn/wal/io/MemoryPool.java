@@ -26,7 +26,7 @@ final class MemoryPool {
     }
 
     /** Returns a zeroed buffer of at least {@code lengthBytes} bytes. */
-    UnsafeBuffer take(final long lengthBytes) {
+    UnsafeBuffer acquire(final long lengthBytes) {
         if (lengthBytes > 1 << 30) {
             throw new IllegalArgumentException("a simulated file is at most 1 GiB long, not " + lengthBytes);
         }
@@ -39,7 +39,7 @@ final class MemoryPool {
         return buffer;
     }
 
-    void give(final UnsafeBuffer buffer) {
+    void release(final UnsafeBuffer buffer) {
         final ArrayDeque<ByteBuffer> queue = free.get(Integer.numberOfTrailingZeros(buffer.capacity()));
         if (queue.size() < FREE_PER_CAPACITY_MAX) {
             queue.addFirst(buffer.byteBuffer());

@@ -23,32 +23,32 @@ final class MovableFile implements StorageFile {
     private final Path path;
     private final OpenMode reopenMode;
     private final ReadWriteLock lock = new ReentrantReadWriteLock();
-    private Path stored;
+    private Path storedPath;
     /** The open file. It is null during a rename, after a failed reopen, and after {@link #close()}. */
     private StorageFile handle;
     private int regionCount;
     private boolean isClosed;
 
-    MovableFile(final WindowsStorageIo owner, final StorageIo system, final Path path, final Path stored, final OpenMode mode) {
+    MovableFile(final WindowsStorageIo owner, final StorageIo system, final Path path, final Path storedPath, final OpenMode mode) {
         this.owner = owner;
         this.system = system;
         this.path = path;
-        this.stored = stored;
+        this.storedPath = storedPath;
         reopenMode = mode == OpenMode.READ ? OpenMode.READ : OpenMode.READ_WRITE;
-        handle = system.open(stored, mode);
+        handle = system.open(storedPath, mode);
     }
 
     /** Returns the absolute path under which the operating system stores the file. */
-    Path stored() {
-        return stored;
+    Path storedPath() {
+        return storedPath;
     }
 
-    void stored(final Path value) {
-        stored = value;
+    void storedPath(final Path value) {
+        storedPath = value;
     }
 
     /** Returns true if the file is on the real file system and not on a simulated disk. */
-    boolean isReal() {
+    boolean isOnRealFileSystem() {
         return system instanceof SystemStorageIo;
     }
 
@@ -56,13 +56,13 @@ final class MovableFile implements StorageFile {
         return regionCount > 0;
     }
 
-    boolean isFinished() {
+    boolean isClosedAndUnmapped() {
         return isClosed && regionCount == 0;
     }
 
     /** Waits for the reads and writes in progress, then closes the handle. */
-    void release() {
-        final StorageFile released = exchange(null);
+    void closeHandle() {
+        final StorageFile released = swapHandle(null);
         if (released != null) {
             released.close();
         }
@@ -82,12 +82,12 @@ final class MovableFile implements StorageFile {
                 throw new StorageException(StorageException.Kind.IO, path, "the file is closed", new ClosedChannelException());
             }
             if (handle == null) {
-                exchange(system.open(stored, reopenMode));
+                swapHandle(system.open(storedPath, reopenMode));
             }
         }
     }
 
-    private StorageFile exchange(final StorageFile next) {
+    private StorageFile swapHandle(final StorageFile next) {
         lock.writeLock().lock();
         final StorageFile previous = handle;
         handle = next;
@@ -184,7 +184,7 @@ final class MovableFile implements StorageFile {
             if (!isClosed) {
                 isClosed = true;
                 try {
-                    release();
+                    closeHandle();
                 } finally {
                     owner.onReleased(this);
                 }

@@ -22,7 +22,7 @@ record PendingRename(Path stored, String name) {
     private static final char SEPARATOR = '~';
 
     /** Parses the markers among a directory's file names, whether or not their files exist. */
-    static List<PendingRename> among(final Path dir, final List<String> names) {
+    static List<PendingRename> parseMarkers(final Path dir, final List<String> names) {
         final List<PendingRename> found = new ArrayList<>();
         for (final String marker : names) {
             final int separator = marker.indexOf(SEPARATOR);
@@ -35,8 +35,8 @@ record PendingRename(Path stored, String name) {
     }
 
     /** Applies the pending renames and deletes to a directory listing, and returns the sorted names that Cairn should see. */
-    static List<String> visible(final Path dir, final List<String> listed) {
-        final List<PendingRename> renames = among(dir, listed);
+    static List<String> visibleNames(final Path dir, final List<String> listed) {
+        final List<PendingRename> renames = parseMarkers(dir, listed);
         if (renames.isEmpty()) {
             return listed;
         }
@@ -52,8 +52,8 @@ record PendingRename(Path stored, String name) {
 
     /** Returns the stored path of the file that has a pending rename to this absolute path, or the path itself if there is none. */
     static Path storedPath(final StorageIo system, final Path path) {
-        return among(path.getParent(), system.list(path.getParent())).stream()
-            .filter(rename -> rename.isAt(path)).map(PendingRename::stored).findFirst().orElse(path);
+        return parseMarkers(path.getParent(), system.list(path.getParent())).stream()
+            .filter(rename -> rename.hasTarget(path)).map(PendingRename::stored).findFirst().orElse(path);
     }
 
     /**
@@ -74,7 +74,7 @@ record PendingRename(Path stored, String name) {
 
     /** Completes a directory's pending renames, except for those in {@code own}. Returns true if there were any. */
     static boolean completeOthers(final StorageIo system, final Path dir, final List<String> names, final List<PendingRename> own) {
-        final List<PendingRename> others = among(dir.toAbsolutePath().normalize(), names);
+        final List<PendingRename> others = parseMarkers(dir.toAbsolutePath().normalize(), names);
         others.removeAll(own);
         others.forEach(pending -> pending.complete(system, system::rename));
         return !others.isEmpty();
@@ -85,7 +85,7 @@ record PendingRename(Path stored, String name) {
     }
 
     /** Returns true if this rename gives its file the given absolute path. */
-    boolean isAt(final Path path) {
+    boolean hasTarget(final Path path) {
         return !isDelete() && stored.resolveSibling(name).equals(path);
     }
 

@@ -49,7 +49,7 @@ public final class PosixMemory {
         try {
             return new CLibrary();
         } catch (final RuntimeException | LinkageError failure) {
-            return unavailable();
+            return reportUnavailable();
         } finally {
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
@@ -57,7 +57,7 @@ public final class PosixMemory {
         }
     }
 
-    private static CLibrary unavailable() {
+    private static CLibrary reportUnavailable() {
         Fallbacks.report(
             Fallbacks.NATIVE_CODE,
             "native code could not be loaded from " + System.getProperty("java.io.tmpdir") + ", so rings and buffers use direct memory," +
@@ -72,7 +72,7 @@ public final class PosixMemory {
     }
 
     /** Returns the system's text for an errno value in this process's locale, as it appears in the JDK's exceptions. */
-    static String text(final int error) {
+    static String errorText(final int error) {
         if (POSIX != null) {
             return POSIX.strerror(error);
         }

@@ -30,7 +30,9 @@ final class ProcessDirectoryLock implements DirectoryLock {
     private final Object key;
     private final boolean isWritable;
     private final LockFile file;
-    /** The locked directory, kept open for {@link #forceHeld}. Null if the platform does not fsync directories. Published through {@link #HELD}. */
+    /**
+     * The locked directory, kept open for {@link #syncIfLocked}. Null if the platform does not fsync directories. Published through {@link #HELD}.
+     */
     private FileChannel directory;
     private Object directoryKey;
 
@@ -42,20 +44,20 @@ final class ProcessDirectoryLock implements DirectoryLock {
     }
 
     /** Implements {@link StorageIo#lock} for a real directory. */
-    static DirectoryLock take(final Path dir) {
+    static DirectoryLock acquire(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
-        if (SharedDirectoryLock.isHeldHere(path)) {
-            throw heldByReaders(dir);
+        if (SharedDirectoryLock.isHeldByThisProcess(path)) {
+            throw lockedByReadersException(dir);
         }
         try {
             final ProcessDirectoryLock lock = open(path, true);
             try {
                 if (OperatingSystem.CURRENT.syncsDirectories()) {
-                    lock.directory = InterruptedChannels.keptOpen(FileChannel.open(dir, StandardOpenOption.READ));
+                    lock.directory = InterruptedChannels.makeUninterruptible(FileChannel.open(dir, StandardOpenOption.READ));
                     lock.directoryKey = key(dir);
                 }
                 if (!lock.file.tryLock(path, String.format("%-" + PID_LENGTH + "s", ProcessHandle.current().pid()))) {
-                    throw lock.file.hasReaders() ? heldByReaders(dir) : new StorageException(
+                    throw lock.file.hasReaders() ? lockedByReadersException(dir) : new StorageException(
                         StorageException.Kind.LOCKED,
                         dir,
                         "the directory is in use by process " + lock.holder() + "; stop that process, or choose another directory");
@@ -73,13 +75,13 @@ final class ProcessDirectoryLock implements DirectoryLock {
         }
     }
 
-    private static StorageException heldByReaders(final Path dir) {
+    private static StorageException lockedByReadersException(final Path dir) {
         return new StorageException(
             StorageException.Kind.LOCKED, dir, "the directory is in use by read-only stores or commands; close them, or write to a copy");
     }
 
     /** Fsyncs a directory that this process has locked, which needs no new file descriptor. Returns false if it holds no lock on the directory. */
-    static boolean forceHeld(final Path dir) throws IOException {
+    static boolean syncIfLocked(final Path dir) throws IOException {
         final Object wanted = key(dir);
         for (final ProcessDirectoryLock lock : HELD) {
             if (wanted.equals(lock.directoryKey)) {
@@ -93,7 +95,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
     /** Implements {@link StorageIo#lockHolder} for a real directory. */
     static String holderOf(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
-        if (!Files.exists(path) || SharedDirectoryLock.isHeldHere(path)) {
+        if (!Files.exists(path) || SharedDirectoryLock.isHeldByThisProcess(path)) {
             return null;
         }
         try {
@@ -118,7 +120,7 @@ final class ProcessDirectoryLock implements DirectoryLock {
         final FileChannel channel = isWritable ?
             FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE) :
             FileChannel.open(path, StandardOpenOption.READ);
-        return new ProcessDirectoryLock(path, key(path), isWritable, new LockFile(InterruptedChannels.keptOpen(channel)));
+        return new ProcessDirectoryLock(path, key(path), isWritable, new LockFile(InterruptedChannels.makeUninterruptible(channel)));
     }
 
     /** Identifies a file by device and inode, which do not depend on the path used. Falls back to the path if they cannot be read. */

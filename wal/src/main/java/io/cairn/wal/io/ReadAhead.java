@@ -16,7 +16,7 @@ final class ReadAhead {
 
     private final FileChannel channel;
     private MappedByteBuffer[] windows = {};
-    private boolean isOff = !PosixMemory.isAvailable();
+    private boolean isDisabled = !PosixMemory.isAvailable();
 
     ReadAhead(final FileChannel channel) {
         this.channel = channel;
@@ -33,19 +33,19 @@ final class ReadAhead {
     private synchronized long address(final long position) {
         final int index = (int)(position >>> WINDOW_SHIFT);
         final long start = (long)index << WINDOW_SHIFT;
-        if (!isOff && (index >= windows.length || windows[index] == null)) {
+        if (!isDisabled && (index >= windows.length || windows[index] == null)) {
             try {
                 windows = Arrays.copyOf(windows, Math.max(windows.length, index + 1));
                 windows[index] = channel.map(FileChannel.MapMode.READ_ONLY, start, Math.max(0, Math.min(1L << WINDOW_SHIFT, channel.size() - start)));
             } catch (final IOException refused) {
-                isOff = true;
+                isDisabled = true;
             }
         }
-        return isOff || position - start >= windows[index].capacity() ? 0 : BufferUtil.address(windows[index]) + position - start;
+        return isDisabled || position - start >= windows[index].capacity() ? 0 : BufferUtil.address(windows[index]) + position - start;
     }
 
     synchronized void close() {
-        isOff = true;
+        isDisabled = true;
         for (final MappedByteBuffer window : windows) {
             if (window != null) {
                 BufferUtil.free(window);

@@ -26,7 +26,7 @@ public final class ReadRetry {
      * The target of probe reads, shared because its contents are never used. It is off-heap because after a direct I/O read into an array, JDK 17
      * caches a temporary buffer that it cannot free, and a later, larger read or write on that thread fails.
      */
-    private static final ByteBuffer DISCARDED = ByteBuffer.allocateDirect(2 * PAGE_LENGTH).alignedSlice(PAGE_LENGTH);
+    private static final ByteBuffer PROBE_BUFFER = ByteBuffer.allocateDirect(2 * PAGE_LENGTH).alignedSlice(PAGE_LENGTH);
     /** EIO, ENODATA, EBADMSG, EILSEQ and EUCLEAN: the errors that Linux reports for bad sectors and for failed file system integrity checks. */
     private static final int[] MEDIA_ERRORS = {PosixMemory.EIO, 61, 74, 84, 117};
 
@@ -46,7 +46,7 @@ public final class ReadRetry {
     public static int repeat(final StorageFile file, final StorageException failure, final IntSupplier read, final BooleanSupplier isDeviceUsable) {
         StorageException last = failure;
         for (int attempt = 0; attempt < ATTEMPTS && isMediaError(last); attempt++) {
-            if (file instanceof ChannelStorageFile || file instanceof MovableFile movable && movable.isReal()) {
+            if (file instanceof ChannelStorageFile || file instanceof MovableFile movable && movable.isOnRealFileSystem()) {
                 pause(FIRST_PAUSE_NS << attempt);
             }
             try {
@@ -105,7 +105,7 @@ public final class ReadRetry {
         }
         if (file instanceof ChannelStorageFile && OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             try (FileChannel direct = FileChannel.open(file.path(), StandardOpenOption.READ, DirectAccess.directOption())) {
-                InterruptedChannels.keptOpen(direct).read(DISCARDED.duplicate().limit(PAGE_LENGTH), position);
+                InterruptedChannels.makeUninterruptible(direct).read(PROBE_BUFFER.duplicate().limit(PAGE_LENGTH), position);
             } catch (final IOException failure) {
                 return !isMediaError(failure);
             } catch (final ReflectiveOperationException | UnsupportedOperationException noDirectIo) {
@@ -122,7 +122,7 @@ public final class ReadRetry {
     /** Matches the exception's message, because the JDK reports the system's error text and not the errno. */
     private static boolean isMediaError(final IOException failure) {
         final String text = String.valueOf(failure.getMessage());
-        return IntStream.of(MEDIA_ERRORS).mapToObj(PosixMemory::text).anyMatch(text::contains);
+        return IntStream.of(MEDIA_ERRORS).mapToObj(PosixMemory::errorText).anyMatch(text::contains);
     }
 
     /** Sleeps for the full duration even if interrupted, and preserves the thread's interrupt status. */

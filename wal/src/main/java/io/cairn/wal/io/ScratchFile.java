@@ -13,7 +13,7 @@ import java.nio.file.Path;
  */
 final class ScratchFile implements StorageFile {
     private static final int PAGE_LENGTH = 4096;
-    private static final int PIECE_LENGTH = 256 << 10;
+    private static final int CHUNK_LENGTH = 256 << 10;
 
     private final Path path;
     private final UnsafeBuffer bytes = new UnsafeBuffer(0, 0);
@@ -27,7 +27,7 @@ final class ScratchFile implements StorageFile {
         this.path = path;
     }
 
-    static ScratchFile of(final StorageIo original, final Path path) {
+    static ScratchFile copyOf(final StorageIo original, final Path path) {
         final ScratchFile copy = new ScratchFile(path);
         try (StorageFile file = original.open(path, OpenMode.READ)) {
             final int length = Math.toIntExact(Math.min(file.size(), Integer.MAX_VALUE - PAGE_LENGTH));
@@ -46,8 +46,8 @@ final class ScratchFile implements StorageFile {
 
     /** Maps a file copy-on-write after reading all of it once. An unreadable sector then throws here, instead of crashing the process later. */
     private static long mapPrivate(final StorageFile file, final int length) {
-        final ByteBuffer piece = NativeMemory.allocate(PIECE_LENGTH);
-        for (int at = 0; at < length; at += PIECE_LENGTH) {
+        final ByteBuffer piece = NativeMemory.allocate(CHUNK_LENGTH);
+        for (int at = 0; at < length; at += CHUNK_LENGTH) {
             file.read(at, piece.clear());
         }
         NativeMemory.release(piece);
@@ -67,7 +67,7 @@ final class ScratchFile implements StorageFile {
         size = length;
     }
 
-    void giveBack() {
+    void freeMemory() {
         bytes.wrap(0, 0);
         NativeMemory.release(memory);
         memory = null;

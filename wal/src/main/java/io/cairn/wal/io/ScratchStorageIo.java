@@ -62,7 +62,7 @@ public final class ScratchStorageIo implements StorageIo, AutoCloseable {
         }
         ScratchFile file = files.get(name);
         if (file == null) {
-            file = mode == OpenMode.CREATE_NEW ? new ScratchFile(path) : ScratchFile.of(original, path);
+            file = mode == OpenMode.CREATE_NEW ? new ScratchFile(path) : ScratchFile.copyOf(original, path);
             opened.add(file);
             files.put(name, file);
         }
@@ -120,7 +120,7 @@ public final class ScratchStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public void close() {
-        opened.forEach(ScratchFile::giveBack);
+        opened.forEach(ScratchFile::freeMemory);
         opened.clear();
         files.clear();
     }

@@ -11,19 +11,19 @@ final class SectorSurvival {
     private static final int MODES = 8;
 
     private final SplittableRandom random;
-    private final boolean perFile;
+    private final boolean isModePerFile;
     private int mode;
-    private boolean keeping;
+    private boolean isKeepingSectors;
 
     SectorSurvival(final SplittableRandom random) {
         this.random = random;
-        this.perFile = random.nextBoolean();
-        draw();
+        this.isModePerFile = random.nextBoolean();
+        drawMode();
     }
 
     void nextFile() {
-        if (perFile) {
-            draw();
+        if (isModePerFile) {
+            drawMode();
         }
     }
 
@@ -40,19 +40,19 @@ final class SectorSurvival {
             case 4:
                 return random.nextInt(10) != 0;
             case 5:
-                keeping &= random.nextInt(4) != 0;
-                return keeping;
+                isKeepingSectors &= random.nextInt(4) != 0;
+                return isKeepingSectors;
             case 6:
-                keeping |= random.nextInt(4) == 0;
-                return keeping;
+                isKeepingSectors |= random.nextInt(4) == 0;
+                return isKeepingSectors;
             default:
-                keeping ^= random.nextInt(3) == 0;
-                return keeping;
+                isKeepingSectors ^= random.nextInt(3) == 0;
+                return isKeepingSectors;
         }
     }
 
-    private void draw() {
+    private void drawMode() {
         mode = random.nextInt(MODES);
-        keeping = mode == 5 || mode == 7 && random.nextBoolean();
+        isKeepingSectors = mode == 5 || mode == 7 && random.nextBoolean();
     }
 }

@@ -36,7 +36,7 @@ final class SharedDirectoryLock implements DirectoryLock {
     }
 
     /** Implements {@link StorageIo#lockShared} for a real directory. */
-    static DirectoryLock take(final Path dir) {
+    static DirectoryLock acquire(final Path dir) {
         final Path path = dir.resolve(MappedStorageIo.LOCK_FILE_NAME);
         if (!Files.exists(path)) {
             if (Files.isWritable(dir)) {
@@ -56,29 +56,29 @@ final class SharedDirectoryLock implements DirectoryLock {
         // Ask first: if this process is the writer, opening and closing the file here could release its lock.
         final String writer = ProcessDirectoryLock.holderOf(dir);
         if (writer != null) {
-            throw locked(dir, writer);
+            throw lockedException(dir, writer);
         }
         LockFile file = null;
         try {
-            file = new LockFile(InterruptedChannels.keptOpen(FileChannel.open(path, StandardOpenOption.READ)));
+            file = new LockFile(InterruptedChannels.makeUninterruptible(FileChannel.open(path, StandardOpenOption.READ)));
             if (file.tryLockShared(path)) {
                 return file;
             }
             file.close();
-            throw locked(dir, "unknown");
+            throw lockedException(dir, "unknown");
         } catch (final IOException failure) {
             CloseHelper.quietClose(file);
             throw FileRefusal.of(path, "the directory cannot be locked for reading", failure);
         }
     }
 
-    private static StorageException locked(final Path dir, final String writer) {
+    private static StorageException lockedException(final Path dir, final String writer) {
         return new StorageException(StorageException.Kind.LOCKED, dir,
             "the directory is in use by process " + writer + "; stop that process, or read through it: it can write an export or a backup");
     }
 
     /** Returns true if a reader in this process holds the lock file, in which case there is no writer. */
-    static boolean isHeldHere(final Path path) {
+    static boolean isHeldByThisProcess(final Path path) {
         synchronized (HELD) {
             return !HELD.isEmpty() && HELD.containsKey(ProcessDirectoryLock.key(path));
         }

@@ -13,8 +13,8 @@ import java.util.zip.CRC32C;
  * <p>{@code size} is the length that the process sees, and {@code durableSize} the length on disk. {@code minSize} is the shortest length since the
  * last fsync. It ensures that bytes which were truncated before the file grew again reappear only together with the old length.
  *
- * <p>A failed fsync leaves its pages readable but clean. They are recorded in {@code lost} with their contents, and a later fsync writes such a page
- * only if it has been modified or written again.
+ * <p>A failed fsync leaves its pages readable but clean. They are recorded in {@code lostPages} with their contents, and a later fsync writes such a
+ * page only if it has been modified or written again.
  *
  * <p>A page with an unreadable sector is filled with {@link #POISON}. An access through a mapping, which would crash a real process, reads that
  * pattern, and a store can be detected because it changes the pattern. Only writing the entire page makes it readable again.
@@ -28,19 +28,19 @@ final class SimulatedContent {
     private UnsafeBuffer cache;
     private UnsafeBuffer disk;
     private UnsafeBuffer lostImage;
-    private final BitSet lost = new BitSet();
+    private final BitSet lostPages = new BitSet();
     private final BitSet unreadable = new BitSet();
     private final BitSet unreadableOnDisk = new BitSet();
     private long size;
     private long durableSize;
     private long minSize;
-    private long allocated;
-    private int regions;
+    private long allocatedBytes;
+    private int mappedRegionCount;
 
     SimulatedContent(final MemoryPool pool) {
         this.pool = pool;
-        cache = pool.take(PAGE);
-        disk = pool.take(PAGE);
+        cache = pool.acquire(PAGE);
+        disk = pool.acquire(PAGE);
     }
 
     UnsafeBuffer cache() {
@@ -51,27 +51,27 @@ final class SimulatedContent {
         return size;
     }
 
-    long allocated() {
-        return allocated;
+    long allocatedBytes() {
+        return allocatedBytes;
     }
 
     boolean isMapped() {
-        return regions > 0;
+        return mappedRegionCount > 0;
     }
 
     void regionOpened() {
-        regions++;
+        mappedRegionCount++;
     }
 
     void regionClosed() {
-        regions--;
+        mappedRegionCount--;
     }
 
     /** Detaches the mappings of a crashed process, so that a late store through one of them cannot reach the file. */
-    void regionsDied() {
-        if (regions > 0) {
-            cache = grown(cache, cache.capacity());
-            regions = 0;
+    void detachRegions() {
+        if (mappedRegionCount > 0) {
+            cache = growBuffer(cache, cache.capacity());
+            mappedRegionCount = 0;
         }
     }
 
@@ -83,20 +83,20 @@ final class SimulatedContent {
 
     void resize(final long sizeBytes) {
         if (sizeBytes > cache.capacity()) {
-            if (regions > 0) {
+            if (mappedRegionCount > 0) {
                 throw new IllegalStateException("the simulator cannot grow a file while it is mapped");
             }
-            cache = grown(cache, sizeBytes);
-            disk = grown(disk, sizeBytes);
+            cache = growBuffer(cache, sizeBytes);
+            disk = growBuffer(disk, sizeBytes);
             if (lostImage != null) {
-                lostImage = grown(lostImage, sizeBytes);
+                lostImage = growBuffer(lostImage, sizeBytes);
             }
         }
         if (sizeBytes < size) {
             cache.setMemory((int)sizeBytes, (int)(size - sizeBytes), (byte)0);
             minSize = Math.min(minSize, sizeBytes);
-            allocated = Math.min(allocated, pagesUp(sizeBytes));
-            unreadable.clear((int)(pagesUp(sizeBytes) / PAGE), Integer.MAX_VALUE);
+            allocatedBytes = Math.min(allocatedBytes, alignUpToPage(sizeBytes));
+            unreadable.clear((int)(alignUpToPage(sizeBytes) / PAGE), Integer.MAX_VALUE);
         }
         size = sizeBytes;
     }
@@ -130,8 +130,8 @@ final class SimulatedContent {
      * Marks the pages that a write fully covers as readable again. Returns false if the write covers an unreadable page only in part, which fails
      * because the kernel would have to read that page first.
      */
-    boolean isReplacing(final long position, final int length) {
-        final long from = pagesUp(position) / PAGE;
+    boolean tryOverwriteUnreadable(final long position, final int length) {
+        final long from = alignUpToPage(position) / PAGE;
         final long until = (position + length) / PAGE;
         final boolean startsInUnreadablePage = position % PAGE != 0 && unreadable.get((int)(position / PAGE));
         final boolean endsInUnreadablePage = (position + length) % PAGE != 0 && unreadable.get((int)until);
@@ -146,24 +146,24 @@ final class SimulatedContent {
         if (lengthBytes > size) {
             resize(lengthBytes);
         }
-        allocated = Math.max(allocated, pagesUp(lengthBytes));
+        allocatedBytes = Math.max(allocatedBytes, alignUpToPage(lengthBytes));
     }
 
-    void touched(final long position, final int length) {
-        allocated = Math.max(allocated, pagesUp(position + length));
-        if (!lost.isEmpty() && length > 0) {
-            lost.clear((int)(position / PAGE), (int)((position + length - 1) / PAGE) + 1);
+    void onWritten(final long position, final int length) {
+        allocatedBytes = Math.max(allocatedBytes, alignUpToPage(position + length));
+        if (!lostPages.isEmpty() && length > 0) {
+            lostPages.clear((int)(position / PAGE), (int)((position + length - 1) / PAGE) + 1);
         }
     }
 
     /** Simulates an fsync of a byte range: its pages and the file's length become durable. */
-    void force(final long from, final long to) {
+    void sync(final long from, final long to) {
         if (minSize < durableSize) {
             disk.setMemory((int)minSize, (int)(durableSize - minSize), (byte)0);
         }
         durableSize = size;
         minSize = size;
-        final int end = (int)Math.min(disk.capacity(), pagesUp(to));
+        final int end = (int)Math.min(disk.capacity(), alignUpToPage(to));
         for (int offset = (int)(from / PAGE * PAGE); offset < end; offset += PAGE) {
             if (isWritable(offset)) {
                 disk.putBytes(offset, cache, offset, PAGE);
@@ -177,20 +177,20 @@ final class SimulatedContent {
         }
     }
 
-    void force() {
-        force(0, size);
+    void sync() {
+        sync(0, size);
     }
 
     /** Simulates a failed fsync: a random subset of the sectors reaches the disk, and all pages of the range are marked clean. */
-    void forceFailed(final long from, final long to, final SplittableRandom random) {
+    void onSyncFailed(final long from, final long to, final SplittableRandom random) {
         writeBack(random, 2, from, to);
         if (lostImage == null) {
-            lostImage = pool.take(cache.capacity());
+            lostImage = pool.acquire(cache.capacity());
         }
-        final int end = (int)Math.min(cache.capacity(), pagesUp(to));
+        final int end = (int)Math.min(cache.capacity(), alignUpToPage(to));
         for (int offset = (int)(from / PAGE * PAGE); offset < end; offset += PAGE) {
-            if (differs(offset, PAGE)) {
-                lost.set(offset / PAGE);
+            if (differsFromDisk(offset, PAGE)) {
+                lostPages.set(offset / PAGE);
                 lostImage.putBytes(offset, cache, offset, PAGE);
             }
         }
@@ -200,7 +200,7 @@ final class SimulatedContent {
     void writeBack(final SplittableRandom random, final int oneOf, final long from, final long to) {
         final int end = (int)Math.min(Math.min(minSize, to), disk.capacity());
         for (int offset = (int)(from / SECTOR * SECTOR); offset + SECTOR <= end; offset += SECTOR) {
-            if (differs(offset, SECTOR) && isWritable(offset) && random.nextInt(oneOf) == 0) {
+            if (differsFromDisk(offset, SECTOR) && isWritable(offset) && random.nextInt(oneOf) == 0) {
                 disk.putBytes(offset, cache, offset, SECTOR);
             }
         }
@@ -212,28 +212,28 @@ final class SimulatedContent {
         copy.resize(size);
         copy.durableSize = durableSize;
         copy.minSize = minSize;
-        copy.allocated = allocated;
-        copy.cache = replaced(copy.cache, cache);
-        copy.disk = replaced(copy.disk, disk);
+        copy.allocatedBytes = allocatedBytes;
+        copy.cache = copyInto(copy.cache, cache);
+        copy.disk = copyInto(copy.disk, disk);
         copy.unreadable.or(unreadable);
         copy.unreadableOnDisk.or(unreadableOnDisk);
         if (lostImage != null) {
-            copy.lostImage = pool.take(lostImage.capacity());
+            copy.lostImage = pool.acquire(lostImage.capacity());
             copy.lostImage.putBytes(0, lostImage, 0, lostImage.capacity());
-            copy.lost.or(lost);
+            copy.lostPages.or(lostPages);
         }
         return copy;
     }
 
     /** Returns a random one of the states that a power loss could leave this file in. */
     SimulatedContent afterPowerLoss(final SplittableRandom random, final SectorSurvival survival) {
-        final long kept = sizeKept(random);
+        final long kept = sizeAfterPowerLoss(random);
         final boolean truncationKept = kept != durableSize || minSize >= durableSize;
         final SimulatedContent after = new SimulatedContent(pool);
         after.resize(kept);
         after.durableSize = kept;
         after.minSize = kept;
-        after.allocated = pagesUp(kept);
+        after.allocatedBytes = alignUpToPage(kept);
         final long stable = Math.min(minSize, kept);
         if (truncationKept) {
             after.disk.putBytes(0, disk, 0, (int)Math.min(kept, minSize));
@@ -250,14 +250,14 @@ final class SimulatedContent {
         after.cache.putBytes(0, after.disk, 0, (int)kept);
         for (int page = unreadableOnDisk.nextSetBit(0); page >= 0 && page * PAGE < kept; page = unreadableOnDisk.nextSetBit(page + 1)) {
             // A bad page that was rewritten but not fsynced is readable only if all its sectors reached the disk.
-            if (unreadable.get(page) || !same(after.cache, cache, page * PAGE, PAGE)) {
+            if (unreadable.get(page) || !rangesEqual(after.cache, cache, page * PAGE, PAGE)) {
                 after.makeUnreadable(page * PAGE, PAGE);
             }
         }
         return after;
     }
 
-    private long sizeKept(final SplittableRandom random) {
+    private long sizeAfterPowerLoss(final SplittableRandom random) {
         if (size == durableSize && minSize >= size) {
             return size;
         }
@@ -276,7 +276,7 @@ final class SimulatedContent {
     int dirtySectors() {
         int count = 0;
         for (int offset = 0; offset < size; offset += SECTOR) {
-            count += differs(offset, SECTOR) ? 1 : 0;
+            count += differsFromDisk(offset, SECTOR) ? 1 : 0;
         }
         return count;
     }
@@ -287,7 +287,7 @@ final class SimulatedContent {
     }
 
     /** Reverts a random subset of the 4-byte words that differ from {@code old}, to simulate a process that died in the middle of its stores. */
-    void tear(final SimulatedContent old, final SplittableRandom draw, final int mode) {
+    void tearStores(final SimulatedContent old, final SplittableRandom draw, final int mode) {
         final int end = (int)Math.min(size, old.size);
         for (int offset = 0; offset + Integer.BYTES <= end; offset += Integer.BYTES) {
             if (cache.getInt(offset) != old.cache.getInt(offset)) {
@@ -299,36 +299,36 @@ final class SimulatedContent {
         }
     }
 
-    void giveBack() {
-        pool.give(cache);
-        pool.give(disk);
+    void freeMemory() {
+        pool.release(cache);
+        pool.release(disk);
         if (lostImage != null) {
-            pool.give(lostImage);
+            pool.release(lostImage);
             lostImage = null;
         }
     }
 
     private boolean isWritable(final int offset) {
         final int page = offset / PAGE;
-        if (!lost.get(page)) {
+        if (!lostPages.get(page)) {
             return true;
         }
-        if (same(cache, lostImage, page * PAGE, PAGE)) {
+        if (rangesEqual(cache, lostImage, page * PAGE, PAGE)) {
             return false;
         }
-        lost.clear(page);
+        lostPages.clear(page);
         return true;
     }
 
-    private boolean differs(final int offset, final int length) {
-        return !same(cache, disk, offset, length);
+    private boolean differsFromDisk(final int offset, final int length) {
+        return !rangesEqual(cache, disk, offset, length);
     }
 
     private boolean cacheDiffersFrom(final UnsafeBuffer other, final int offset, final int length) {
-        return !same(cache, other, offset, length);
+        return !rangesEqual(cache, other, offset, length);
     }
 
-    private static boolean same(final UnsafeBuffer a, final UnsafeBuffer b, final int offset, final int length) {
+    private static boolean rangesEqual(final UnsafeBuffer a, final UnsafeBuffer b, final int offset, final int length) {
         int i = offset;
         final int end = offset + length;
         for (; i + Long.BYTES <= end; i += Long.BYTES) {
@@ -344,24 +344,24 @@ final class SimulatedContent {
         return true;
     }
 
-    private UnsafeBuffer replaced(final UnsafeBuffer small, final UnsafeBuffer source) {
+    private UnsafeBuffer copyInto(final UnsafeBuffer small, final UnsafeBuffer source) {
         UnsafeBuffer target = small;
         if (small.capacity() != source.capacity()) {
-            pool.give(small);
-            target = pool.take(source.capacity());
+            pool.release(small);
+            target = pool.acquire(source.capacity());
         }
         target.putBytes(0, source, 0, source.capacity());
         return target;
     }
 
-    private UnsafeBuffer grown(final UnsafeBuffer old, final long lengthBytes) {
-        final UnsafeBuffer larger = pool.take(lengthBytes);
+    private UnsafeBuffer growBuffer(final UnsafeBuffer old, final long lengthBytes) {
+        final UnsafeBuffer larger = pool.acquire(lengthBytes);
         larger.putBytes(0, old, 0, old.capacity());
-        pool.give(old);
+        pool.release(old);
         return larger;
     }
 
-    static long pagesUp(final long bytes) {
+    static long alignUpToPage(final long bytes) {
         return (bytes + PAGE - 1) / PAGE * PAGE;
     }
 }

@@ -8,16 +8,16 @@ import java.nio.file.Path;
 /** An open file of a {@link SimulatedStorageIo}. After a simulated crash of its process, any further I/O on it throws. */
 final class SimulatedFile implements StorageFile {
     private final SimulatedStorageIo io;
-    private final int life;
+    private final int processGeneration;
     private final Path path;
     private final SimulatedContent content;
     private final boolean writable;
     private boolean closed;
-    private boolean shortensMappings = true;
+    private boolean mayTruncateMapped = true;
 
     SimulatedFile(final SimulatedStorageIo io, final Path path, final SimulatedContent content, final boolean writable) {
         this.io = io;
-        this.life = io.life();
+        this.processGeneration = io.processGeneration();
         this.path = path;
         this.content = content;
         this.writable = writable;
@@ -25,8 +25,8 @@ final class SimulatedFile implements StorageFile {
     }
 
     /** Makes this handle refuse to truncate a file while it is mapped, as Windows does. */
-    SimulatedFile refusingToShortenMappings() {
-        shortensMappings = false;
+    SimulatedFile refuseTruncateWhileMapped() {
+        mayTruncateMapped = false;
         return this;
     }
 
@@ -44,17 +44,17 @@ final class SimulatedFile implements StorageFile {
     @Override
     public void truncate(final long sizeBytes) {
         checkWritable();
-        if (!shortensMappings && content.isMapped() && sizeBytes < content.size()) {
+        if (!mayTruncateMapped && content.isMapped() && sizeBytes < content.size()) {
             throw new AssertionError(path + ": Windows refuses to shorten a mapped file");
         }
-        io.before(SimulatedOperation.TRUNCATE, path);
+        io.beforeOperation(SimulatedOperation.TRUNCATE, path);
         content.resize(sizeBytes);
     }
 
     @Override
     public int read(final long position, final MutableDirectBuffer dst, final int offset, final int length) {
         checkOpen();
-        io.before(SimulatedOperation.READ, path);
+        io.beforeOperation(SimulatedOperation.READ, path);
         if (position >= content.size()) {
             return -1;
         }
@@ -69,15 +69,15 @@ final class SimulatedFile implements StorageFile {
     @Override
     public void write(final long position, final DirectBuffer src, final int offset, final int length) {
         checkWritable();
-        final StorageException failure = io.decide(SimulatedOperation.WRITE, path);
+        final StorageException failure = io.injectedFailure(SimulatedOperation.WRITE, path);
         // A real failed write has often written part of its data, so an injected failure writes the first half.
         final int written = failure == null ? length : length / 2;
-        final long newBytes = Math.max(0, SimulatedContent.pagesUp(position + written) - content.allocated());
-        final boolean fits = io.hasRoom(path, newBytes);
+        final long newBytes = Math.max(0, SimulatedContent.alignUpToPage(position + written) - content.allocatedBytes());
+        final boolean fits = io.hasSpace(path, newBytes);
         if (failure == null && !fits) {
             throw new StorageException(StorageException.Kind.NO_SPACE, path, "write of " + length + " bytes at " + position + ": no space left");
         }
-        if (!content.isReplacing(position, written)) {
+        if (!content.tryOverwriteUnreadable(position, written)) {
             throw new StorageException(
                 StorageException.Kind.IO, path, "write of " + length + " bytes at " + position + ": a page that is written in part cannot be read");
         }
@@ -86,7 +86,7 @@ final class SimulatedFile implements StorageFile {
                 content.resize(position + written);
             }
             content.cache().putBytes((int)position, src, offset, written);
-            content.touched(position, written);
+            content.onWritten(position, written);
         }
         if (failure != null) {
             throw failure;
@@ -100,19 +100,19 @@ final class SimulatedFile implements StorageFile {
 
     void force(final SimulatedOperation operation, final long from, final long to) {
         checkOpen();
-        final StorageException failure = io.decide(operation, path);
+        final StorageException failure = io.injectedFailure(operation, path);
         if (failure != null) {
-            content.forceFailed(from, to, io.random());
+            content.onSyncFailed(from, to, io.random());
             throw failure;
         }
-        content.force(from, to);
+        content.sync(from, to);
     }
 
     @Override
     public void allocate(final long lengthBytes) {
         checkWritable();
-        io.before(SimulatedOperation.ALLOCATE, path);
-        if (!io.hasRoom(path, SimulatedContent.pagesUp(lengthBytes) - content.allocated())) {
+        io.beforeOperation(SimulatedOperation.ALLOCATE, path);
+        if (!io.hasSpace(path, SimulatedContent.alignUpToPage(lengthBytes) - content.allocatedBytes())) {
             throw new StorageException(StorageException.Kind.NO_SPACE, path, "allocation of " + lengthBytes + " bytes: no space left");
         }
         content.allocate(lengthBytes);
@@ -121,7 +121,7 @@ final class SimulatedFile implements StorageFile {
     @Override
     public MappedRegion map(final long position, final int lengthBytes, final boolean writableRegion) {
         checkOpen();
-        io.before(SimulatedOperation.MAP, path);
+        io.beforeOperation(SimulatedOperation.MAP, path);
         if (position % SimulatedContent.PAGE != 0 || position < 0 || position + lengthBytes > content.size()) {
             throw new IllegalArgumentException(path + ": range " + position + "+" + lengthBytes + " of a file of " + content.size() + " bytes");
         }
@@ -133,7 +133,7 @@ final class SimulatedFile implements StorageFile {
 
     @Override
     public void close() {
-        if (!closed && life == io.life()) {
+        if (!closed && processGeneration == io.processGeneration()) {
             io.handleClosed(content);
         }
         closed = true;
@@ -144,7 +144,7 @@ final class SimulatedFile implements StorageFile {
     }
 
     void checkAlive() {
-        if (life != io.life()) {
+        if (processGeneration != io.processGeneration()) {
             throw new IllegalStateException(path + ": this handle belongs to a process that died");
         }
     }

@@ -8,14 +8,14 @@ final class SimulatedRegion implements MappedRegion {
     private final SimulatedContent content;
     private final long position;
     private final UnsafeBuffer buffer;
-    private final int life;
+    private final int processGeneration;
     private boolean closed;
 
     SimulatedRegion(final SimulatedFile file, final SimulatedContent content, final long position, final int lengthBytes) {
         this.file = file;
         this.content = content;
         this.position = position;
-        this.life = file.io().life();
+        this.processGeneration = file.io().processGeneration();
         this.buffer = new UnsafeBuffer(content.cache().addressOffset() + position, lengthBytes);
         content.regionOpened();
         file.io().regionOpened();
@@ -48,7 +48,7 @@ final class SimulatedRegion implements MappedRegion {
         if (content.isUnreadable(page, (int)(position + offset + length - page))) {
             throw new IllegalStateException(file.path() + ": a sector that cannot be read is touched from " + page + " on: the process ends");
         }
-        content.touched(position + offset, length);
+        content.onWritten(position + offset, length);
     }
 
     @Override
@@ -61,7 +61,7 @@ final class SimulatedRegion implements MappedRegion {
         if (!closed) {
             closed = true;
             buffer.wrap(buffer.addressOffset(), 0);
-            if (life == file.io().life()) {
+            if (processGeneration == file.io().processGeneration()) {
                 content.regionClosed();
                 file.io().regionClosed();
             }

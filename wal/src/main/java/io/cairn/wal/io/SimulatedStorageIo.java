@@ -42,11 +42,11 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private long operations;
     private long powerLossAt = NEVER;
     private long capacityBytes = DEFAULT_CAPACITY_BYTES;
-    private SplittableRandom ids;
+    private SplittableRandom idRandom;
     private Path mount;
     private long mountCapacityBytes;
-    private int boots = 1;
-    private int life = 1;
+    private int bootCount = 1;
+    private int processGeneration = 1;
     private int openRegions;
     private int writeBackOneOf;
     private boolean linksSupported = true;
@@ -124,7 +124,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     /** Makes {@link #randomId} deterministic, on this disk and on the disks that its crashes produce. Use a different seed for each disk. */
     public SimulatedStorageIo seedIds(final long seed) {
-        ids = new SplittableRandom(seed);
+        idRandom = new SplittableRandom(seed);
         return this;
     }
 
@@ -150,7 +150,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     /** Returns the paths of all files that the process can see, in sorted order. */
     public List<Path> files() {
         final List<Path> paths = new ArrayList<>();
-        tree.collect(paths);
+        tree.collectFiles(paths);
         return paths;
     }
 
@@ -202,7 +202,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     public void damageSize(final Path path, final long sizeBytes) {
         final SimulatedContent content = tree.file(path).content();
         content.resize(sizeBytes);
-        content.force();
+        content.sync();
     }
 
     /** Injects damage by durably removing a file. This does not count as an operation. */
@@ -241,9 +241,9 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
      */
     public SimulatedStorageIo afterPowerLoss(final long seed) {
         final SplittableRandom draw = new SplittableRandom(seed);
-        final SimulatedStorageIo after = successor();
+        final SimulatedStorageIo after = newDiskAfterCrash();
         after.tree = tree.afterPowerLoss(draw, new SectorSurvival(draw));
-        after.boots++;
+        after.bootCount++;
         return after;
     }
 
@@ -255,7 +255,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
      */
     public SimulatedStorageIo afterLostPages(final long seed) {
         final SimulatedStorageIo after = afterPowerLoss(seed);
-        after.boots = boots;
+        after.bootCount = bootCount;
         return after;
     }
 
@@ -264,18 +264,18 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
      * no open handles or fault plan. This disk is unchanged.
      */
     public SimulatedStorageIo afterProcessCrash() {
-        final SimulatedStorageIo after = successor();
+        final SimulatedStorageIo after = newDiskAfterCrash();
         after.tree = tree.copy();
         return after;
     }
 
     /** Works like {@link #afterProcessCrash()} followed by {@link #close()}, but moves the files to the new disk instead of copying them. */
     public SimulatedStorageIo handOverAfterProcessCrash() {
-        final SimulatedStorageIo after = successor();
-        tree.forEachContent(SimulatedContent::regionsDied);
+        final SimulatedStorageIo after = newDiskAfterCrash();
+        tree.forEachContent(SimulatedContent::detachRegions);
         after.tree = tree;
         tree = new SimulatedTree();
-        life++;
+        processGeneration++;
         return after;
     }
 
@@ -292,7 +292,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         for (final Path path : after.files()) {
             final SimulatedInode old = before.tree.find(path);
             if (old != null && !old.isDirectory()) {
-                after.tree.file(path).content().tear(old.content(), draw, mode);
+                after.tree.file(path).content().tearStores(old.content(), draw, mode);
             }
         }
         return after;
@@ -304,20 +304,20 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
      * @param seed determines which unsynced data survives.
      */
     public void powerLoss(final long seed) {
-        adopt(afterPowerLoss(seed));
+        takeStateFrom(afterPowerLoss(seed));
     }
 
     /** Simulates a process crash on this disk, which invalidates all open handles and keeps the page cache. */
     public void processCrash() {
-        adopt(afterProcessCrash());
+        takeStateFrom(afterProcessCrash());
     }
 
     /** Returns this disk's memory to the pool for other disks. The disk and its handles must not be used afterwards. */
     @Override
     public void close() {
-        tree.giveBack();
+        tree.freeMemory();
         tree = new SimulatedTree();
-        life++;
+        processGeneration++;
     }
 
     // ---------------------------------------------------------------- StorageIo
@@ -331,10 +331,10 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
             path = path.resolve(element);
             SimulatedInode next = directory.entries().get(element.toString());
             if (next == null) {
-                before(SimulatedOperation.MAKE_DIRECTORY, path);
+                beforeOperation(SimulatedOperation.MAKE_DIRECTORY, path);
                 next = SimulatedInode.directory();
                 directory.entries().put(element.toString(), next);
-                tree.changed(DirectoryChange.added(directory, element.toString(), next));
+                tree.addPendingChange(DirectoryChange.added(directory, element.toString(), next));
                 forceDirectory(parent);
             } else if (!next.isDirectory()) {
                 throw new StorageException(StorageException.Kind.EXISTS, path, "is a file, not a directory");
@@ -351,7 +351,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public List<String> list(final Path dir) {
-        before(SimulatedOperation.LIST, dir);
+        beforeOperation(SimulatedOperation.LIST, dir);
         final SimulatedInode directory = tree.find(dir);
         return directory == null || !directory.isDirectory() ? List.of() : List.copyOf(directory.entries().keySet());
     }
@@ -359,35 +359,35 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     @Override
     public StorageFile open(final Path path, final OpenMode mode) {
         if (mode == OpenMode.CREATE_NEW) {
-            before(SimulatedOperation.CREATE, path);
+            beforeOperation(SimulatedOperation.CREATE, path);
             final SimulatedInode directory = tree.directory(path.getParent());
             if (directory.entries().containsKey(SimulatedTree.name(path))) {
                 throw new StorageException(StorageException.Kind.EXISTS, path, "the file is there already");
             }
             final SimulatedInode created = SimulatedInode.file(new SimulatedContent(pool));
             directory.entries().put(SimulatedTree.name(path), created);
-            tree.changed(DirectoryChange.added(directory, SimulatedTree.name(path), created));
+            tree.addPendingChange(DirectoryChange.added(directory, SimulatedTree.name(path), created));
             return new SimulatedFile(this, path, created.content(), true);
         }
-        before(SimulatedOperation.OPEN, path);
+        beforeOperation(SimulatedOperation.OPEN, path);
         return new SimulatedFile(this, path, tree.file(path).content(), mode == OpenMode.READ_WRITE);
     }
 
     @Override
     public void rename(final Path from, final Path to) {
-        before(SimulatedOperation.RENAME, from);
+        beforeOperation(SimulatedOperation.RENAME, from);
         tree.rename(from, to);
     }
 
     @Override
     public void delete(final Path path) {
-        before(SimulatedOperation.DELETE, path);
+        beforeOperation(SimulatedOperation.DELETE, path);
         tree.delete(path);
     }
 
     @Override
     public void link(final Path existing, final Path link) {
-        before(SimulatedOperation.LINK, link);
+        beforeOperation(SimulatedOperation.LINK, link);
         if (!linksSupported) {
             throw new StorageException(StorageException.Kind.UNSUPPORTED, link, "this file system has no hard links");
         }
@@ -397,12 +397,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
             throw new StorageException(StorageException.Kind.EXISTS, link, "the file is there already");
         }
         directory.entries().put(SimulatedTree.name(link), inode);
-        tree.changed(DirectoryChange.added(directory, SimulatedTree.name(link), inode));
+        tree.addPendingChange(DirectoryChange.added(directory, SimulatedTree.name(link), inode));
     }
 
     @Override
     public void forceDirectory(final Path dir) {
-        final StorageException failure = decide(SimulatedOperation.FORCE_DIRECTORY, dir);
+        final StorageException failure = injectedFailure(SimulatedOperation.FORCE_DIRECTORY, dir);
         if (failure != null) {
             throw failure;
         }
@@ -413,12 +413,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     public DirectoryLock lock(final Path dir) {
         checkPower();
         final Path key = dir.normalize();
-        if (locks.putIfAbsent(key, life) != null) {
+        if (locks.putIfAbsent(key, processGeneration) != null) {
             throw new StorageException(StorageException.Kind.LOCKED, dir, "the directory is in use by process 1");
         }
-        final int holder = life;
+        final int holder = processGeneration;
         return () -> {
-            if (holder == life) {
+            if (holder == processGeneration) {
                 locks.remove(key);
             }
         };
@@ -431,12 +431,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public long randomId() {
-        return ids == null ? StorageIo.super.randomId() : ids.nextLong(1, Long.MAX_VALUE);
+        return idRandom == null ? StorageIo.super.randomId() : idRandom.nextLong(1, Long.MAX_VALUE);
     }
 
     @Override
     public String bootId() {
-        return "boot-" + boots;
+        return "boot-" + bootCount;
     }
 
     @Override
@@ -468,8 +468,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return inode != null && inode.hasContent(content -> content.isMapped() || openFiles.contains(content));
     }
 
-    int life() {
-        return life;
+    int processGeneration() {
+        return processGeneration;
     }
 
     SplittableRandom random() {
@@ -477,7 +477,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     /** Returns true if {@code bytes} more bytes fit. Counting the used bytes walks the entire tree, so it is skipped on a disk too large to fill. */
-    boolean hasRoom(final Path path, final long bytes) {
+    boolean hasSpace(final Path path, final long bytes) {
         final boolean isTooLargeToFill = mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES;
         return bytes <= 0 || isTooLargeToFill || bytes <= freeBytes(path);
     }
@@ -506,14 +506,14 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         openRegions--;
     }
 
-    void before(final SimulatedOperation operation, final Path path) {
-        final StorageException failure = decide(operation, path);
+    void beforeOperation(final SimulatedOperation operation, final Path path) {
+        final StorageException failure = injectedFailure(operation, path);
         if (failure != null) {
             throw failure;
         }
     }
 
-    StorageException decide(final SimulatedOperation operation, final Path path) {
+    StorageException injectedFailure(final SimulatedOperation operation, final Path path) {
         checkPower();
         final long number = operations;
         if (operation.isChanging()) {
@@ -538,27 +538,27 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     // ---------------------------------------------------------------- internals
 
-    private SimulatedStorageIo successor() {
+    private SimulatedStorageIo newDiskAfterCrash() {
         final SimulatedStorageIo after = new SimulatedStorageIo(operations, pool);
         after.capacityBytes = capacityBytes;
-        after.ids = ids;
+        after.idRandom = idRandom;
         after.mount = mount;
         after.mountCapacityBytes = mountCapacityBytes;
-        after.boots = boots;
+        after.bootCount = bootCount;
         after.linksSupported = linksSupported;
         after.countsOpenFiles = countsOpenFiles;
         return after;
     }
 
-    private void adopt(final SimulatedStorageIo other) {
-        tree.giveBack();
+    private void takeStateFrom(final SimulatedStorageIo other) {
+        tree.freeMemory();
         tree = other.tree;
         locks = new HashMap<>();
-        boots = other.boots;
+        bootCount = other.bootCount;
         powerLossAt = NEVER;
         openFiles.clear();
         openRegions = 0;
-        life++;
+        processGeneration++;
     }
 
     private void writeBack() {

@@ -26,7 +26,7 @@ final class SimulatedTree {
         return root;
     }
 
-    void changed(final DirectoryChange change) {
+    void addPendingChange(final DirectoryChange change) {
         pending.add(change);
     }
 
@@ -46,7 +46,7 @@ final class SimulatedTree {
         }
         fromDirectory.entries().remove(name(from));
         toDirectory.entries().put(name(to), inode);
-        changed(DirectoryChange.renamed(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
+        addPendingChange(DirectoryChange.renamed(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
     }
 
     void delete(final Path path) {
@@ -59,7 +59,7 @@ final class SimulatedTree {
             throw new StorageException(StorageException.Kind.EXISTS, path, "the directory is not empty");
         }
         directory.entries().remove(name(path));
-        changed(DirectoryChange.removed(directory, name(path), inode));
+        addPendingChange(DirectoryChange.removed(directory, name(path), inode));
     }
 
     int pendingChanges() {
@@ -70,7 +70,7 @@ final class SimulatedTree {
     void commit(final SimulatedInode directory) {
         final boolean[] chosen = new boolean[pending.size()];
         for (int i = 0; i < chosen.length; i++) {
-            chosen[i] = pending.get(i).concerns(directory);
+            chosen[i] = pending.get(i).changesDirectory(directory);
         }
         commit(chosen);
     }
@@ -90,8 +90,8 @@ final class SimulatedTree {
     /** Returns a random one of the trees that a power loss could leave on disk. */
     SimulatedTree afterPowerLoss(final SplittableRandom draw, final SectorSurvival survival) {
         final SimulatedTree onDisk = copy(false);
-        onDisk.commitSome(draw);
-        return new SimulatedTree(survivor(onDisk.root, draw, survival, new IdentityHashMap<>()));
+        onDisk.commitRandomChanges(draw);
+        return new SimulatedTree(inodeAfterPowerLoss(onDisk.root, draw, survival, new IdentityHashMap<>()));
     }
 
     /**
@@ -114,8 +114,8 @@ final class SimulatedTree {
         return inode == null ? 0 : usedBytes(inode, new IdentityHashMap<>());
     }
 
-    void giveBack() {
-        forEachContent(SimulatedContent::giveBack);
+    void freeMemory() {
+        forEachContent(SimulatedContent::freeMemory);
     }
 
     /** Runs an action once for each file that has a directory entry, whether visible to the process or only on disk. */
@@ -123,8 +123,8 @@ final class SimulatedTree {
         forEachContent(root, action, new IdentityHashMap<>());
     }
 
-    void collect(final List<Path> paths) {
-        collect(root, Path.of("/"), paths);
+    void collectFiles(final List<Path> paths) {
+        collectFiles(root, Path.of("/"), paths);
     }
 
     SimulatedInode find(final Path path) {
@@ -159,7 +159,7 @@ final class SimulatedTree {
     }
 
     /** Makes a random selection of the pending changes durable: either a prefix, or any subset that respects their dependencies. */
-    private void commitSome(final SplittableRandom draw) {
+    private void commitRandomChanges(final SplittableRandom draw) {
         if (draw.nextBoolean()) {
             commitPrefix(draw);
             return;
@@ -220,7 +220,7 @@ final class SimulatedTree {
         return copy;
     }
 
-    private static SimulatedInode survivor(
+    private static SimulatedInode inodeAfterPowerLoss(
         final SimulatedInode inode,
         final SplittableRandom draw,
         final SectorSurvival survival,
@@ -238,7 +238,7 @@ final class SimulatedTree {
         final SimulatedInode after = SimulatedInode.directory();
         survivors.put(inode, after);
         for (final Map.Entry<String, SimulatedInode> entry : inode.durableEntries().entrySet()) {
-            final SimulatedInode child = survivor(entry.getValue(), draw, survival, survivors);
+            final SimulatedInode child = inodeAfterPowerLoss(entry.getValue(), draw, survival, survivors);
             after.entries().put(entry.getKey(), child);
             after.durableEntries().put(entry.getKey(), child);
         }
@@ -258,7 +258,7 @@ final class SimulatedTree {
     }
 
     private static long usedBytes(final SimulatedContent content, final Map<SimulatedContent, Boolean> seen) {
-        return seen.put(content, Boolean.TRUE) == null ? content.allocated() : 0;
+        return seen.put(content, Boolean.TRUE) == null ? content.allocatedBytes() : 0;
     }
 
     private static long usedBytes(final SimulatedInode inode, final Map<SimulatedContent, Boolean> seen) {
@@ -272,11 +272,11 @@ final class SimulatedTree {
         return sum;
     }
 
-    private static void collect(final SimulatedInode directory, final Path path, final List<Path> paths) {
+    private static void collectFiles(final SimulatedInode directory, final Path path, final List<Path> paths) {
         for (final Map.Entry<String, SimulatedInode> entry : directory.entries().entrySet()) {
             final Path child = path.resolve(entry.getKey());
             if (entry.getValue().isDirectory()) {
-                collect(entry.getValue(), child, paths);
+                collectFiles(entry.getValue(), child, paths);
             } else {
                 paths.add(child);
             }

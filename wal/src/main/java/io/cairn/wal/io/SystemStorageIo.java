@@ -174,11 +174,11 @@ final class SystemStorageIo implements StorageIo {
     }
 
     private static void openAndForce(final Path dir) throws IOException {
-        try (FileChannel channel = InterruptedChannels.keptOpen(FileChannel.open(dir, StandardOpenOption.READ))) {
+        try (FileChannel channel = InterruptedChannels.makeUninterruptible(FileChannel.open(dir, StandardOpenOption.READ))) {
             channel.force(true);
         } catch (final IOException failure) {
             // Only the open can run out of descriptors, so this never repeats a failed fsync.
-            if (!FileRefusal.isOutOfDescriptors(failure) || !ProcessDirectoryLock.forceHeld(dir)) {
+            if (!FileRefusal.isOutOfDescriptors(failure) || !ProcessDirectoryLock.syncIfLocked(dir)) {
                 throw failure;
             }
         }
@@ -186,7 +186,7 @@ final class SystemStorageIo implements StorageIo {
 
     @Override
     public DirectoryLock lock(final Path dir) {
-        return ProcessDirectoryLock.take(dir);
+        return ProcessDirectoryLock.acquire(dir);
     }
 
     @Override
@@ -230,7 +230,7 @@ final class SystemStorageIo implements StorageIo {
 
     @Override
     public boolean isUnshared(final Path file) {
-        return NamelessFile.isUnshared(file);
+        return UnlinkedFile.isUnshared(file);
     }
 
     @Override

@@ -22,7 +22,7 @@ final class WindowsFileRules implements StorageIo {
 
     @Override
     public StorageFile open(final Path path, final OpenMode mode) {
-        return ((SimulatedFile)disk.open(path, mode)).refusingToShortenMappings();
+        return ((SimulatedFile)disk.open(path, mode)).refuseTruncateWhileMapped();
     }
 
     @Override

@@ -23,7 +23,7 @@ final class WindowsStorageIo implements StorageIo {
     private final StorageIo system;
     private final List<MovableFile> handles = new ArrayList<>();
     private final List<PendingRename> pending = new ArrayList<>();
-    private final List<Path> locked = new ArrayList<>();
+    private final List<Path> lockedDirectories = new ArrayList<>();
 
     WindowsStorageIo(final StorageIo system) {
         this.system = system;
@@ -38,45 +38,45 @@ final class WindowsStorageIo implements StorageIo {
     }
 
     private boolean isOpen(final Path stored) {
-        return handles.stream().anyMatch(handle -> handle.stored().equals(stored));
+        return handles.stream().anyMatch(handle -> handle.storedPath().equals(stored));
     }
 
     private boolean isMapped(final Path stored) {
-        return handles.stream().anyMatch(handle -> handle.isMapped() && handle.stored().equals(stored));
+        return handles.stream().anyMatch(handle -> handle.isMapped() && handle.storedPath().equals(stored));
     }
 
-    private boolean isOwned(final Path path) {
-        return locked.stream().anyMatch(path::startsWith);
+    private boolean isInLockedDirectory(final Path path) {
+        return lockedDirectories.stream().anyMatch(path::startsWith);
     }
 
     /**
      * Returns the path at which the operating system stores, or would create, the file that Cairn knows by {@code path}. Returns null if that path is
      * still occupied by a file with a pending rename or delete.
      */
-    private Path stored(final Path path) {
+    private Path storedPath(final Path path) {
         final Path name = absolute(path);
         completeUnmapped(name.getParent());
         for (final PendingRename rename : pending) {
-            if (rename.isAt(name)) {
+            if (rename.hasTarget(name)) {
                 return rename.stored();
             }
         }
         if (pending.stream().anyMatch(rename -> rename.stored().equals(name))) {
             return null;
         }
-        return isOwned(name) || name.getParent() == null || system.exists(name) ? name : PendingRename.storedPath(system, name);
+        return isInLockedDirectory(name) || name.getParent() == null || system.exists(name) ? name : PendingRename.storedPath(system, name);
     }
 
-    private Path existing(final Path path) {
-        final Path stored = stored(path);
+    private Path requireExisting(final Path path) {
+        final Path stored = storedPath(path);
         if (stored == null) {
             throw new StorageException(StorageException.Kind.NOT_FOUND, path, "there is no such file");
         }
         return stored;
     }
 
-    private Path vacant(final Path path) {
-        final Path stored = stored(path);
+    private Path requireVacant(final Path path) {
+        final Path stored = storedPath(path);
         if (!absolute(path).equals(stored)) {
             throw new StorageException(StorageException.Kind.EXISTS, path, "a file of this name is still mapped; close whatever uses it");
         }
@@ -85,35 +85,36 @@ final class WindowsStorageIo implements StorageIo {
 
     @Override
     public synchronized boolean exists(final Path path) {
-        final Path stored = stored(path);
+        final Path stored = storedPath(path);
         return stored != null && system.exists(stored);
     }
 
     @Override
     public synchronized List<String> list(final Path dir) {
         List<String> listed = system.list(dir);
-        if (isOwned(absolute(dir))) {
+        if (isInLockedDirectory(absolute(dir))) {
             listed = PendingRename.completeOthers(system, dir, listed, pending) ? system.list(dir) : listed;
             deleteHidden(absolute(dir), listed);
         }
-        return PendingRename.visible(dir, listed).stream().filter(name -> !name.endsWith(HIDDEN_SUFFIX)).toList();
+        return PendingRename.visibleNames(dir, listed).stream().filter(name -> !name.endsWith(HIDDEN_SUFFIX)).toList();
     }
 
     @Override
     public synchronized StorageFile open(final Path path, final OpenMode mode) {
-        final MovableFile handle = new MovableFile(this, system, path, mode == OpenMode.CREATE_NEW ? vacant(path) : existing(path), mode);
+        final MovableFile handle = new MovableFile(
+            this, system, path, mode == OpenMode.CREATE_NEW ? requireVacant(path) : requireExisting(path), mode);
         handles.add(handle);
         return handle;
     }
 
     @Override
     public synchronized void rename(final Path from, final Path to) {
-        final Path stored = existing(from);
+        final Path stored = requireExisting(from);
         if (!isMapped(stored)) {
-            move(stored, vacant(to));
+            move(stored, requireVacant(to));
             return;
         }
-        if (!stored.getParent().equals(absolute(to).getParent()) || system.exists(vacant(to))) {
+        if (!stored.getParent().equals(absolute(to).getParent()) || system.exists(requireVacant(to))) {
             throw new StorageException(StorageException.Kind.UNSUPPORTED, from, "a mapped file cannot replace another or leave its directory");
         }
         defer(new PendingRename(stored, to.getFileName().toString()));
@@ -121,11 +122,11 @@ final class WindowsStorageIo implements StorageIo {
 
     /** Renames a file or directory, closing the affected handles first and reopening them at their new paths. */
     private void move(final Path from, final Path to) {
-        final List<MovableFile> moving = handles.stream().filter(handle -> !handle.isMapped() && handle.stored().startsWith(from)).toList();
+        final List<MovableFile> moving = handles.stream().filter(handle -> !handle.isMapped() && handle.storedPath().startsWith(from)).toList();
         try {
-            moving.forEach(MovableFile::release);
+            moving.forEach(MovableFile::closeHandle);
             system.rename(from, to);
-            moving.forEach(handle -> handle.stored(to.resolve(from.relativize(handle.stored()))));
+            moving.forEach(handle -> handle.storedPath(to.resolve(from.relativize(handle.storedPath()))));
         } finally {
             moving.forEach(MovableFile::tryReopen);
         }
@@ -153,7 +154,7 @@ final class WindowsStorageIo implements StorageIo {
 
     @Override
     public synchronized void delete(final Path path) {
-        final Path stored = existing(path);
+        final Path stored = requireExisting(path);
         if (isMapped(stored)) {
             defer(new PendingRename(stored, ""));
         } else if (isOpen(stored)) {
@@ -165,8 +166,8 @@ final class WindowsStorageIo implements StorageIo {
 
     private void deleteUnused(final Path stored) {
         for (final MovableFile handle : handles) {
-            if (isHidden(handle.stored()) && handle.stored().getParent().equals(stored)) {
-                hide(handle.stored(), stored.getParent());
+            if (isHidden(handle.storedPath()) && handle.storedPath().getParent().equals(stored)) {
+                hide(handle.storedPath(), stored.getParent());
             }
         }
         try {
@@ -207,12 +208,12 @@ final class WindowsStorageIo implements StorageIo {
 
     /** Called after a handle is closed or one of its regions is unmapped, to complete the renames and deletes that were waiting for that. */
     synchronized void onReleased(final MovableFile handle) {
-        handles.removeIf(MovableFile::isFinished);
-        if (isHidden(handle.stored())) {
-            deleteIfClosed(handle.stored());
+        handles.removeIf(MovableFile::isClosedAndUnmapped);
+        if (isHidden(handle.storedPath())) {
+            deleteIfClosed(handle.storedPath());
         }
         try {
-            completeUnmapped(handle.stored().getParent());
+            completeUnmapped(handle.storedPath().getParent());
         } catch (final StorageException failure) {
             // The marker stays valid. The next use of a name in this directory retries the change, and reports the error if that fails.
         }
@@ -220,18 +221,18 @@ final class WindowsStorageIo implements StorageIo {
 
     @Override
     public synchronized void link(final Path existing, final Path link) {
-        system.link(existing(existing), vacant(link));
+        system.link(requireExisting(existing), requireVacant(link));
     }
 
     @Override
     public synchronized DirectoryLock lock(final Path dir) {
         final DirectoryLock lock = PendingRename.lockAndComplete(system, dir, pending);
         final AtomicBoolean isHeld = new AtomicBoolean(true);
-        locked.add(absolute(dir));
+        lockedDirectories.add(absolute(dir));
         return () -> {
             synchronized (this) {
                 if (isHeld.getAndSet(false)) {
-                    locked.remove(absolute(dir));
+                    lockedDirectories.remove(absolute(dir));
                 }
             }
             lock.close();
@@ -240,12 +241,12 @@ final class WindowsStorageIo implements StorageIo {
 
     @Override
     public synchronized long reusableBytes(final Path file) {
-        return system.reusableBytes(existing(file));
+        return system.reusableBytes(requireExisting(file));
     }
 
     @Override
     public synchronized boolean isUnshared(final Path file) {
-        final Path stored = stored(file);
+        final Path stored = storedPath(file);
         return stored != null && !isOpen(stored) && system.isUnshared(stored);
     }
 

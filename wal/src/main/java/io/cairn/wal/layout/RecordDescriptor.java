@@ -19,7 +19,7 @@ import org.agrona.UnsafeApi;
  * entry, and is equal on every replica. On disk it is masked by XOR with CRC32C(segmentId ‖ floorLag). A record can therefore be verified on its own,
  * and a stale record in a recycled segment never verifies.
  *
- * <p>{@code floorLag} is the entry's index minus the durable index at the time of the append, or {@link #FLOOR_UNKNOWN} if that does not fit.
+ * <p>{@code floorLag} is the entry's index minus the durable index at the time of the append, or {@link #DURABLE_LAG_UNKNOWN} if that does not fit.
  *
  * <p>All methods are static, thread-safe and allocation-free.
  */
@@ -73,13 +73,13 @@ public final class RecordDescriptor {
     public static final int PREV_CHAIN_OFFSET = 40;
 
     /** Offset of floorLag, an int: the entry's index minus the durable index at the time of the append. */
-    public static final int FLOOR_LAG_OFFSET = 44;
+    public static final int DURABLE_LAG_OFFSET = 44;
 
     /** The number of leading header bytes that the chain checksum covers. */
     public static final int CHAINED_LENGTH = 36;
 
     /** The floorLag value that gives no information about the durable index. */
-    public static final int FLOOR_UNKNOWN = Integer.MAX_VALUE;
+    public static final int DURABLE_LAG_UNKNOWN = Integer.MAX_VALUE;
 
     private RecordDescriptor() {
     }
@@ -100,7 +100,7 @@ public final class RecordDescriptor {
      * @param segmentState the result of {@link Crc32c#stateOf(long)} for the segment id.
      */
     public static int chainAt(final long address, final int segmentState) {
-        return UnsafeApi.getInt(address + CHAIN_OFFSET) ^ Crc32c.finish(segmentState, UnsafeApi.getInt(address + FLOOR_LAG_OFFSET));
+        return UnsafeApi.getInt(address + CHAIN_OFFSET) ^ Crc32c.finish(segmentState, UnsafeApi.getInt(address + DURABLE_LAG_OFFSET));
     }
 
     /**
@@ -110,7 +110,7 @@ public final class RecordDescriptor {
      */
     public static boolean isHeaderValid(final long address, final int segmentState) {
         final int expected = chain(UnsafeApi.getInt(address + PREV_CHAIN_OFFSET), address);
-        return chainAt(address, segmentState) == expected && UnsafeApi.getInt(address + FLOOR_LAG_OFFSET) >= 0;
+        return chainAt(address, segmentState) == expected && UnsafeApi.getInt(address + DURABLE_LAG_OFFSET) >= 0;
     }
 
     /** Returns true if the payload of the record at {@code address} matches its CRC. The caller must have validated the record's length. */

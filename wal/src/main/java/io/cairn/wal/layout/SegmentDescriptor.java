@@ -194,7 +194,7 @@ public final class SegmentDescriptor {
     }
 
     /** Computes a sector's CRC and stores it in the sector's last four bytes. */
-    public static void sealSector(final long address) {
+    public static void putSectorCrc(final long address) {
         UnsafeApi.putInt(address + SECTOR_CRC_OFFSET, Crc32c.compute(address, SECTOR_CRC_OFFSET));
     }
 
@@ -210,7 +210,7 @@ public final class SegmentDescriptor {
     }
 
     /** Returns true if {@code address} holds an intact segment header of a newer format version than this program supports. */
-    public static boolean isNewer(final long address) {
+    public static boolean isNewerVersion(final long address) {
         return UnsafeApi.getLong(address) == MAGIC && UnsafeApi.getInt(address + VERSION_OFFSET) > VERSION && isSectorValid(address);
     }
 
@@ -237,7 +237,7 @@ public final class SegmentDescriptor {
         UnsafeApi.putLong(address + MARK_LAST_TERM_OFFSET, lastTerm);
         UnsafeApi.putInt(address + MARK_CHAIN_OFFSET, chain);
         UnsafeApi.putInt(address + MARK_END_OFFSET, end);
-        sealSector(address);
+        putSectorCrc(address);
     }
 
     /**

@@ -30,7 +30,7 @@ final class HolderRecord {
     static String ofThisProcess(final Path file, final int fd) {
         try {
             final String pid = ownPid();
-            return "\nholder " + pid + " " + startTicks(pid) + " " + fd + " " + bootId() + " " + key(file) + "\n";
+            return "\nholder " + pid + " " + startTicks(pid) + " " + fd + " " + bootId() + " " + fileKey(file) + "\n";
         } catch (final IOException unknown) {
             return "";
         }
@@ -50,7 +50,7 @@ final class HolderRecord {
         final String pid = line.group(1);
         final String fd = line.group(3);
         try {
-            if (!line.group(4).equals(bootId()) || !line.group(5).equals(key(file)) || !line.group(2).equals(startTicks(pid))) {
+            if (!line.group(4).equals(bootId()) || !line.group(5).equals(fileKey(file)) || !line.group(2).equals(startTicks(pid))) {
                 return false;
             }
             if (fd.startsWith("-")) {
@@ -69,7 +69,7 @@ final class HolderRecord {
      */
     private static boolean hasOpen(final String pid, final String fd, final String key) throws IOException {
         try {
-            return key.equals(key(Path.of("/proc", pid, "fd", fd)));
+            return key.equals(fileKey(Path.of("/proc", pid, "fd", fd)));
         } catch (final AccessDeniedException hidden) {
             return true;
         }
@@ -83,7 +83,7 @@ final class HolderRecord {
         return Files.readString(BOOT_ID).strip();
     }
 
-    private static String key(final Path file) throws IOException {
+    private static String fileKey(final Path file) throws IOException {
         return String.valueOf(Files.readAttributes(file, BasicFileAttributes.class).fileKey());
     }
 

@@ -26,9 +26,9 @@ public final class LockFile implements AutoCloseable {
      * The POSIX lock starts at this offset, past the text, because Windows prevents other processes from reading a locked range. The lock still
      * overlaps any lock on the entire file.
      */
-    private static final long LOCKED_FROM = 1 << 20;
+    private static final long LOCK_START_OFFSET = 1 << 20;
     /** A process id padded with spaces, and perhaps a {@link HolderRecord}; or zeros. */
-    private static final Pattern OWN_TEXT = Pattern.compile("\\x00*|\\d+ {8,}(\nholder [^\n]*\n?)?\\x00*");
+    private static final Pattern HOLDER_TEXT_PATTERN = Pattern.compile("\\x00*|\\d+ {8,}(\nholder [^\n]*\n?)?\\x00*");
 
     private final FileChannel channel;
     private final int fd;
@@ -62,7 +62,7 @@ public final class LockFile implements AutoCloseable {
      *
      * @param path the path from which the channel was opened.
      * @param text the new contents of the file, for operators and error messages, or null to write nothing if the lock is held only briefly. A
-     *     {@linkplain #isForeign foreign} file is locked but not changed.
+     *     {@linkplain #isForeignText foreign} file is locked but not changed.
      * @return false if another holder has the lock, in which case the caller must close this instance.
      */
     public boolean tryLock(final Path path, final String text) throws IOException {
@@ -76,7 +76,7 @@ public final class LockFile implements AutoCloseable {
             hasReaders = state == State.LOCKED && !isLocked(path);
             return false;
         }
-        if (text != null && !isForeign(text())) {
+        if (text != null && !isForeignText(text())) {
             write(text, hasOpenFileLock ? "" : HolderRecord.ofThisProcess(path, fd));
         }
         return true;
@@ -95,8 +95,8 @@ public final class LockFile implements AutoCloseable {
     }
 
     /** Returns true if the contents of a lock file are not those that a holder writes, nor what a crash leaves of them. */
-    public static boolean isForeign(final String text) {
-        return !OWN_TEXT.matcher(text).matches();
+    public static boolean isForeignText(final String text) {
+        return !HOLDER_TEXT_PATTERN.matcher(text).matches();
     }
 
     /** Returns true if another holder has the exclusive lock. Without native code, this check briefly takes a shared lock. */
@@ -112,7 +112,7 @@ public final class LockFile implements AutoCloseable {
 
     private State tryPosixLock(final boolean isShared, final boolean isTest) throws IOException {
         try {
-            final FileLock lock = channel.tryLock(LOCKED_FROM, Long.MAX_VALUE - LOCKED_FROM, isShared);
+            final FileLock lock = channel.tryLock(LOCK_START_OFFSET, Long.MAX_VALUE - LOCK_START_OFFSET, isShared);
             if (lock != null && isTest) {
                 lock.release();
             }

@@ -266,7 +266,7 @@ final class WalRepairTest {
                 record.putByte(at, damaged.byteAt(file, at));
             }
             record.putInt(SegmentDescriptor.SEGMENT_BYTES_OFFSET, length);
-            SegmentDescriptor.sealSector(record.addressOffset());
+            SegmentDescriptor.putSectorCrc(record.addressOffset());
             for (int at = 0; at < SegmentDescriptor.SECTOR_LENGTH; at++) {
                 damaged.damage(file, at, record.getByte(at));
             }
@@ -285,7 +285,7 @@ final class WalRepairTest {
             record.putByte(at, damaged.byteAt(file, at));
         }
         record.putInt(SegmentDescriptor.VERSION_OFFSET, SegmentDescriptor.VERSION + 1);
-        SegmentDescriptor.sealSector(record.addressOffset());
+        SegmentDescriptor.putSectorCrc(record.addressOffset());
         for (int at = 0; at < SegmentDescriptor.SECTOR_LENGTH; at++) {
             damaged.damage(file, at, record.getByte(at));
         }
@@ -331,7 +331,7 @@ final class WalRepairTest {
             return 0;
         }
         record.putInt(52, end);
-        SegmentDescriptor.sealSector(record.addressOffset());
+        SegmentDescriptor.putSectorCrc(record.addressOffset());
         for (int at = 0; at < SegmentDescriptor.SECTOR_LENGTH; at++) {
             damaged.damage(file, offset + at, record.getByte(at));
         }

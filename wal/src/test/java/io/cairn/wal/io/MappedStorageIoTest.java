@@ -40,7 +40,7 @@ class MappedStorageIoTest {
             disk.fill();
             assertEquals(StorageException.Kind.NO_SPACE, FileRefusal.of(file, "written", new IOException(GERMAN)).kind());
             assertEquals(
-                StorageException.Kind.IO, FileRefusal.of(file, "written", new IOException(PosixMemory.text(PosixMemory.EIO))).kind(),
+                StorageException.Kind.IO, FileRefusal.of(file, "written", new IOException(PosixMemory.errorText(PosixMemory.EIO))).kind(),
                 "a device that fails is not full");
         }
     }
@@ -48,7 +48,7 @@ class MappedStorageIoTest {
     @ParameterizedTest
     @ValueSource(ints = {PosixMemory.ENOSPC, PosixMemory.EDQUOT})
     void shouldKnowWhatTheSystemSaysOfAFullDiskAndOfAQuotaThatIsUsedUp(final int error) {
-        final StorageException failure = FileRefusal.of(dir, "the file cannot be made", new IOException(PosixMemory.text(error)));
+        final StorageException failure = FileRefusal.of(dir, "the file cannot be made", new IOException(PosixMemory.errorText(error)));
         assertEquals(StorageException.Kind.NO_SPACE, failure.kind(), failure.getMessage());
     }
 

@@ -38,7 +38,7 @@ final class ReadRetryTest {
     @Tag("full")
     void shouldFindDamageWhenAMediaErrorLastsAndKeepAnInterrupt() {
         // An interrupt would break the loading of the native library.
-        PosixMemory.text(PosixMemory.EIO);
+        PosixMemory.errorText(PosixMemory.EIO);
         Thread.currentThread().interrupt();
         try {
             assertEquals(StorageException.Kind.DAMAGED, verdict(GIVES_EIO, true));

@@ -1,9 +1,9 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.baseline.JitterMeter;
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.embedded.EngineSettings;
-import io.cairn.bench.floor.JitterMeter;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
@@ -11,9 +11,9 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.client.ReplyStatus;
@@ -70,15 +70,15 @@ final class Bench implements AutoCloseable {
     }
 
     /** Discards the jitter recorded during the warm-up. */
-    void begin() {
+    void resetJitter() {
         if (jitter != null) {
             jitter.reset();
             jitterBefore.reset();
         }
     }
 
-    /** Returns the jitter that the generator thread saw since the last call or {@link #begin}, or null if that thread also runs the engine. */
-    Histogram takeJitter() {
+    /** Returns the jitter that the generator thread saw since the last call or {@link #resetJitter}, or null if that thread also runs the engine. */
+    Histogram drainJitter() {
         if (jitter == null) {
             return null;
         }
@@ -111,8 +111,8 @@ final class Bench implements AutoCloseable {
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, (int) data.keys, data.seed);
         final long startNs = System.nanoTime();
         for (long loaded = 0; loaded < data.keys; loaded += LOAD_STEP) {
-            progress.say("loading " + Figures.count(data.keys) + " keys: " + 100 * loaded / data.keys + " %");
-            final PhaseOutcome outcome = session.closed(
+            progress.show("loading " + Figures.count(data.keys) + " keys: " + 100 * loaded / data.keys + " %");
+            final PhaseOutcome outcome = session.closedLoop(
                 OperationMix.only(LoadOperation.PUT), keys, LOAD_WINDOW, LOAD_TIMEOUT_NS, Math.min(LOAD_STEP, data.keys - loaded));
             requireLoaded(outcome, target);
         }
@@ -149,7 +149,7 @@ final class Bench implements AutoCloseable {
         final DataDirectory directory,
         final Map<String, Object> configuration,
         final List<Series> series,
-        final List<Floor> floors,
+        final List<Baseline> baselines,
         final List<List<Result>> runs,
         final List<String> findings) {
         final Map<String, Object> all = new LinkedHashMap<>(engine.describe());
@@ -163,12 +163,12 @@ final class Bench implements AutoCloseable {
         more.put("findings", noted);
         more.put(Document.ENGINE_SETTINGS, Map.of("cairn", EngineSettings.valuesInEffect(engine.engine().configuration())));
         more.put("warnings", engine.engine().warnings());
-        final List<Floor> machine = new ArrayList<>(floors);
+        final List<Baseline> machine = new ArrayList<>(baselines);
         if (jitter != null) {
-            machine.add(Floors.jitter(Floor.JITTER_UNDER_LOAD, jitter));
+            machine.add(Baselines.jitter(Baseline.JITTER_UNDER_LOAD, jitter));
         }
         return new Document(
-            command, engine.profile(), engine.durability().name().toLowerCase(Locale.ROOT), all, MachineFacts.of(directory.path()),
+            command, engine.profile(), engine.durability().name().toLowerCase(Locale.ROOT), all, MachineFacts.collect(directory.path()),
             series.stream().map(Series::result).toList(), machine, runs, more);
     }
 

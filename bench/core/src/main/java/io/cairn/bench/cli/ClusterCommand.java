@@ -1,21 +1,21 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.baseline.AeronBaseline;
 import io.cairn.bench.cluster.ClusterRig;
 import io.cairn.bench.cluster.InvokedDriver;
 import io.cairn.bench.cluster.LoopbackPorts;
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.cluster.RigTarget;
 import io.cairn.bench.embedded.EmbeddedTarget;
-import io.cairn.bench.floor.AeronFloor;
 import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.load.WarmUp;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
@@ -110,7 +110,7 @@ final class ClusterCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (join.isAsked()) {
+        if (join.isEnabled()) {
             join.prepare(cluster);
         }
         for (final String operation : operations) {
@@ -119,10 +119,10 @@ final class ClusterCommand implements Callable<Integer> {
         cluster.check(spec.commandLine(), inFlight);
         output.check();
         try (progress; DataDirectory directory = DataDirectory.open(cluster.dataDirectory)) {
-            if (join.isAsked()) {
+            if (join.isEnabled()) {
                 return join(directory);
             }
-            progress.say("starting " + cluster.members + " members");
+            progress.show("starting " + cluster.members + " members");
             try (ClusterRig rig = cluster.launch(directory.path())) {
                 return measure(directory, rig);
             }
@@ -132,22 +132,22 @@ final class ClusterCommand implements Callable<Integer> {
     /** Runs the {@code --join} and {@code --away} benchmarks. Baselines are measured before the members start and after they stop. */
     private Integer join(final DataDirectory directory) {
         final JoinMeasurement measurement;
-        final List<Floor> floors;
-        try (Floors meter = new Floors(directory.path(), Bench.recordBytes(cluster.data().bytes()))) {
-            progress.say("baselines");
+        final List<Baseline> baselines;
+        try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()))) {
+            progress.show("baselines");
             meter.measureSlice();
-            progress.say("starting " + cluster.members + " members");
+            progress.show("starting " + cluster.members + " members");
             try (ProcessCluster rig = (ProcessCluster) cluster.launch(directory.path())) {
                 final EmbeddedTarget target = newTarget(rig);
-                rig.wake();
+                rig.resume();
                 load(new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle()), target);
                 measurement = new JoinMeasurement(rig, target, cluster, join, rate, durationNs, warmUpNs, progress);
                 measurement.run();
                 target.close();
             }
-            progress.say("baselines");
+            progress.show("baselines");
             meter.measureSlice();
-            floors = meter.results();
+            baselines = meter.results();
         }
         final Map<String, Object> configuration = configuration();
         configuration.remove("runs");
@@ -156,8 +156,8 @@ final class ClusterCommand implements Callable<Integer> {
         more.put("join", measurement.facts());
         more.put("findings", cluster.withSpinningWarning(measurement.findings()));
         final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
-            configuration, MachineFacts.of(directory.path()), measurement.results(), floors, List.of(measurement.results()), more);
-        progress.done();
+            configuration, MachineFacts.collect(directory.path()), measurement.results(), baselines, List.of(measurement.results()), more);
+        progress.clear();
         output.write(spec.commandLine().getOut(), document);
         return 0;
     }
@@ -165,34 +165,35 @@ final class ClusterCommand implements Callable<Integer> {
     private Integer measure(final DataDirectory directory, final ClusterRig rig) {
         final List<Series> series = series();
         final List<List<Result>> byRun = new ArrayList<>();
-        final List<Floor> floors = new ArrayList<>();
+        final List<Baseline> baselines = new ArrayList<>();
         final EmbeddedTarget target = newTarget(rig);
         final LoadSession session = new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle());
         final Histogram aeronRoundTrips = LatencyRecorder.newHistogram();
-        try (Floors meter = new Floors(directory.path(), Bench.recordBytes(cluster.data().bytes()),
+        try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()),
             cluster.durability == Durability.GROUP ? (int) cluster.members : 1)) {
-            rig.wake();
+            rig.resume();
             load(session, target);
             WarmUp.untilCompiled(warmUpNs, () -> warmUp(session));
             for (int run = 1; run <= runs; run++) {
-                progress.say("run " + run + " of " + runs + ": baselines");
-                rig.rest();
+                progress.show("run " + run + " of " + runs + ": baselines");
+                rig.pause();
                 meter.measureSlice();
-                meter.groupCommits().measureBeside(series.stream().map(Series::result).toList(), TuneReport.word(cluster.durability), durationNs);
+                meter.groupCommits().measureAtRatesOf(
+                    series.stream().map(Series::result).toList(), TuneReport.configValue(cluster.durability), durationNs);
                 measureAeron(aeronRoundTrips);
-                rig.wake();
+                rig.resume();
                 byRun.add(run(run, session, series));
             }
-            floors.add(aeronFloor(aeronRoundTrips));
-            floors.addAll(meter.results());
+            baselines.add(aeronBaseline(aeronRoundTrips));
+            baselines.addAll(meter.results());
         }
         target.close();
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("durabilityMeaning", cluster.durabilityMeaning());
-        more.put("findings", cluster.withSpinningWarning(findings(series, floors)));
+        more.put("findings", cluster.withSpinningWarning(findings(series, baselines)));
         final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
-            configuration(), MachineFacts.of(directory.path()), series.stream().map(Series::result).toList(), floors, byRun, more);
-        progress.done();
+            configuration(), MachineFacts.collect(directory.path()), series.stream().map(Series::result).toList(), baselines, byRun, more);
+        progress.clear();
         output.write(spec.commandLine().getOut(), document);
         return Bench.exitCode(series, target);
     }
@@ -203,20 +204,21 @@ final class ClusterCommand implements Callable<Integer> {
 
     private void measureAeron(final Histogram roundTrips) {
         final boolean isIpc = cluster.transport == ClusterOptions.Transport.IPC;
-        final int port = isIpc ? 0 : LoopbackPorts.free(2);
+        final int port = isIpc ? 0 : LoopbackPorts.findFree(2);
         try (InvokedDriver driver = new InvokedDriver();
-            AeronFloor aeron = new AeronFloor(driver.invoker(), driver.directory(), isIpc ? "aeron:ipc" : "aeron:udp?endpoint=127.0.0.1:" + port,
+            AeronBaseline aeron = new AeronBaseline(
+                driver.invoker(), driver.directory(), isIpc ? "aeron:ipc" : "aeron:udp?endpoint=127.0.0.1:" + port,
                 isIpc ? "aeron:ipc" : "aeron:udp?endpoint=127.0.0.1:" + (port + 1), MESSAGE_BYTES, roundTrips)) {
             aeron.measure(AERON_SLICE_NS);
         }
     }
 
-    private Floor aeronFloor(final Histogram roundTrips) {
+    private Baseline aeronBaseline(final Histogram roundTrips) {
         final Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("count", roundTrips.getTotalCount());
         facts.put("messageBytes", MESSAGE_BYTES);
         facts.put("transport", cluster.transport.name().toLowerCase(Locale.ROOT));
-        return new Floor(Floor.AERON_ROUND_TRIP, Latency.of(roundTrips), facts);
+        return new Baseline(Baseline.AERON_ROUND_TRIP, Latency.fromHistogram(roundTrips), facts);
     }
 
     private List<Series> series() {
@@ -246,21 +248,22 @@ final class ClusterCommand implements Callable<Integer> {
     private PhaseOutcome outcome(final LoadSession session, final Phase phase, final int operation, final long phaseNs, final long countMax) {
         final OperationMix mix = OperationMix.only(operation);
         return switch (phase) {
-            case ONE -> session.closed(mix, cluster.data().chooser(), 1, phaseNs, countMax);
-            case OPEN -> session.open(mix, cluster.data().chooser(), rate, phaseNs);
-            case MANY -> session.closed(mix, cluster.data().chooser(), (int) inFlight, phaseNs, countMax);
+            case ONE -> session.closedLoop(mix, cluster.data().chooser(), 1, phaseNs, countMax);
+            case OPEN -> session.openLoop(mix, cluster.data().chooser(), rate, phaseNs);
+            case MANY -> session.closedLoop(mix, cluster.data().chooser(), (int) inFlight, phaseNs, countMax);
         };
     }
 
     private void load(final LoadSession session, final EmbeddedTarget target) {
-        progress.say("loading " + Figures.count(cluster.keys) + " keys");
+        progress.show("loading " + Figures.count(cluster.keys) + " keys");
         Bench.requireLoaded(
-            session.closed(OperationMix.only(LoadOperation.PUT), cluster.sequentialKeys(), (int) inFlight, LOAD_TIMEOUT_NS, cluster.keys), target);
+            session.closedLoop(
+            OperationMix.only(LoadOperation.PUT), cluster.sequentialKeys(), (int) inFlight, LOAD_TIMEOUT_NS, cluster.keys), target);
     }
 
     private void warmUp(final LoadSession session) {
         for (final int operation : operationIds()) {
-            progress.say("warming up: " + LoadOperation.name(operation));
+            progress.show("warming up: " + LoadOperation.name(operation));
             outcome(session, Phase.MANY, operation, warmUpNs, WARM_UP_OPERATIONS_MAX);
             for (final Phase phase : phases()) {
                 if (phase != Phase.MANY) {
@@ -274,7 +277,7 @@ final class ClusterCommand implements Callable<Integer> {
         final List<Result> results = new ArrayList<>();
         int next = 0;
         for (final int operation : operationIds()) {
-            progress.say("run " + run + " of " + runs + ": " + LoadOperation.name(operation));
+            progress.show("run " + run + " of " + runs + ": " + LoadOperation.name(operation));
             for (final Phase phase : phases()) {
                 results.add(series.get(next++).add(outcome(session, phase, operation, durationNs, operationsMax)));
             }
@@ -293,18 +296,18 @@ final class ClusterCommand implements Callable<Integer> {
         return configuration;
     }
 
-    private List<String> findings(final List<Series> series, final List<Floor> floors) {
+    private List<String> findings(final List<Series> series, final List<Baseline> baselines) {
         final List<String> findings = new ArrayList<>();
         final Result put = series.get(0).result();
-        for (final Floor floor : floors) {
-            final boolean isAnchor = Floor.AERON_ROUND_TRIP.equals(floor.name())
-                || cluster.durability == Durability.GROUP && List.of(Floor.FORCE, Floor.FORCES_TOGETHER).contains(floor.name());
-            if (isAnchor && floor.latency().p50() > 0 && put.count() > 0) {
-                findings.add(put.label() + ": its median is " + Figures.ratio((double) put.latency().p50() / floor.latency().p50())
-                    + " that of the " + floor.label() + " (" + Figures.nanos(floor.latency().p50()) + ")");
+        for (final Baseline baseline : baselines) {
+            final boolean isAnchor = Baseline.AERON_ROUND_TRIP.equals(baseline.name())
+                || cluster.durability == Durability.GROUP && List.of(Baseline.FSYNC, Baseline.CONCURRENT_FSYNC).contains(baseline.name());
+            if (isAnchor && baseline.latency().p50() > 0 && put.count() > 0) {
+                findings.add(put.label() + ": its median is " + Figures.ratio((double) put.latency().p50() / baseline.latency().p50())
+                    + " that of the " + baseline.label() + " (" + Figures.nanos(baseline.latency().p50()) + ")");
             }
         }
-        series.forEach(one -> findings.addAll(one.result().shortfall()));
+        series.forEach(one -> findings.addAll(one.result().rateWarnings()));
         return findings;
     }
 }

@@ -144,7 +144,7 @@ final class ClusterOptions {
     }
 
     DataOptions data() {
-        return DataOptions.of(keys, keyBytes, valueBytes, KeyChooser.Distribution.UNIFORM, seed);
+        return DataOptions.create(keys, keyBytes, valueBytes, KeyChooser.Distribution.UNIFORM, seed);
     }
 
     KeyChooser sequentialKeys() {
@@ -193,7 +193,7 @@ final class ClusterOptions {
         if (hasSecret) {
             facts.put("secret", true);
         }
-        if (tls.firstGiven() != null) {
+        if (tls.firstGivenOption() != null) {
             facts.put("tls", true);
         }
         data().describe(facts);

@@ -32,13 +32,13 @@ final class ColdCache {
                 Files.writeString(DROP, "1\n");
                 return State.DROPPED;
             } catch (final IOException ex) {
-                return advise(files);
+                return evictWithFadvise(files);
             }
         }
-        return advise(files);
+        return evictWithFadvise(files);
     }
 
-    private static State advise(final List<Path> files) {
+    private static State evictWithFadvise(final List<Path> files) {
         boolean isAdvised = !files.isEmpty();
         for (final Path file : files) {
             isAdvised &= run(List.of("dd", "if=" + file, "iflag=nocache", "count=0", "status=none")) == 0;

@@ -21,7 +21,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final String LOG_DIRECTORY = "wal";
     /** Name of the empty file that marks a store as a benchmark's, so that a production store is never overwritten. */
     private static final String MARKER = ".cairn-bench";
-    private static final int END_S = 5;
+    private static final int EXIT_TIMEOUT_S = 5;
 
     private final Path path;
     private boolean isTemporary;
@@ -31,7 +31,7 @@ public final class DataDirectory implements AutoCloseable {
     private DataDirectory(final Path path, final boolean isTemporary) {
         this.path = path;
         this.isTemporary = isTemporary;
-        onInterrupt = new Thread(this::clearUp, "clear-up");
+        onInterrupt = new Thread(this::cleanUpOnExit, "clear-up");
         Runtime.getRuntime().addShutdownHook(onInterrupt);
     }
 
@@ -132,12 +132,12 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Shutdown hook for an interrupted benchmark: kills all child processes and deletes a temporary directory. */
-    private void clearUp() {
+    private void cleanUpOnExit() {
         final List<ProcessHandle> members = ProcessHandle.current().descendants().toList();
         members.forEach(ProcessHandle::destroyForcibly);
         for (final ProcessHandle member : members) {
             try {
-                member.onExit().get(END_S, TimeUnit.SECONDS);
+                member.onExit().get(EXIT_TIMEOUT_S, TimeUnit.SECONDS);
             } catch (final InterruptedException | ExecutionException | TimeoutException ex) {
                 // The process may still be running, so some of its files may be left over.
             }

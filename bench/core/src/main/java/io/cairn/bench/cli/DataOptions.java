@@ -33,7 +33,8 @@ public final class DataOptions {
         description = "Random seed (default: ${DEFAULT-VALUE}).")
     long seed;
 
-    static DataOptions of(final long keys, final long keyBytes, final long valueBytes, final KeyChooser.Distribution distribution, final long seed) {
+    static DataOptions create(
+        final long keys, final long keyBytes, final long valueBytes, final KeyChooser.Distribution distribution, final long seed) {
         final DataOptions data = new DataOptions();
         data.keys = keys;
         data.keyBytes = keyBytes;

@@ -83,7 +83,7 @@ final class ElectionCommand implements Callable<Integer> {
             final LeaderKills.Plan plan = new LeaderKills.Plan(
                 (int) members, (int) kills, signals, stores.stream().map(Long::intValue).toList(), directory.path(), arguments, seed);
             final List<Map<String, Object>> documents = new ArrayList<>();
-            new LeaderKills(plan, progress::say).run(series -> documents.add(print(series)));
+            new LeaderKills(plan, progress::show).run(series -> documents.add(print(series)));
             if (json != null) {
                 Files.writeString(json, Json.write(documents.size() == 1 ? documents.get(0) : documents));
             }
@@ -99,10 +99,10 @@ final class ElectionCommand implements Callable<Integer> {
     private Map<String, Object> print(final LeaderKills.Series series) {
         final List<LeaderKills.Kill> done = series.kills();
         final LeaderKills.Signal signal = series.signal();
-        final long[] led = done.stream().mapToLong(LeaderKills.Kill::ledNs).sorted().toArray();
-        final long[] silent = done.stream().mapToLong(LeaderKills.Kill::silentNs).sorted().toArray();
+        final long[] led = done.stream().mapToLong(LeaderKills.Kill::electionNs).sorted().toArray();
+        final long[] silent = done.stream().mapToLong(LeaderKills.Kill::writeGapNs).sorted().toArray();
         final long[] resumed = done.stream().mapToLong(LeaderKills.Kill::resumedNs).sorted().toArray();
-        progress.done();
+        progress.clear();
         final PrintWriter out = spec.commandLine().getOut();
         out.println(members + " members, profile " + profile + (overrides.isEmpty() ? "" : " " + overrides) + ", " + done.size() + " leaders killed"
             + (signal == LeaderKills.Signal.KILL ? "" : " (SIG" + signal + ")") + (series.stores() == 1 ? "" : ", " + series.stores() + " stores"));

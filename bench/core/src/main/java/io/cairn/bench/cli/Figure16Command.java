@@ -50,14 +50,14 @@ final class Figure16Command implements Callable<Integer> {
     /** Estimated time to start and close five members. */
     private static final long LAUNCH_NS = TimeUnit.SECONDS.toNanos(2);
     /** Estimated overhead of a trial in heartbeat intervals: the waits before the leader is killed and until it has rejoined. */
-    private static final int HEARTBEATS_BESIDE = 3;
+    private static final int OVERHEAD_HEARTBEATS = 3;
 
     @Spec
     private CommandSpec spec;
 
     @Option(names = "--on", paramLabel = "WHAT", defaultValue = "virtual",
         description = "virtual time, real engines or both: virtual, engine or both (default: ${DEFAULT-VALUE}).")
-    private Ground ground;
+    private Mode mode;
 
     @Option(names = "--trials", paramLabel = "N", converter = Converters.Count.class,
         description = "Leader crashes for each range (default: " + VIRTUAL_TRIALS + " on virtual time, " + ENGINE_TRIALS + " on real engines).")
@@ -78,7 +78,7 @@ final class Figure16Command implements Callable<Integer> {
     @Option(names = "--delay", paramLabel = "WHERE", defaultValue = "disk",
         description = "Where that time is spent. disk: storing votes; network: in transit, for every message; paper: on disks as fast as those in "
             + "the paper, whose servers did five sequential writes where Cairn's members write once (default: ${DEFAULT-VALUE}).")
-    private Place delay;
+    private DelaySource delay;
 
     @Option(names = "--cut-off", paramLabel = "TIME", defaultValue = "10s", converter = Converters.DurationNs.class,
         description = "Time without a leader after which a trial is over; figures that reach it are lower bounds (default: ${DEFAULT-VALUE}).")
@@ -105,12 +105,12 @@ final class Figure16Command implements Callable<Integer> {
     }
 
     /** Whether members are simulated on virtual time, are real engines, or both. */
-    enum Ground {
+    enum Mode {
         VIRTUAL, ENGINE, BOTH
     }
 
     /** Where the broadcast time is spent: in disk writes, in the network, or in disk writes as fast as those of the Raft paper. */
-    enum Place {
+    enum DelaySource {
         DISK, NETWORK, PAPER
     }
 
@@ -121,18 +121,18 @@ final class Figure16Command implements Callable<Integer> {
         OutputOptions.check("--html", html);
         try (progress) {
             final List<ElectionSeries> series = new ArrayList<>();
-            if (ground != Ground.ENGINE) {
+            if (mode != Mode.ENGINE) {
                 for (final TimeoutRange range : ranges) {
                     for (final boolean isPreVote : preVotes()) {
-                        progress.say(name(range, isPreVote));
-                        series.add(new ElectionSeries(range, isPreVote, false, onVirtualTime(range, isPreVote, trials(VIRTUAL_TRIALS)), null));
+                        progress.show(name(range, isPreVote));
+                        series.add(new ElectionSeries(range, isPreVote, false, runOnVirtualTime(range, isPreVote, trials(VIRTUAL_TRIALS)), null));
                     }
                 }
             }
-            if (ground != Ground.VIRTUAL) {
-                series.addAll(onEngines());
+            if (mode != Mode.VIRTUAL) {
+                series.addAll(runOnEngines());
             }
-            progress.done();
+            progress.clear();
             write(series);
             return 0;
         } catch (final IllegalStateException ex) {
@@ -148,17 +148,17 @@ final class Figure16Command implements Callable<Integer> {
         return "timeouts of " + range.label() + " ms, " + (isPreVote ? "with" : "without") + " PreVote";
     }
 
-    private Distribution onVirtualTime(final TimeoutRange range, final boolean isPreVote, final int count) {
+    private Distribution runOnVirtualTime(final TimeoutRange range, final boolean isPreVote, final int count) {
         return new VirtualElections(range, isPreVote, delays(), limitNs).run(count, seed);
     }
 
-    private List<ElectionSeries> onEngines() {
+    private List<ElectionSeries> runOnEngines() {
         final int count = trials(ENGINE_TRIALS);
         double estimateNs = 0;
         for (final TimeoutRange range : ranges) {
             for (final boolean isPreVote : preVotes()) {
                 estimateNs += LAUNCH_NS + count
-                    * (onVirtualTime(range, isPreVote, ESTIMATE_TRIALS).meanNs() + HEARTBEATS_BESIDE * range.heartbeatNs());
+                    * (runOnVirtualTime(range, isPreVote, ESTIMATE_TRIALS).meanNs() + OVERHEAD_HEARTBEATS * range.heartbeatNs());
             }
         }
         final PrintWriter out = spec.commandLine().getOut();
@@ -170,7 +170,7 @@ final class Figure16Command implements Callable<Integer> {
                 for (final boolean isPreVote : preVotes()) {
                     final Path members = directory.path().resolve(range.label() + (isPreVote ? "" : "-no-prevote"));
                     try (EngineElections elections = EngineElections.launch(members, range, isPreVote, delays(), limitNs, seed)) {
-                        series.add(elections.run(count, done -> progress.say(name(range, isPreVote) + ": trial " + (done + 1) + " of " + count)));
+                        series.add(elections.run(count, done -> progress.show(name(range, isPreVote) + ": trial " + (done + 1) + " of " + count)));
                     }
                 }
             }
@@ -194,14 +194,14 @@ final class Figure16Command implements Callable<Integer> {
     private Delays delays() {
         return switch (delay) {
             case DISK -> Delays.onDisk(broadcastNs);
-            case NETWORK -> Delays.onTheWay(broadcastNs);
-            case PAPER -> Delays.onThePapersDisks(broadcastNs);
+            case NETWORK -> Delays.inNetwork(broadcastNs);
+            case PAPER -> Delays.onPaperDisks(broadcastNs);
         };
     }
 
     private void write(final List<ElectionSeries> series) {
         final PrintWriter out = spec.commandLine().getOut();
-        final Map<String, Object> facts = facts();
+        final Map<String, Object> facts = describeSetup();
         facts.forEach((name, value) -> out.println(name + ": " + value));
         for (final boolean isEngine : new boolean[] {false, true}) {
             final List<ElectionSeries> shown = series.stream().filter(one -> isEngine == one.isEngine()).toList();
@@ -210,20 +210,20 @@ final class Figure16Command implements Callable<Integer> {
                 out.print(ElectionTable.render(shown));
             }
         }
-        facts.put("machine", MachineFacts.of(null).get("processor"));
+        facts.put("machine", MachineFacts.collect(null).get("processor"));
         OutputOptions.write(out, json, () -> Json.write(document(series)));
         OutputOptions.write(out, html, () -> ElectionPage.render(series, facts));
     }
 
-    private Map<String, Object> facts() {
+    private Map<String, Object> describeSetup() {
         final Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("experiment", "Raft paper, figure 16: five members, two of the four survivors cannot win; milliseconds");
-        facts.put("broadcast", Figures.nanos(broadcastNs) + where());
+        facts.put("broadcast", Figures.nanos(broadcastNs) + describeDelays());
         facts.put("trials", "cut off after " + Figures.nanos(limitNs) + "; seed " + seed);
         return facts;
     }
 
-    private String where() {
+    private String describeDelays() {
         return switch (delay) {
             case DISK -> ", at the disks: " + Figures.nanos(delays().storeNs()) + " a write";
             case NETWORK -> ", in the network";
@@ -242,7 +242,7 @@ final class Figure16Command implements Callable<Integer> {
         configuration.put("cutOffNs", limitNs);
         configuration.put("seed", seed);
         document.put("configuration", configuration);
-        document.put("machine", MachineFacts.of(null));
+        document.put("machine", MachineFacts.collect(null));
         document.put("series", series.stream().map(ElectionSeries::toJson).toList());
         return document;
     }
@@ -251,7 +251,7 @@ final class Figure16Command implements Callable<Integer> {
     static final class Range implements ITypeConverter<TimeoutRange> {
         @Override
         public TimeoutRange convert(final String text) {
-            final TimeoutRange range = TimeoutRange.of(text.strip());
+            final TimeoutRange range = TimeoutRange.fromLabel(text.strip());
             if (range == null) {
                 throw new TypeConversionException("'" + text + "' is not one of the figure's ranges: "
                     + Arrays.stream(TimeoutRange.values()).map(TimeoutRange::label).collect(Collectors.joining(", ")));

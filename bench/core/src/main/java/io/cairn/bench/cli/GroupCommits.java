@@ -1,7 +1,7 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.floor.GroupCommitFloor;
-import io.cairn.bench.report.Floor;
+import io.cairn.bench.baseline.GroupCommitBaseline;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import org.agrona.CloseHelper;
@@ -23,7 +23,7 @@ public final class GroupCommits implements AutoCloseable {
     /** The key of the closed loop is null. */
     private final Map<Long, GroupCommitRuns> byRate = new LinkedHashMap<>();
 
-    private record GroupCommitRuns(GroupCommitFloor floor, List<Latency> runs) {
+    private record GroupCommitRuns(GroupCommitBaseline baseline, List<Latency> runs) {
     }
 
     GroupCommits(final Path directory, final int recordBytes) {
@@ -33,11 +33,11 @@ public final class GroupCommits implements AutoCloseable {
 
     /** Creates the file for {@link #measure} ahead of time, so that the disk is idle again before the first run. */
     void prepare(final Long ratePerSecond, final long durationNs) {
-        if (byRate.containsKey(ratePerSecond) || ratePerSecond != null && ratePerSecond > Floors.RATE_MAX) {
+        if (byRate.containsKey(ratePerSecond) || ratePerSecond != null && ratePerSecond > Baselines.RATE_MAX) {
             return;
         }
         try {
-            byRate.put(ratePerSecond, new GroupCommitRuns(new GroupCommitFloor(
+            byRate.put(ratePerSecond, new GroupCommitRuns(new GroupCommitBaseline(
                 directory, recordBytes, ratePerSecond == null ? 0 : ratePerSecond, Math.min(durationNs, DURATION_NS_MAX)),
                 new ArrayList<>()));
         } catch (final IOException ex) {
@@ -55,7 +55,7 @@ public final class GroupCommits implements AutoCloseable {
         final GroupCommitRuns groupCommit = byRate.get(ratePerSecond);
         try {
             if (groupCommit != null) {
-                groupCommit.runs.add(Latency.of(groupCommit.floor.measure()));
+                groupCommit.runs.add(Latency.fromHistogram(groupCommit.baseline.measure()));
             }
         } catch (final IOException ex) {
             throw new BenchException("the plain group commit failed in " + directory + ": " + Failures.reason(ex), ex);
@@ -67,27 +67,27 @@ public final class GroupCommits implements AutoCloseable {
      *
      * @param durability that of a series that does not name its own.
      */
-    public void measureBeside(final List<Result> series, final String durability, final long durationNs) {
+    public void measureAtRatesOf(final List<Result> series, final String durability, final long durationNs) {
         series.stream().filter(one -> one.latency() != null && one.waitsForFsync(durability)).map(Result::rate).distinct()
             .forEach(ratePerSecond -> measure(ratePerSecond, durationNs));
     }
 
-    List<Floor> results() {
-        final List<Floor> floors = new ArrayList<>();
+    List<Baseline> results() {
+        final List<Baseline> baselines = new ArrayList<>();
         byRate.forEach((ratePerSecond, groupCommit) -> {
             final Latency all = Latency.merge(groupCommit.runs);
             final Map<String, Object> more = new LinkedHashMap<>();
             more.put("count", all.histogram().getTotalCount());
             more.put("rate", ratePerSecond);
             more.put("runs", groupCommit.runs.stream().map(Latency::toJson).toList());
-            final boolean isFirst = floors.stream().noneMatch(floor -> Floor.GROUP_COMMIT.equals(floor.name()));
-            floors.add(new Floor(Floor.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond), all, more));
+            final boolean isFirst = baselines.stream().noneMatch(baseline -> Baseline.GROUP_COMMIT.equals(baseline.name()));
+            baselines.add(new Baseline(Baseline.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond), all, more));
         });
-        return floors;
+        return baselines;
     }
 
     @Override
     public void close() {
-        CloseHelper.closeAll(byRate.values().stream().map(GroupCommitRuns::floor).toList());
+        CloseHelper.closeAll(byRate.values().stream().map(GroupCommitRuns::baseline).toList());
     }
 }

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
  * <p>Used only by the generator thread.
  */
 final class JoinLoad {
-    private static final long LONGEST_NS = TimeUnit.MINUTES.toNanos(30);
+    private static final long DURATION_MAX_NS = TimeUnit.MINUTES.toNanos(30);
     private static final long DRAIN_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PARK_NS = 20_000;
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -53,41 +53,41 @@ final class JoinLoad {
 
     void start(final KeyChooser keys) {
         loop = new OpenLoop(target, SystemNanoClock.INSTANCE, recorder, OperationMix.only(LoadOperation.PUT), keys, inFlightMax);
-        loop.start(rate, LONGEST_NS, DRAIN_NS);
-        begin();
+        loop.start(rate, DURATION_MAX_NS, DRAIN_NS);
+        beginPhase();
     }
 
     /** Starts a new phase and discards the latencies recorded so far. */
-    void begin() {
+    void beginPhase() {
         recorder.reset();
         phaseStartNs = System.nanoTime();
     }
 
-    void turn() {
+    void doWork() {
         if (loop == null) {
-            target.poll(JoinLoad::nobodyAsked, 1);
+            target.poll(JoinLoad::onUnexpectedReply, 1);
             LockSupport.parkNanos(PARK_NS);
         } else if (loop.doWork() == 0) {
             LockSupport.parkNanos(PARK_NS);
         }
     }
 
-    private static void nobodyAsked(final int slot, final int status) {
+    private static void onUnexpectedReply(final int slot, final int status) {
         throw new IllegalStateException("an answer " + status + " to what was not asked");
     }
 
-    void drive(final long durationNs) {
-        driveUntil(() -> false, durationNs);
+    void runFor(final long durationNs) {
+        runUntil(() -> false, durationNs);
     }
 
     /** Runs the load until the condition holds. Returns false if {@code durationNs} elapses first. */
-    boolean driveUntil(final BooleanSupplier condition, final long durationNs) {
+    boolean runUntil(final BooleanSupplier condition, final long durationNs) {
         final long startNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - startNs >= durationNs) {
                 return false;
             }
-            turn();
+            doWork();
         }
         return true;
     }
@@ -95,13 +95,13 @@ final class JoinLoad {
     void stop() {
         loop.stop();
         while (!loop.isDone()) {
-            turn();
+            doWork();
         }
         loop = null;
     }
 
     /** Ends the current phase, starts the next one, and returns the result of the ended phase. */
-    Result end(final String variant) {
+    Result endPhase(final String variant) {
         final long tookNs = System.nanoTime() - phaseStartNs;
         final Histogram histogram = recorder.histogram(LoadOperation.PUT).copy();
         if (recorder.failedCount() > 0) {
@@ -111,9 +111,9 @@ final class JoinLoad {
         more.put(Result.VARIANT, variant);
         final Result result = new Result(
             LoadOperation.name(LoadOperation.PUT), "open", rate, histogram.getTotalCount() * (double) NANOS_PER_SECOND / tookNs,
-            histogram.getTotalCount(), Latency.of(histogram), null, more);
+            histogram.getTotalCount(), Latency.fromHistogram(histogram), null, more);
         results.add(result);
-        begin();
+        beginPhase();
         return result;
     }
 

@@ -29,13 +29,13 @@ import java.util.function.Predicate;
  * <p>Used only by the generator thread, which also polls the members' status.
  */
 final class JoinMeasurement {
-    private static final long ARRIVAL_NS = TimeUnit.MINUTES.toNanos(15);
-    private static final long END_NS = TimeUnit.SECONDS.toNanos(60);
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final int BETWEEN_SNAPSHOTS = 100;
+    private static final long CATCH_UP_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(15);
+    private static final long EXIT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int PUTS_BETWEEN_SNAPSHOTS = 100;
     private static final int WINDOW = 200;
     /** Timeout for log compaction. After sending a snapshot, a leader retains the entries that follow it for one minute. */
-    private static final long RELEASE_NS = TimeUnit.MINUTES.toNanos(3);
+    private static final long COMPACTION_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(3);
 
     private final ProcessCluster rig;
     private final ClusterOptions cluster;
@@ -47,8 +47,8 @@ final class JoinMeasurement {
     private final JoinLoad load;
     private final JoinMembers members;
     private final Map<String, Object> join = new LinkedHashMap<>();
-    private final Map<String, Object> shortAway = new LinkedHashMap<>();
-    private final Map<String, Object> longAway = new LinkedHashMap<>();
+    private final Map<String, Object> shortOutage = new LinkedHashMap<>();
+    private final Map<String, Object> longOutage = new LinkedHashMap<>();
     private long stateBytes;
 
     JoinMeasurement(
@@ -69,45 +69,45 @@ final class JoinMeasurement {
         final RigTarget target = new RigTarget(rig, client);
         session = new LoadSession(target, cluster.inFlightMax(), null, rig.generatorIdle());
         load = new JoinLoad(target, client, rate, cluster.inFlightMax());
-        members = new JoinMembers(rig, load::turn);
+        members = new JoinMembers(rig, load::doWork);
     }
 
     void run() {
-        progress.say("snapshots, so that the log is compacted");
-        releaseLog(members.leader(), 1, cluster.data().chooser());
+        progress.show("snapshots, so that the log is compacted");
+        compactLog(members.leader(), 1, cluster.data().chooser());
         if (options.isJoin) {
-            join();
+            measureJoin();
         }
         if (options.isAway) {
-            away();
+            measureOutages();
         }
         stateBytes = members.counter(members.leader(), EngineCounter.STATE_LIVE);
     }
 
-    private void join() {
+    private void measureJoin() {
         final int leader = members.leader();
         final int joining = members.count();
-        final String address = rig.processes().startBlank();
+        final String address = rig.processes().startEmpty();
         load.start(cluster.data().chooser());
-        progress.say("warming up");
-        members.sent();
-        watch(leader, warmUpNs);
-        load.begin();
-        progress.say("before");
-        final Map<String, Long> sentBefore = members.sent();
-        watch(leader, durationNs);
-        final Result before = load.end("before");
-        progress.say("member " + joining + " joins");
+        progress.show("warming up");
+        members.transferCounters();
+        runWhilePolling(leader, warmUpNs);
+        load.beginPhase();
+        progress.show("before");
+        final Map<String, Long> sentBefore = members.transferCounters();
+        runWhilePolling(leader, durationNs);
+        final Result before = load.endPhase("before");
+        progress.show("member " + joining + " joins");
         final long addedNs = System.nanoTime();
         members.await(members.add(leader, joining, address));
         awaitStatus(leader, status -> status.configuration().membership().isVoter(joining), "member " + joining + " to be promoted");
         join.put("seconds", (System.nanoTime() - addedNs) / 1e9);
-        final Result meanwhile = load.end("while a member joins");
-        progress.say("after");
-        watch(leader, durationNs);
-        final Result after = load.end("after it joined");
+        final Result meanwhile = load.endPhase("while a member joins");
+        progress.show("after");
+        runWhilePolling(leader, durationNs);
+        final Result after = load.endPhase("after it joined");
         load.stop();
-        join.putAll(JoinMembers.difference(sentBefore, members.sent()));
+        join.putAll(JoinMembers.difference(sentBefore, members.transferCounters()));
         join.put("p999Ratio", ratio(before, meanwhile));
         join.put("p999RatioAfter", ratio(before, after));
     }
@@ -117,80 +117,81 @@ final class JoinMeasurement {
     }
 
     private KeyChooser changedKeys() {
-        return KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, options.changed(cluster.keys), cluster.seed);
+        return KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, options.changedKeyCount(cluster.keys), cluster.seed);
     }
 
-    private void away() {
+    private void measureOutages() {
         final int leader = members.leader();
         final int follower = leader == 0 ? 1 : 0;
         load.start(changedKeys());
-        progress.say("warming up");
-        load.drive(warmUpNs);
-        load.begin();
-        load.drive(durationNs);
-        load.end("before a member is away");
-        progress.say("member " + follower + " is away for a short time");
-        end(follower);
-        load.drive(durationNs);
-        load.end("while it is away");
-        comeBack(follower, leader, shortAway);
-        load.end("while it comes back after a short time");
-        progress.say("member " + follower + " is away for a long time");
+        progress.show("warming up");
+        load.runFor(warmUpNs);
+        load.beginPhase();
+        load.runFor(durationNs);
+        load.endPhase("before a member is away");
+        progress.show("member " + follower + " is away for a short time");
+        stopMember(follower);
+        load.runFor(durationNs);
+        load.endPhase("while it is away");
+        restartAndCatchUp(follower, leader, shortOutage);
+        load.endPhase("while it comes back after a short time");
+        progress.show("member " + follower + " is away for a long time");
         final long held = members.status(follower).lastIndex();
-        end(follower);
+        stopMember(follower);
         load.stop();
-        releaseLog(leader, held + 2, changedKeys());
+        compactLog(leader, held + 2, changedKeys());
         load.start(changedKeys());
-        load.drive(warmUpNs);
-        load.begin();
-        comeBack(follower, leader, longAway);
-        load.end("while it comes back after a long time");
+        load.runFor(warmUpNs);
+        load.beginPhase();
+        restartAndCatchUp(follower, leader, longOutage);
+        load.endPhase("while it comes back after a long time");
         load.stop();
     }
 
-    private void end(final int member) {
-        members.process(member).beginToEnd();
-        if (!load.driveUntil(() -> !members.process(member).isAlive(), END_NS)) {
-            throw new BenchException("member " + member + " did not end: " + members.tails());
+    private void stopMember(final int member) {
+        members.process(member).sendSigterm();
+        if (!load.runUntil(() -> !members.process(member).isAlive(), EXIT_TIMEOUT_NS)) {
+            throw new BenchException("member " + member + " did not end: " + members.errorTails());
         }
     }
 
-    private void comeBack(final int member, final int leader, final Map<String, Object> facts) {
+    private void restartAndCatchUp(final int member, final int leader, final Map<String, Object> facts) {
         final MemberStatus atReturn = members.status(leader);
-        final Map<String, Long> sentBefore = members.sent();
+        final Map<String, Long> sentBefore = members.transferCounters();
         final long startedNs = System.nanoTime();
         members.process(member).start();
         awaitStatus(member, status -> status.appliedIndex() >= atReturn.commitIndex(), "member " + member + " to come back");
         facts.put("seconds", (System.nanoTime() - startedNs) / 1e9);
-        facts.putAll(JoinMembers.difference(sentBefore, members.sent()));
+        facts.putAll(JoinMembers.difference(sentBefore, members.transferCounters()));
     }
 
     /**
      * Alternates full snapshots on every member with puts until the leader's first log index is at least {@code first}. This takes at least two
      * snapshots, because the log is compacted only up to the older one.
      */
-    private void releaseLog(final int leader, final long first, final KeyChooser keys) {
+    private void compactLog(final int leader, final long first, final KeyChooser keys) {
         final long sinceNs = System.nanoTime();
-        for (int round = 0; System.nanoTime() - sinceNs < RELEASE_NS; round++) {
+        for (int round = 0; System.nanoTime() - sinceNs < COMPACTION_TIMEOUT_NS; round++) {
             members.takeSnapshots();
             final long firstIndex = members.status(leader).firstIndex();
             if (round > 0 && firstIndex > 1 && firstIndex >= first) {
                 return;
             }
-            session.closed(OperationMix.only(LoadOperation.PUT), keys, WINDOW, ARRIVAL_NS, BETWEEN_SNAPSHOTS + cluster.keys / 20);
+            session.closedLoop(OperationMix.only(LoadOperation.PUT), keys, WINDOW, CATCH_UP_TIMEOUT_NS, PUTS_BETWEEN_SNAPSHOTS + cluster.keys / 20);
         }
         throw new BenchException("the leader's log still reaches back to entry " + members.status(leader).firstIndex() +
             ": set log.trailing.entries and log.trailing.bytes lower, or more keys");
     }
 
     /** Runs the load while polling the leader's status as often as during a join, so that polling costs the same in every phase. */
-    private void watch(final int leader, final long durationNs) {
-        isSeen(leader, status -> false, durationNs);
+    private void runWhilePolling(final int leader, final long durationNs) {
+        pollUntil(leader, status -> false, durationNs);
     }
 
     private void awaitStatus(final int member, final Predicate<MemberStatus> condition, final String what) {
-        if (!isSeen(member, condition, ARRIVAL_NS)) {
-            throw new BenchException("waited for " + what + " for " + TimeUnit.NANOSECONDS.toSeconds(ARRIVAL_NS) + " s: " + members.tails());
+        if (!pollUntil(member, condition, CATCH_UP_TIMEOUT_NS)) {
+            throw new BenchException(
+                "waited for " + what + " for " + TimeUnit.NANOSECONDS.toSeconds(CATCH_UP_TIMEOUT_NS) + " s: " + members.errorTails());
         }
     }
 
@@ -198,21 +199,21 @@ final class JoinMeasurement {
      * Runs the load and polls a member until its status meets the condition; returns false on timeout. Failed requests are retried, because a member
      * that has just started may not answer yet.
      */
-    private boolean isSeen(final int member, final Predicate<MemberStatus> condition, final long patienceNs) {
+    private boolean pollUntil(final int member, final Predicate<MemberStatus> condition, final long timeoutNs) {
         final long sinceNs = System.nanoTime();
         CompletableFuture<AdminReply> answer = null;
-        long askedNs = sinceNs - LOOK_NS;
-        while (System.nanoTime() - sinceNs < patienceNs) {
-            load.turn();
+        long askedNs = sinceNs - POLL_NS;
+        while (System.nanoTime() - sinceNs < timeoutNs) {
+            load.doWork();
             if (answer != null && answer.isDone()) {
                 if (!answer.isCompletedExceptionally() && condition.test(answer.join().status())) {
                     return true;
                 }
                 answer = null;
             }
-            if (answer == null && System.nanoTime() - askedNs >= LOOK_NS) {
+            if (answer == null && System.nanoTime() - askedNs >= POLL_NS) {
                 askedNs = System.nanoTime();
-                answer = members.ask(member, AdminRequest.of(AdminRequest.STATUS));
+                answer = members.sendRequest(member, AdminRequest.withOperation(AdminRequest.STATUS));
             }
         }
         return false;
@@ -227,9 +228,9 @@ final class JoinMeasurement {
         facts.put("stateBytes", stateBytes);
         facts.putAll(join);
         if (options.isAway) {
-            facts.put("changedKeys", options.changed(cluster.keys));
-            facts.put("awayShort", shortAway);
-            facts.put("awayLong", longAway);
+            facts.put("changedKeys", options.changedKeyCount(cluster.keys));
+            facts.put("awayShort", shortOutage);
+            facts.put("awayLong", longOutage);
         }
         return facts;
     }
@@ -243,11 +244,11 @@ final class JoinMeasurement {
                 + Figures.ratio((double) join.get("p999RatioAfter")));
         }
         if (options.isAway) {
-            findings.add("a follower that was away for a short time had caught up " + describe(shortAway));
-            findings.add("one that was away for a long time, while " + Figures.count(options.changed(cluster.keys)) + " of "
-                + Figures.count(cluster.keys) + " keys were written, " + describe(longAway));
+            findings.add("a follower that was away for a short time had caught up " + describe(shortOutage));
+            findings.add("one that was away for a long time, while " + Figures.count(options.changedKeyCount(cluster.keys)) + " of "
+                + Figures.count(cluster.keys) + " keys were written, " + describe(longOutage));
         }
-        load.results().forEach(result -> findings.addAll(result.shortfall()));
+        load.results().forEach(result -> findings.addAll(result.rateWarnings()));
         return findings;
     }
 

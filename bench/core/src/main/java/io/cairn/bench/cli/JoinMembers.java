@@ -20,20 +20,20 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends admin requests to member processes without interrupting the load: the {@code turn} callback runs the load while a reply is pending. Used only
- * by the generator thread.
+ * Sends admin requests to member processes without interrupting the load: the {@code runLoad} callback runs the load while a reply is pending. Used
+ * only by the generator thread.
  */
 final class JoinMembers {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final List<EngineCounter> SENT = List.of(EngineCounter.SNAPSHOTS_SENT, EngineCounter.SNAPSHOT_SENT_BYTES,
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+    private static final List<EngineCounter> TRANSFER_COUNTERS = List.of(EngineCounter.SNAPSHOTS_SENT, EngineCounter.SNAPSHOT_SENT_BYTES,
         EngineCounter.INCREMENTS_SENT, EngineCounter.INCREMENT_SENT_BYTES);
 
     private final ProcessCluster rig;
-    private final Runnable turn;
+    private final Runnable runLoad;
 
-    JoinMembers(final ProcessCluster rig, final Runnable turn) {
+    JoinMembers(final ProcessCluster rig, final Runnable runLoad) {
         this.rig = rig;
-        this.turn = turn;
+        this.runLoad = runLoad;
     }
 
     int count() {
@@ -44,19 +44,19 @@ final class JoinMembers {
         return rig.processes().members().get(member);
     }
 
-    CompletableFuture<AdminReply> ask(final int member, final AdminRequest request) {
-        return rig.client().administer(rig.processes().addresses().get(member), request, PATIENCE);
+    CompletableFuture<AdminReply> sendRequest(final int member, final AdminRequest request) {
+        return rig.client().administer(rig.processes().addresses().get(member), request, REQUEST_TIMEOUT);
     }
 
     AdminReply await(final CompletableFuture<AdminReply> answer) {
         while (!answer.isDone()) {
-            turn.run();
+            runLoad.run();
         }
         return answer.join();
     }
 
     MemberStatus status(final int member) {
-        return await(ask(member, AdminRequest.of(AdminRequest.STATUS))).status();
+        return await(sendRequest(member, AdminRequest.withOperation(AdminRequest.STATUS))).status();
     }
 
     int leader() {
@@ -72,13 +72,13 @@ final class JoinMembers {
     void takeSnapshots() {
         for (int member = 0; member < count(); member++) {
             if (process(member).isAlive()) {
-                await(ask(member, AdminRequest.of(AdminRequest.SNAPSHOT)));
+                await(sendRequest(member, AdminRequest.withOperation(AdminRequest.SNAPSHOT)));
             }
         }
     }
 
     CompletableFuture<AdminReply> add(final int leader, final int member, final String address) {
-        return ask(leader, AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, member, address)), false));
+        return sendRequest(leader, AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, member, address)), false));
     }
 
     long counter(final int member, final EngineCounter counter) {
@@ -92,9 +92,9 @@ final class JoinMembers {
     }
 
     /** Returns the number and size of the full and incremental snapshots sent, summed over all members. */
-    Map<String, Long> sent() {
+    Map<String, Long> transferCounters() {
         final Map<String, Long> sent = new LinkedHashMap<>();
-        for (final EngineCounter counter : SENT) {
+        for (final EngineCounter counter : TRANSFER_COUNTERS) {
             long sum = 0;
             for (int member = 0; member < count(); member++) {
                 sum += Files.exists(counters(member)) ? counter(member, counter) : 0;
@@ -120,7 +120,7 @@ final class JoinMembers {
     }
 
     /** Returns the last lines of each member's standard error. */
-    List<String> tails() {
+    List<String> errorTails() {
         final List<String> tails = new ArrayList<>();
         for (int member = 0; member < count(); member++) {
             tails.add("member " + member + ": " + process(member).tail());

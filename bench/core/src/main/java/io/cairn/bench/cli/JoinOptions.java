@@ -21,11 +21,11 @@ final class JoinOptions {
         description = "With --away: keys that are written (default: a hundredth of --keys).")
     Long changed;
 
-    boolean isAsked() {
+    boolean isEnabled() {
         return isJoin || isAway;
     }
 
-    int changed(final long keys) {
+    int changedKeyCount(final long keys) {
         return (int) Math.max(1, Math.min(keys, changed == null ? keys / CHANGED_SHARE : changed));
     }
 

@@ -8,8 +8,8 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.WarmUp;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.MetricComparison;
@@ -107,25 +107,25 @@ final class LatencyCommand implements Callable<Integer> {
     private Measured measure(final Setup setup) {
         final Bench bench = setup.bench();
         final List<Phase> phases = rows.stream().map(row -> phase(bench, row)).toList();
-        try (Floors meter = new Floors(setup.directory().path(), bench.recordBytes())) {
-            final String durability = TuneReport.word(setup.engine().durability());
+        try (Baselines meter = new Baselines(setup.directory().path(), bench.recordBytes())) {
+            final String durability = TuneReport.configValue(setup.engine().durability());
             final List<Result> synced = LoadRunner.series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
             synced.forEach(put -> meter.groupCommits().prepare(put.rate(), durationNs));
             warmUp(bench.session());
             final List<List<Result>> byRun = runner.repeat(bench, phases, () -> {
                 meter.measureSlice();
                 meter.measureRate(rate);
-                meter.groupCommits().measureBeside(synced, durability, durationNs);
+                meter.groupCommits().measureAtRatesOf(synced, durability, durationNs);
             });
-            final List<Floor> floors = meter.results();
+            final List<Baseline> baselines = meter.results();
             final List<String> findings = new ArrayList<>();
             for (int i = 0; i < synced.size(); i++) {
                 final int row = i;
-                findings.addAll(againstGroupCommit(
-                    byRun.stream().map(results -> results.get(row)).toList(), Floor.groupCommitRuns(floors, synced.get(i), durability)));
+                findings.addAll(compareWithGroupCommit(
+                    byRun.stream().map(results -> results.get(row)).toList(), Baseline.groupCommitRuns(baselines, synced.get(i), durability)));
             }
-            findings.addAll(findings(setup.engine(), setup.directory(), LoadRunner.series(phases), floors));
-            return new Measured(phases, byRun, configuration(), floors, findings);
+            findings.addAll(findings(setup.engine(), setup.directory(), LoadRunner.series(phases), baselines));
+            return new Measured(phases, byRun, configuration(), baselines, findings);
         }
     }
 
@@ -134,28 +134,29 @@ final class LatencyCommand implements Callable<Integer> {
         final OperationMix mix = OperationMix.only(row.operation);
         final Series series = row.isOpen ? new Series(name, row.operation, "open", rate, Map.of()) :
             new Series(name, row.operation, "closed", null, Map.of("inFlight", inFlight));
-        return row.isOpen ? new Phase(series.name(), List.of(series), keys -> bench.session().open(mix, keys, rate, durationNs)) :
+        return row.isOpen ? new Phase(series.name(), List.of(series), keys -> bench.session().openLoop(mix, keys, rate, durationNs)) :
             closed.phase(bench, series.name(), List.of(series), mix, inFlight, durationNs);
     }
 
     private void warmUp(final LoadSession session) {
         for (final int operation : rows.stream().map(row -> row.operation).distinct().toList()) {
-            runner.progress.say("warming up: " + LoadOperation.name(operation));
+            runner.progress.show("warming up: " + LoadOperation.name(operation));
             WarmUp.untilCompiled(warmUpNs, () -> {
-                session.closed(OperationMix.only(operation), runner.data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
-                session.open(OperationMix.only(operation), runner.data.chooser(), rate, warmUpNs);
+                session.closedLoop(OperationMix.only(operation), runner.data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
+                session.openLoop(OperationMix.only(operation), runner.data.chooser(), rate, warmUpNs);
             });
         }
     }
 
-    private static List<String> againstGroupCommit(final List<Result> puts, final List<Latency> floorRuns) {
+    private static List<String> compareWithGroupCommit(final List<Result> puts, final List<Latency> baselineRuns) {
         final List<String> findings = new ArrayList<>();
-        for (final String key : floorRuns.isEmpty() ? List.<String>of() : List.of("p50", "p90", "p99")) {
-            final Spread own = Spread.of(puts, key);
-            final Spread floor = Spread.of(floorRuns.stream().mapToDouble(run -> run.figure(key)));
-            findings.add(puts.get(0).label() + ": " + key + " is " + Figures.ratio(own.median() / floor.median()) + " that of a plain group commit ("
-                + Figures.nanos(own.median()) + " to " + Figures.nanos(floor.median()) + ", medians of the runs); ranges "
-                + MetricComparison.inTurns(key, own, floor).ranges());
+        for (final String key : baselineRuns.isEmpty() ? List.<String>of() : List.of("p50", "p90", "p99")) {
+            final Spread own = Spread.summarize(puts, key);
+            final Spread baseline = Spread.summarize(baselineRuns.stream().mapToDouble(run -> run.percentile(key)));
+            findings.add(
+                puts.get(0).label() + ": " + key + " is " + Figures.ratio(own.median() / baseline.median()) + " that of a plain group commit ("
+                + Figures.nanos(own.median()) + " to " + Figures.nanos(baseline.median()) + ", medians of the runs); ranges "
+                + MetricComparison.ofAlternatingRuns(key, own, baseline).ranges());
         }
         return findings;
     }
@@ -171,31 +172,31 @@ final class LatencyCommand implements Callable<Integer> {
     }
 
     private List<String> findings(
-        final EmbeddedEngine engine, final DataDirectory directory, final List<Series> series, final List<Floor> floors) {
+        final EmbeddedEngine engine, final DataDirectory directory, final List<Series> series, final List<Baseline> baselines) {
         final List<String> findings = new ArrayList<>();
         final Result closedPut = rows.contains(Row.PUT_CLOSED) ? series.get(rows.indexOf(Row.PUT_CLOSED)).result() : null;
-        for (final Floor floor : floors) {
+        for (final Baseline baseline : baselines) {
             final boolean isAnchor = switch (engine.durability()) {
-                case GROUP -> Floor.FORCE.equals(floor.name());
-                case OS, INTERVAL -> Floor.RING_ROUND_TRIP.equals(floor.name());
+                case GROUP -> Baseline.FSYNC.equals(baseline.name());
+                case OS, INTERVAL -> Baseline.RING_ROUND_TRIP.equals(baseline.name());
             };
-            if (isAnchor && floor.latency().p50() > 0 && closedPut != null && closedPut.count() > 0) {
-                findings.add(closedPut.label() + ": its median is " + Figures.ratio((double) closedPut.latency().p50() / floor.latency().p50())
-                    + " that of " + floor.label() + " (" + Figures.nanos(floor.latency().p50()) + ")");
+            if (isAnchor && baseline.latency().p50() > 0 && closedPut != null && closedPut.count() > 0) {
+                findings.add(closedPut.label() + ": its median is " + Figures.ratio((double) closedPut.latency().p50() / baseline.latency().p50())
+                    + " that of " + baseline.label() + " (" + Figures.nanos(baseline.latency().p50()) + ")");
             }
-            if (Floor.JITTER.equals(floor.name())) {
+            if (Baseline.JITTER.equals(baseline.name())) {
                 findings.add("the machine kept a spinning thread waiting for over 100 µs "
-                    + Figures.count(((Number) floor.more().get("gapsOver100MicrosPerSecond")).doubleValue())
+                    + Figures.count(((Number) baseline.extraFields().get("gapsOver100MicrosPerSecond")).doubleValue())
                     + " times a second: tails below that cannot be told from the machine's own");
             }
         }
         for (final Series one : series) {
             final Result result = one.result();
-            findings.addAll(result.shortfall());
-            for (final Floor floor : floors) {
-                if (result.rate() != null && Floor.RING_AT_RATE.equals(floor.name())) {
+            findings.addAll(result.rateWarnings());
+            for (final Baseline baseline : baselines) {
+                if (result.rate() != null && Baseline.RING_AT_RATE.equals(baseline.name())) {
                     findings.add(result.label() + ": 99 % within " + Figures.nanos(result.latency().p99())
-                        + "; two threads that do nothing but hand messages to each other at that rate: " + Figures.nanos(floor.latency().p99()));
+                        + "; two threads that do nothing but hand messages to each other at that rate: " + Figures.nanos(baseline.latency().p99()));
                 }
             }
         }

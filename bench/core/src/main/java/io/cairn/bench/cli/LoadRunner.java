@@ -4,8 +4,8 @@ import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.timeline.TimelineRecorder;
 import org.HdrHistogram.Histogram;
@@ -39,12 +39,13 @@ final class LoadRunner {
         long operationsMax;
 
         Phase phase(final Bench bench, final String name, final List<Series> series, final OperationMix mix, final long inFlight, final long forNs) {
-            return new Phase(name, series, keys -> bench.session().closed(mix, keys, (int) inFlight, forNs, operationsMax));
+            return new Phase(name, series, keys -> bench.session().closedLoop(mix, keys, (int) inFlight, forNs, operationsMax));
         }
     }
 
     /** The measurements that a command returns for the report. */
-    record Measured(List<Phase> phases, List<List<Result>> byRun, Map<String, Object> configuration, List<Floor> floors, List<String> findings) {
+    record Measured(
+        List<Phase> phases, List<List<Result>> byRun, Map<String, Object> configuration, List<Baseline> baselines, List<String> findings) {
     }
 
     @Mixin
@@ -84,20 +85,20 @@ final class LoadRunner {
         try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory);
             TimelineRecorder recorder = hasTimelines ? TimelineRecorder.start() : TimelineRecorder.off()) {
             timelines = recorder;
-            progress.say("opening the engine");
+            progress.show("opening the engine");
             try (EmbeddedEngine engine = EmbeddedEngine.open(directory.path(), engineOptions.settings())) {
                 Bench.checkWindow(engine, inFlightMax);
-                final double loadRate = batch == 1 ? 0 : loadSingly(engine);
+                final double loadRate = batch == 1 ? 0 : loadUnbatched(engine);
                 try (Bench bench = new Bench(engine, data, progress, batch);
                     GroupCommits baseline = new GroupCommits(directory.path(), bench.recordBytes())) {
                     groupCommits = baseline;
                     bench.loadRate(batch == 1 ? bench.load() : loadRate);
                     final Measured measured = measurement.apply(new Setup(directory, engine, bench));
                     final List<Series> series = series(measured.phases());
-                    final List<Floor> floors = Stream.concat(measured.floors().stream(), baseline.results().stream()).toList();
+                    final List<Baseline> baselines = Stream.concat(measured.baselines().stream(), baseline.results().stream()).toList();
                     final Document document = timelines.addTo(bench.document(
-                        command.name(), directory, measured.configuration(), series, floors, measured.byRun(), measured.findings()));
-                    progress.done();
+                        command.name(), directory, measured.configuration(), series, baselines, measured.byRun(), measured.findings()));
+                    progress.clear();
                     output.write(command.commandLine().getOut(), document);
                     return Bench.exitCode(series, bench.target());
                 }
@@ -106,7 +107,7 @@ final class LoadRunner {
     }
 
     /** Loads the keys with a separate, non-batching client and returns the rate in puts per second. */
-    private double loadSingly(final EmbeddedEngine engine) {
+    private double loadUnbatched(final EmbeddedEngine engine) {
         try (Bench loader = new Bench(engine, data, progress, 1)) {
             return loader.load();
         }
@@ -119,19 +120,19 @@ final class LoadRunner {
      *     Otherwise only the plain group commit is measured.
      */
     List<List<Result>> repeat(final Bench bench, final List<Phase> phases, final Runnable beforeRun) {
-        bench.begin();
+        bench.resetJitter();
         final List<List<Result>> byRun = new ArrayList<>();
         for (int run = 1; run <= runs; run++) {
             if (beforeRun != null) {
-                progress.say("run " + run + " of " + runs + ": baselines");
+                progress.show("run " + run + " of " + runs + ": baselines");
                 beforeRun.run();
             }
             final List<Result> results = new ArrayList<>();
             final KeyChooser keys = data.chooser();
             for (final Phase phase : phases) {
-                progress.say("run " + run + " of " + runs + ": " + phase.name());
+                progress.show("run " + run + " of " + runs + ": " + phase.name());
                 final PhaseOutcome outcome = phase.load().apply(keys);
-                final Histogram jitter = beforeRun == null ? null : bench.takeJitter();
+                final Histogram jitter = beforeRun == null ? null : bench.drainJitter();
                 timelines.add(phase.name() + ", run " + run, bench.isSynced(), true, List.of(bench.session().trace()));
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
@@ -147,7 +148,7 @@ final class LoadRunner {
     void measureGroupCommit(final Bench bench, final List<Result> run) {
         final double seconds = run.stream().filter(result -> result.count() > 0).mapToDouble(result -> result.count() / result.achievedRate()).max()
             .orElse(0);
-        groupCommits.measureBeside(run, bench.isSynced() ? "group" : "os", (long) (1e9 * seconds));
+        groupCommits.measureAtRatesOf(run, bench.isSynced() ? "group" : "os", (long) (1e9 * seconds));
     }
 
     static List<Series> series(final List<Phase> phases) {

@@ -104,17 +104,17 @@ final class MicroCommand implements Callable<Integer> {
         final List<Result> results = new ArrayList<>();
         int done = 0;
         for (final String name : names) {
-            progress.say("benchmark " + ++done + " of " + names.size() + ": " + shortName(name));
+            progress.show("benchmark " + ++done + " of " + names.size() + ": " + shortName(name));
             for (final RunResult run : run(name)) {
                 results.add(result(run));
             }
         }
-        progress.done();
+        progress.clear();
         final Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("forks", forks);
         configuration.put("iterationMs", TimeUnit.NANOSECONDS.toMillis(timeNs));
         final Document document = new Document(
-            "micro", null, null, configuration, MachineFacts.of(null), results, List.of(), List.of(results), Map.of());
+            "micro", null, null, configuration, MachineFacts.collect(null), results, List.of(), List.of(results), Map.of());
         output.write(out, document);
         return 0;
     }
@@ -205,12 +205,12 @@ final class MicroCommand implements Callable<Integer> {
             null,
             perSecond,
             statistics.getN(),
-            Mode.SampleTime == mode ? sampled(statistics, unitNs) : null,
+            Mode.SampleTime == mode ? toLatency(statistics, unitNs) : null,
             allocated == null ? null : Double.valueOf(allocated.getScore()),
             more);
     }
 
-    private static Latency sampled(final Statistics statistics, final long unitNs) {
+    private static Latency toLatency(final Statistics statistics, final long unitNs) {
         return new Latency(
             Math.round(statistics.getPercentile(50) * unitNs), Math.round(statistics.getPercentile(90) * unitNs),
             Math.round(statistics.getPercentile(99) * unitNs), Math.round(statistics.getPercentile(99.9) * unitNs),

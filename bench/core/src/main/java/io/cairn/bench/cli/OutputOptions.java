@@ -32,11 +32,11 @@ public final class OutputOptions {
     @Option(names = "--hlog", paramLabel = "FILE", description = "Write an HdrHistogram log, with a tag for each series and all runs together.")
     Path hlog;
 
-    private String busyBefore;
+    private String loadWarning;
 
     /** Checks before the benchmark starts that the output files are writable, and records whether the machine is already busy. */
     public void check() {
-        busyBefore = MachineFacts.busyBefore();
+        loadWarning = MachineFacts.loadWarning();
         check("--json", json);
         check("--html", html);
         check("--hgrm", hgrm);
@@ -62,7 +62,7 @@ public final class OutputOptions {
 
     /** Prints the text report and writes the requested files. */
     public void write(final PrintWriter out, final Document measured) {
-        final Document document = busyBefore == null ? measured : measured.warned(busyBefore);
+        final Document document = loadWarning == null ? measured : measured.withCaveat(loadWarning);
         out.print(TextReport.render(document));
         if (json != null || html != null || hgrm != null || hlog != null) {
             out.println();
@@ -70,7 +70,7 @@ public final class OutputOptions {
         write(out, json, () -> Json.write(document.toJson()));
         write(out, html, () -> HtmlReport.render(List.of(document), List.of("")));
         if (hgrm != null || hlog != null) {
-            writeHistograms(out, HistogramFiles.of(document));
+            writeHistograms(out, HistogramFiles.byLabel(document));
         }
         out.flush();
     }
@@ -80,7 +80,7 @@ public final class OutputOptions {
             out.println("no histograms were written, because this command records none");
             return;
         }
-        write(out, hlog, () -> HistogramFiles.log(histograms));
+        write(out, hlog, () -> HistogramFiles.formatLog(histograms));
         try {
             if (hgrm != null) {
                 HistogramFiles.writePercentiles(hgrm, histograms).forEach(path -> out.println("written: " + path));

@@ -23,7 +23,7 @@ public final class Progress implements AutoCloseable {
     }
 
     /** Replaces the progress line with the given text. */
-    public void say(final String text) {
+    public void show(final String text) {
         if (isShown) {
             final int before = width;
             width = text.length();
@@ -33,7 +33,7 @@ public final class Progress implements AutoCloseable {
     }
 
     /** Erases the progress line. */
-    public void done() {
+    public void clear() {
         if (isShown && width > 0) {
             out.print("\r" + " ".repeat(width) + "\r");
             out.flush();
@@ -43,7 +43,7 @@ public final class Progress implements AutoCloseable {
 
     @Override
     public void close() {
-        done();
+        clear();
     }
 
     private static boolean isTerminal() {

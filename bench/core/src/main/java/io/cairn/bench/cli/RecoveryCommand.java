@@ -77,19 +77,19 @@ final class RecoveryCommand implements Callable<Integer> {
                 byRun.add(new ArrayList<>());
             }
             for (final long size : stateSizes) {
-                fromSnapshot(unused(directory.path().resolve("state-" + size)), size);
+                fromSnapshot(requireAbsent(directory.path().resolve("state-" + size)), size);
             }
             for (final long count : commands) {
-                fromLog(unused(directory.path().resolve("log-" + count)), count);
+                fromLog(requireAbsent(directory.path().resolve("log-" + count)), count);
             }
             final Map<String, Object> configuration = new LinkedHashMap<>(description);
             runner.data.describe(configuration);
             configuration.remove("keys");
             configuration.put("runs", runner.runs);
             configuration.put("pageCache", cache.name().toLowerCase(Locale.ROOT));
-            final Document document = new Document("recovery", profile, durability, configuration, MachineFacts.of(directory.path()), results,
+            final Document document = new Document("recovery", profile, durability, configuration, MachineFacts.collect(directory.path()), results,
                 List.of(), byRun, Map.of("findings", findings));
-            runner.progress.done();
+            runner.progress.clear();
             runner.output.write(spec.commandLine().getOut(), document);
             return 0;
         } catch (final IOException ex) {
@@ -98,7 +98,7 @@ final class RecoveryCommand implements Callable<Integer> {
     }
 
     /** Rejects an existing directory, because the measurement always deletes its directory afterwards. */
-    private static Path unused(final Path directory) {
+    private static Path requireAbsent(final Path directory) {
         if (Files.exists(directory)) {
             throw new BenchException(directory + " exists: give another --data-dir");
         }
@@ -114,11 +114,12 @@ final class RecoveryCommand implements Callable<Integer> {
             results.add(result("cat", "of the snapshot's files", bytes, opened.catsNs()));
             final long openNs = median(opened.opensNs());
             final long catNs = median(opened.catsNs());
-            final Spread ratio = Spread.of(IntStream.range(0, byRun.size()).mapToDouble(i -> (double) opened.opensNs()[i] / opened.catsNs()[i]));
+            final Spread ratio = Spread.summarize(
+                IntStream.range(0, byRun.size()).mapToDouble(i -> (double) opened.opensNs()[i] / opened.catsNs()[i]));
             findings.add("opening a state of " + Figures.bytes(size) + " (" + Figures.bytes(bytes) + " on disk) takes "
                 + Figures.ratio((double) openNs / catNs) + " as long as cat of the snapshot's files (" + Figures.nanos(openNs) + " to "
                 + Figures.nanos(catNs) + ", medians; run by run " + Figures.ratio(ratio.min()) + " to " + Figures.ratio(ratio.max()) + "; "
-                + cacheInWords() + ")");
+                + describeCache() + ")");
         } finally {
             FileTrees.delete(directory);
         }
@@ -132,7 +133,7 @@ final class RecoveryCommand implements Callable<Integer> {
             results.add(result("cat", "of the log's files", bytes, opened.catsNs()));
             final long openNs = median(opened.opensNs());
             findings.add("replaying " + Figures.count(count) + " commands takes " + Figures.nanos(openNs) + ": "
-                + Figures.count(count * 1e9 / openNs) + " commands/s, opening included (" + cacheInWords() + ")");
+                + Figures.count(count * 1e9 / openNs) + " commands/s, opening included (" + describeCache() + ")");
         } finally {
             FileTrees.delete(directory);
         }
@@ -146,7 +147,7 @@ final class RecoveryCommand implements Callable<Integer> {
     private Opened reopen(final Path directory, final String part, final String operation, final String mode, final long units) throws IOException {
         final Opened opened = new Opened(new long[byRun.size()], new long[byRun.size()]);
         for (int run = 0; run < runner.runs; run++) {
-            runner.progress.say(operation + ' ' + mode + ": run " + (run + 1) + " of " + runner.runs);
+            runner.progress.show(operation + ' ' + mode + ": run " + (run + 1) + " of " + runner.runs);
             ColdCache.drop(filesBelow(directory));
             opened.catsNs()[run] = Math.max(1, ColdCache.catNs(filesBelow(directory.resolve(part))));
             cache = ColdCache.drop(filesBelow(directory));
@@ -159,7 +160,7 @@ final class RecoveryCommand implements Callable<Integer> {
         return opened;
     }
 
-    private String cacheInWords() {
+    private String describeCache() {
         return switch (cache) {
             case DROPPED -> "page cache dropped";
             case ADVISED -> "files advised out of the page cache";
@@ -168,7 +169,7 @@ final class RecoveryCommand implements Callable<Integer> {
     }
 
     private void fill(final Path directory, final long keys, final long count, final boolean isSnapshotTaken) throws IOException {
-        final DataOptions own = DataOptions.of(keys, runner.data.keyBytes, runner.data.valueBytes, runner.data.distribution, runner.data.seed);
+        final DataOptions own = DataOptions.create(keys, runner.data.keyBytes, runner.data.valueBytes, runner.data.distribution, runner.data.seed);
         DataOptions.require(spec.commandLine(), keys <= Integer.MAX_VALUE, "a state of " + keys + " keys is more than this benchmark loads");
         try (EmbeddedEngine engine = EmbeddedEngine.open(directory, runner.engineOptions.settings());
             Bench bench = new Bench(engine, own, runner.progress, 1)) {
@@ -179,13 +180,13 @@ final class RecoveryCommand implements Callable<Integer> {
                 .ifPresent(findings::add);
             if (isSnapshotTaken) {
                 bench.load();
-                runner.progress.say("taking a snapshot");
+                runner.progress.show("taking a snapshot");
                 final SnapshotLoop snapshots = new SnapshotLoop(engine);
                 snapshots.run();
                 snapshots.await();
             } else {
-                runner.progress.say("writing a log of " + Figures.count(count) + " commands");
-                bench.session().closed(OperationMix.only(LoadOperation.PUT), own.chooser(), 4_096, TimeUnit.HOURS.toNanos(2), count)
+                runner.progress.show("writing a log of " + Figures.count(count) + " commands");
+                bench.session().closedLoop(OperationMix.only(LoadOperation.PUT), own.chooser(), 4_096, TimeUnit.HOURS.toNanos(2), count)
                     .requireSuccess("writing the log");
             }
         }
@@ -202,7 +203,8 @@ final class RecoveryCommand implements Callable<Integer> {
     }
 
     private static Result result(final String operation, final String mode, final long units, final long... timesNs) {
-        return new Result(operation, mode, null, units * 1e9 / Math.max(1, median(timesNs)), timesNs.length, Latency.of(histogram(timesNs)), null,
+        return new Result(
+            operation, mode, null, units * 1e9 / Math.max(1, median(timesNs)), timesNs.length, Latency.fromHistogram(histogram(timesNs)), null,
             Map.of("unitsPerOperation", units));
     }
 

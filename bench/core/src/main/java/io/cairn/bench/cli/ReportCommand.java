@@ -63,7 +63,7 @@ final class ReportCommand implements Callable<Integer> {
         out.print(documents.size() == 1 ? TextReport.render(documents.get(0)) : TextReport.compare(differences));
         OutputOptions.write(out, html, () -> HtmlReport.render(differences));
         if (isFailingOnRegression) {
-            judge(differences.pairs().stream().filter(pair -> series == null || pair.series().contains(series)).toList());
+            failOnRegression(differences.pairs().stream().filter(pair -> series == null || pair.series().contains(series)).toList());
         }
         return 0;
     }
@@ -75,7 +75,7 @@ final class ReportCommand implements Callable<Integer> {
     }
 
     /** Throws on a regression, and also if a series cannot be compared, so that a broken benchmark does not pass. */
-    private void judge(final List<Pair> pairs) {
+    private void failOnRegression(final List<Pair> pairs) {
         if (pairs.isEmpty()) {
             throw new BenchException(files.get(0) + " has no series" + (series == null ? "" : " whose name contains '" + series + "'") + " to judge");
         }
@@ -87,8 +87,8 @@ final class ReportCommand implements Callable<Integer> {
         }
         for (final Pair pair : pairs) {
             final String subject = "cannot judge " + pair.name() + ", " + pair.series() + ": ";
-            if (pair.obstacle() != null) {
-                throw new BenchException(subject + pair.obstacle() + "; measure it the same way, or select others with --series");
+            if (pair.skipReason() != null) {
+                throw new BenchException(subject + pair.skipReason() + "; measure it the same way, or select others with --series");
             }
             if (pair.metrics().get(0).verdict() == Verdict.SINGLE_RUN) {
                 throw new BenchException(subject + "a single run has no range; measure both files with --runs 5");
@@ -100,8 +100,8 @@ final class ReportCommand implements Callable<Integer> {
         try {
             final Document document = Document.fromJson(Json.read(Files.readString(file)));
             // Parse these now, so that a parse error names the file.
-            Timeline.of(document);
-            SeriesComparison.of(document);
+            Timeline.readAll(document);
+            SeriesComparison.readAll(document);
             return document;
         } catch (final IOException ex) {
             throw new BenchException(file + " cannot be read: " + Failures.reason(ex), ex);

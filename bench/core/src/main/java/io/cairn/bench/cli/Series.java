@@ -17,7 +17,7 @@ final class Series {
     private final String operation;
     private final String mode;
     private final Long rate;
-    private final Map<String, Object> more;
+    private final Map<String, Object> extraFields;
     private final int operationId;
     private final Histogram total = LatencyRecorder.newHistogram();
     private final Map<String, Long> allocatedBytes = new LinkedHashMap<>();
@@ -31,12 +31,12 @@ final class Series {
     private long allCompleted;
     private long compilerNs;
 
-    Series(final String operation, final int operationId, final String mode, final Long rate, final Map<String, Object> more) {
+    Series(final String operation, final int operationId, final String mode, final Long rate, final Map<String, Object> extraFields) {
         this.operation = operation;
         this.operationId = operationId;
         this.mode = mode;
         this.rate = rate;
-        this.more = more;
+        this.extraFields = extraFields;
     }
 
     /** Adds one run's outcome to the total and returns the result of that run alone. */
@@ -46,7 +46,7 @@ final class Series {
 
     /** Like {@link #add(PhaseOutcome)}, and also records the generator's jitter during the phase unless {@code meanwhile} is null. */
     Result add(final PhaseOutcome outcome, final Histogram meanwhile) {
-        final Series single = new Series(operation, operationId, mode, rate, more);
+        final Series single = new Series(operation, operationId, mode, rate, extraFields);
         single.accumulate(outcome, meanwhile);
         accumulate(outcome, meanwhile);
         return single.result();
@@ -72,7 +72,7 @@ final class Series {
 
     /** Returns the result aggregated over all runs. */
     Result result() {
-        final Map<String, Object> fields = new LinkedHashMap<>(more);
+        final Map<String, Object> fields = new LinkedHashMap<>(extraFields);
         fields.put("backPressured", backPressured);
         fields.put("failed", failed);
         fields.put("unanswered", unanswered);
@@ -86,9 +86,9 @@ final class Series {
         }
         fields.put("allocatedBytesPerOperationByThread", byThread);
         if (jitter != null) {
-            fields.put(JITTER, Latency.of(jitter).toJson());
+            fields.put(JITTER, Latency.fromHistogram(jitter).toJson());
         }
-        return new Result(operation, mode, rate, elapsedNs <= 0 ? 0 : completed * 1e9 / elapsedNs, completed, Latency.of(total),
+        return new Result(operation, mode, rate, elapsedNs <= 0 ? 0 : completed * 1e9 / elapsedNs, completed, Latency.fromHistogram(total),
             perOperation(bytes), fields);
     }
 

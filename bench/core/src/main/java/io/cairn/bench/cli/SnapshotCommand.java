@@ -82,12 +82,12 @@ final class SnapshotCommand implements Callable<Integer> {
 
     private Measured measure(final DataDirectory directory, final EmbeddedEngine engine, final Bench bench) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
-        runner.progress.say("warming up");
-        WarmUp.untilCompiled(warmUpNs, () -> bench.session().open(mix, runner.data.chooser(), rate, warmUpNs));
+        runner.progress.show("warming up");
+        WarmUp.untilCompiled(warmUpNs, () -> bench.session().openLoop(mix, runner.data.chooser(), rate, warmUpNs));
         final SnapshotLoop snapshots = new SnapshotLoop(engine);
-        runner.progress.say("first snapshot");
+        runner.progress.show("first snapshot");
         whileRunning(bench, snapshots, runner.data.chooser());
-        snapshots.forget();
+        snapshots.resetStatistics();
         final SnapshotLoop backups = new SnapshotLoop(engine, () -> engine.backup(directory.path().resolve(BACKUP)));
         final List<Phase> phases = new ArrayList<>(
             List.of(phase(bench, "no snapshot", null), phase(bench, "during a snapshot", snapshots)));
@@ -100,7 +100,7 @@ final class SnapshotCommand implements Callable<Integer> {
             for (int i = 0; i < results.length; i++) {
                 final int turn = (run + i) % results.length;
                 final Phase phase = phases.get(turn);
-                runner.progress.say("run " + (run + 1) + " of " + runner.runs + ": " + phase.name());
+                runner.progress.show("run " + (run + 1) + " of " + runner.runs + ": " + phase.name());
                 results[turn] = phase.series().get(0).add(phase.load().apply(runner.data.chooser()));
             }
             byRun.add(List.of(results));
@@ -116,7 +116,7 @@ final class SnapshotCommand implements Callable<Integer> {
         configuration.put("snapshotMsMean", snapshots.durationMsMean());
         final List<String> findings = findings(phases, List.of(snapshots, backups), byRun);
         if (isBackedUp) {
-            runner.progress.say("restoring a last backup");
+            runner.progress.show("restoring a last backup");
             backups.run();
             backups.await();
             findings.add(compareRestored(directory.path(), engine.digest()));
@@ -129,12 +129,12 @@ final class SnapshotCommand implements Callable<Integer> {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
         return new Phase(
             name, List.of(new Series("put", LoadOperation.PUT, "open", rate, Map.of(Result.VARIANT, name))),
-            keys -> loop == null ? bench.session().open(mix, keys, rate, durationNs) : whileRunning(bench, loop, keys));
+            keys -> loop == null ? bench.session().openLoop(mix, keys, rate, durationNs) : whileRunning(bench, loop, keys));
     }
 
     private PhaseOutcome whileRunning(final Bench bench, final SnapshotLoop loop, final KeyChooser keys) {
         loop.run();
-        final PhaseOutcome outcome = bench.session().openWhile(OperationMix.only(LoadOperation.PUT), keys, rate, durationNs, () -> {
+        final PhaseOutcome outcome = bench.session().openLoopWhile(OperationMix.only(LoadOperation.PUT), keys, rate, durationNs, () -> {
             loop.run();
             return true;
         });
@@ -158,7 +158,7 @@ final class SnapshotCommand implements Callable<Integer> {
 
     private static List<String> findings(final List<Phase> phases, final List<SnapshotLoop> loops, final List<List<Result>> byRun) {
         final List<String> findings = new ArrayList<>();
-        final List<Summary> summaries = Summary.of(byRun);
+        final List<Summary> summaries = Summary.summarize(byRun);
         for (int i = 1; i < phases.size(); i++) {
             final Phase phase = phases.get(i);
             final SnapshotLoop loop = loops.get(i - 1);
@@ -167,7 +167,7 @@ final class SnapshotCommand implements Callable<Integer> {
                 final Spread during = summaries.get(i).spread(key);
                 findings.add(key + " " + phase.name() + " is " + Figures.ratio(during.median() / Math.max(1, without.median())) + " that without ("
                     + Figures.nanos(during.median()) + " to " + Figures.nanos(without.median()) + ", medians of the runs); ranges "
-                    + MetricComparison.inTurns(key, during, without).ranges());
+                    + MetricComparison.ofAlternatingRuns(key, during, without).ranges());
             }
             findings.add(loop.count() + (i == 1 ? " snapshots of " : " backups of ") + Figures.bytes(loop.bytesMean()) + " in "
                 + Figures.nanos(loop.durationMsMean() * 1e6) + " each, on average");

@@ -70,7 +70,7 @@ final class SnapshotLoop implements Runnable {
     }
 
     /** Resets the snapshot statistics. */
-    void forget() {
+    void resetStatistics() {
         count = 0;
         bytes = 0;
         durationNs = 0;

@@ -80,10 +80,10 @@ final class ThroughputCommand implements Callable<Integer> {
                 final Series series = new Series(isBatch ? "put of " + batch : name, id, "closed", null, facts);
                 phases.add(closed.phase(bench, series.name(), List.of(series), OperationMix.only(id), window, durationNs));
             }
-            runner.progress.say("warming up: " + name);
+            runner.progress.show("warming up: " + name);
             final int window = inFlight.get(inFlight.size() - 1).intValue();
             WarmUp.untilCompiled(warmUpNs,
-                () -> bench.session().closed(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax));
+                () -> bench.session().closedLoop(OperationMix.only(id), runner.data.chooser(), window, warmUpNs, closed.operationsMax));
         }
         final List<List<Result>> byRun = runner.repeat(bench, phases, null);
         return new Measured(phases, byRun, configuration(), List.of(), findings(LoadRunner.series(phases)));
@@ -93,7 +93,7 @@ final class ThroughputCommand implements Callable<Integer> {
         final List<String> findings = new ArrayList<>();
         for (final Series one : series) {
             final Result result = one.result();
-            if (result.more().get("batch") instanceof final Number size) {
+            if (result.extraFields().get("batch") instanceof final Number size) {
                 findings.add(result.label() + ": " + Figures.count(result.achievedRate() * size.longValue()) + " puts/s in "
                     + Figures.count(result.achievedRate()) + " commands/s");
             }

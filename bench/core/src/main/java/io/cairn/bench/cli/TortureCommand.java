@@ -109,8 +109,8 @@ final class TortureCommand implements Callable<Integer> {
         out.println("seed " + chosen);
         out.flush();
         try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final Torture.Report report = new Torture(plan(directory.path(), chosen), progress::say).run();
-            progress.done();
+            final Torture.Report report = new Torture(plan(directory.path(), chosen), progress::show).run();
+            progress.clear();
             write(out, report, chosen);
             if (!report.findings().isEmpty()) {
                 directory.keep();
@@ -133,8 +133,8 @@ final class TortureCommand implements Callable<Integer> {
     private void write(final PrintWriter out, final Torture.Report report, final long chosen) throws IOException {
         out.println(Figures.count(report.count(Operation.Outcome.OK)) + " operations answered, " + report.count(Operation.Outcome.UNKNOWN)
             + " of unknown outcome, " + report.count(Operation.Outcome.REFUSED) + " refused; longest time without an answer "
-            + Figures.nanos(report.longestSilenceNs()));
-        out.println("faults: " + report.harm());
+            + Figures.nanos(report.longestOutageNs()));
+        out.println("faults: " + report.faultCounts());
         out.println("progress required during " + report.progressChecks() + " faults; " + Figures.count(report.watchedCount()) + " changes watched");
         report.skipped().forEach(reason -> out.println("skipped: " + reason));
         out.println("digest of all members: " + report.digest());
@@ -163,10 +163,10 @@ final class TortureCommand implements Callable<Integer> {
         document.put("answered", report.count(Operation.Outcome.OK));
         document.put("unknown", report.count(Operation.Outcome.UNKNOWN));
         document.put("refused", report.count(Operation.Outcome.REFUSED));
-        document.put("longestSilenceNs", report.longestSilenceNs());
+        document.put("longestSilenceNs", report.longestOutageNs());
         document.put("progressChecks", report.progressChecks());
         document.put("watched", report.watchedCount());
-        document.put("harm", report.harm());
+        document.put("harm", report.faultCounts());
         document.put("skipped", report.skipped());
         document.put("digest", report.digest());
         document.put("history", CheckHistoryCommand.document(report.verdict()));

@@ -2,8 +2,8 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.tune.Decision;
 import io.cairn.bench.tune.EngineTurns;
-import io.cairn.bench.tune.Question;
-import io.cairn.bench.tune.Questions;
+import io.cairn.bench.tune.Tunable;
+import io.cairn.bench.tune.Tunables;
 import io.cairn.bench.tune.TunePlan;
 import io.cairn.bench.tune.TuneRun;
 import io.cairn.bench.tune.TunedFile;
@@ -61,7 +61,7 @@ final class TuneCommand implements Callable<Integer> {
     private Path file;
 
     @Option(names = "--force", description = "Overwrite an existing file.")
-    private boolean isForced;
+    private boolean mayOverwrite;
 
     @Option(names = "--profile", paramLabel = "NAME",
         description = "Profile to start from: balanced (default), low-latency, throughput, durable, small.")
@@ -114,12 +114,12 @@ final class TuneCommand implements Callable<Integer> {
         workload = workload(defaults);
         final TunePlan plan = workload == null ? defaults : WorkloadTurns.plan(workload, defaults);
         final EffectiveConfiguration configuration = configuration();
-        final List<Question> questions = questions(configuration, plan);
+        final List<Tunable> tunables = tunables(configuration, plan);
         output.check();
         checkFile();
-        announceIfLong(plan, questions);
+        announceIfLong(plan, tunables);
         try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            return measure(directory, directory.scratch("tune-bench"), configuration, plan, questions);
+            return measure(directory, directory.scratch("tune-bench"), configuration, plan, tunables);
         } catch (final IOException ex) {
             throw new BenchException("the settings cannot be tried: " + Failures.reason(ex), ex);
         }
@@ -150,14 +150,14 @@ final class TuneCommand implements Callable<Integer> {
         DataOptions.require(commandLine, threads == null || threads <= Workload.THREADS_MAX,
             "--threads " + threads + " is more than " + Workload.THREADS_MAX);
         final CommandLine.ParseResult given = commandLine.getParseResult();
-        Workload read = WorkloadFile.read(workloadName).with("threads", threads).with("durability", durability)
-            .with("rate", given.hasMatchedOption("--rate") ? rate : null)
-            .with("value.size", given.hasMatchedOption("--value-size") ? valueBytes : null);
+        Workload read = WorkloadFile.read(workloadName).withSetting("threads", threads).withSetting("durability", durability)
+            .withSetting("rate", given.hasMatchedOption("--rate") ? rate : null)
+            .withSetting("value.size", given.hasMatchedOption("--value-size") ? valueBytes : null);
         if (keys != null || isQuick && read.keys() > defaults.keys()) {
-            read = read.with("keys", defaults.keys());
+            read = read.withSetting("keys", defaults.keys());
         }
         if (durationNs != null || isQuick && read.durationNs() > defaults.durationNs()) {
-            read = read.lasting(defaults.warmUpNs(), defaults.durationNs());
+            read = read.withDurations(defaults.warmUpNs(), defaults.durationNs());
         }
         DataOptions.require(commandLine, read.rate() > 0, workloadName + " has no rate, and tune compares latencies at a fixed one: add --rate");
         DataOptions.require(commandLine, read.threads().size() == 1, workloadName + " has several thread counts: choose one with --threads");
@@ -168,28 +168,28 @@ final class TuneCommand implements Callable<Integer> {
         final Durability level = workload == null ? durability : workload.durability();
         try {
             return EffectiveConfiguration.builder().profile(profile)
-                .set(ConfigKeys.DURABILITY.name(), level == null ? null : TuneReport.word(level)).conclude();
+                .set(ConfigKeys.DURABILITY.name(), level == null ? null : TuneReport.configValue(level)).conclude();
         } catch (final ConfigException ex) {
             throw new BenchException(ex.getMessage(), ex);
         }
     }
 
-    private List<Question> questions(final EffectiveConfiguration configuration, final TunePlan plan) {
+    private List<Tunable> tunables(final EffectiveConfiguration configuration, final TunePlan plan) {
         final int cores = Runtime.getRuntime().availableProcessors();
-        final List<Question> questions =
-            workload == null ? Questions.of(configuration, plan, cores) : WorkloadTurns.questions(configuration, workload, plan, cores);
+        final List<Tunable> tunables =
+            workload == null ? Tunables.select(configuration, plan, cores) : WorkloadTurns.tunables(configuration, workload, plan, cores);
         if (only == null) {
-            return questions;
+            return tunables;
         }
-        final List<String> names = questions.stream().map(question -> question.key().name()).toList();
+        final List<String> names = tunables.stream().map(tunable -> tunable.key().name()).toList();
         only.forEach(name -> DataOptions.require(
             spec.commandLine(), names.contains(name), "--only " + name + " is not tried: there are " + String.join(", ", names)));
-        return questions.stream().map(question -> only.contains(question.key().name()) ? question : question.closed("left out by --only")).toList();
+        return tunables.stream().map(tunable -> only.contains(tunable.key().name()) ? tunable : tunable.skipped("left out by --only")).toList();
     }
 
     /** Prints the expected duration if it is long. Tuning with a workload file that was written for a few long runs can take hours. */
-    private void announceIfLong(final TunePlan plan, final List<Question> questions) {
-        final long turns = plan.runs() * questions.stream().filter(Question::isOpen).mapToLong(question -> question.values().size()).sum();
+    private void announceIfLong(final TunePlan plan, final List<Tunable> tunables) {
+        final long turns = plan.runs() * tunables.stream().filter(Tunable::hasAlternatives).mapToLong(tunable -> tunable.values().size()).sum();
         final long minutes = turns * TimeUnit.NANOSECONDS.toSeconds(plan.warmUpNs() + plan.durationNs()) / 60;
         if (minutes >= LONG_MINUTES) {
             spec.commandLine().getErr().println(turns + " turns take at least " + minutes + " minutes; --duration, --runs and --only shorten that");
@@ -199,7 +199,7 @@ final class TuneCommand implements Callable<Integer> {
 
     private void checkFile() {
         OutputOptions.check("--out", file);
-        if (Files.exists(file) && !isForced) {
+        if (Files.exists(file) && !mayOverwrite) {
             throw new BenchException("--out " + file + " exists: give another file, or --force to overwrite it");
         }
         if (output.json != null && file.toAbsolutePath().normalize().equals(output.json.toAbsolutePath().normalize())) {
@@ -212,15 +212,15 @@ final class TuneCommand implements Callable<Integer> {
         final Path place,
         final EffectiveConfiguration configuration,
         final TunePlan plan,
-        final List<Question> questions) throws IOException {
-        final TuneReport report = new TuneReport(configuration, plan, workload, isQuick, directory, questions, progress);
+        final List<Tunable> tunables) throws IOException {
+        final TuneReport report = new TuneReport(configuration, plan, workload, isQuick, directory, tunables, progress);
         final Durability level = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
         final TuneRun.Turns turns = workload == null ? new EngineTurns(plan, configuration.profileName(), level, place, report) :
-            new WorkloadTurns(workload.with("durability", level), plan.compileNs(), configuration.profileName(), place, report);
+            new WorkloadTurns(workload.withSetting("durability", level), plan.compileNs(), configuration.profileName(), place, report);
         final long startNs = System.nanoTime();
         final List<Decision> decisions = new TuneRun(plan.runs(), turns).decide(
-            questions, () -> !isQuick || System.nanoTime() - startNs < QUICK_NS);
-        progress.done();
+            tunables, () -> !isQuick || System.nanoTime() - startNs < QUICK_NS);
+        progress.clear();
         final String command = "cairn-bench " + String.join(" ", spec.commandLine().getParseResult().originalArgs());
         final String text = report.file(command, file, decisions);
         output.write(spec.commandLine().getOut(), report.document(decisions));

@@ -8,7 +8,7 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.tune.Decision;
 import io.cairn.bench.tune.EngineTurns;
-import io.cairn.bench.tune.Question;
+import io.cairn.bench.tune.Tunable;
 import io.cairn.bench.tune.TunePlan;
 import io.cairn.bench.tune.TunedFile;
 import io.cairn.bench.tune.WorkloadTurns;
@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 
 /** Collects the measurements of {@code tune}, shows progress, and renders the report and the configuration file. Not thread-safe. */
 final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
-    private static final double ENOUGH = 0.9;
+    private static final double RATE_SHARE_MIN = 0.9;
 
     private final EffectiveConfiguration configuration;
     private final TunePlan plan;
@@ -39,7 +39,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     private final Workload workload;
     private final boolean isQuick;
     private final DataDirectory directory;
-    private final List<Question> questions;
+    private final List<Tunable> tunables;
     private final Progress progress;
     private final Map<String, Series> series = new LinkedHashMap<>();
     private final Map<String, WorkloadOutcome> outcomes = new LinkedHashMap<>();
@@ -51,14 +51,14 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         final Workload workload,
         final boolean isQuick,
         final DataDirectory directory,
-        final List<Question> questions,
+        final List<Tunable> tunables,
         final Progress progress) {
         this.configuration = configuration;
         this.plan = plan;
         this.workload = workload;
         this.isQuick = isQuick;
         this.directory = directory;
-        this.questions = questions;
+        this.tunables = tunables;
         this.progress = progress;
         for (int run = 0; run < plan.runs(); run++) {
             runs.add(new ArrayList<>());
@@ -66,26 +66,26 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     }
 
     /** Returns an enum constant as it is spelled in a configuration file. */
-    static String word(final Enum<?> constant) {
+    static String configValue(final Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
     @Override
-    public void onTurn(final Question question, final String value, final int run) {
-        progress.say("setting " + (questions.indexOf(question) + 1) + " of " + questions.size() + ", "
-            + (run == 0 ? "warming up" : "turn " + run + " of " + plan.runs()) + ": " + question.key().name() + '=' + value);
+    public void onTurn(final Tunable tunable, final String value, final int run) {
+        progress.show("setting " + (tunables.indexOf(tunable) + 1) + " of " + tunables.size() + ", "
+            + (run == 0 ? "warming up" : "turn " + run + " of " + plan.runs()) + ": " + tunable.key().name() + '=' + value);
     }
 
     @Override
-    public void onOutcome(final Question question, final String value, final int run, final PhaseOutcome outcome) {
-        final String variant = question.key().name() + '=' + value;
+    public void onOutcome(final Tunable tunable, final String value, final int run, final PhaseOutcome outcome) {
+        final String variant = tunable.key().name() + '=' + value;
         runs.get(run - 1).add(series.computeIfAbsent(
             variant, name -> new Series("put", LoadOperation.PUT, "open", plan.rate(), Map.of(Result.VARIANT, name))).add(outcome));
     }
 
     @Override
-    public void onOutcome(final Question question, final String value, final int run, final WorkloadOutcome outcome) {
-        final String variant = question.key().name() + '=' + value;
+    public void onOutcome(final Tunable tunable, final String value, final int run, final WorkloadOutcome outcome) {
+        final String variant = tunable.key().name() + '=' + value;
         runs.get(run - 1).add(result(variant, outcome));
         outcomes.merge(variant, outcome, WorkloadOutcome::add);
     }
@@ -102,7 +102,7 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
 
     /** Returns the text of the tuned configuration file. */
     String file(final String command, final Path file, final List<Decision> decisions) throws IOException {
-        final Map<String, Object> machine = MachineFacts.of(directory.path());
+        final Map<String, Object> machine = MachineFacts.collect(directory.path());
         final List<String> head = new ArrayList<>();
         head.add("Written by cairn-bench tune. To use it:");
         TunedFile.usage(file.toString()).forEach(line -> head.add("  " + line));
@@ -118,15 +118,15 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         head.add("Each figure is the median of " + plan.runs() + " turns of " + Figures.nanos(plan.durationNs()) + " (lowest to highest), at "
             + Figures.count(plan.rate())
             + (workload == null ? " puts per second; cores are what the engine took." : " calls per second; cores include the calling threads."));
-        if (MachineFacts.busyBefore() != null) {
-            head.add(MachineFacts.busyBefore());
+        if (MachineFacts.loadWarning() != null) {
+            head.add(MachineFacts.loadWarning());
         }
-        head.addAll(doubts());
+        head.addAll(warnings());
         return TunedFile.render(head, configuration.profileName(), configuration.text(ConfigKeys.DURABILITY), decisions);
     }
 
     /** Returns warnings that the results may be unreliable or may not apply in another environment. */
-    private List<String> doubts() {
+    private List<String> warnings() {
         final List<String> doubts = new ArrayList<>();
         if (isQuick) {
             doubts.add("only a first look (--quick): run it without before you rely on the outcome");
@@ -134,8 +134,8 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         if (directory.isInMemory()) {
             doubts.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, so give one on a disk to --data-dir");
         }
-        final List<String> late = results().stream().filter(result -> result.achievedRate() < ENOUGH * plan.rate())
-            .map(result -> String.valueOf(result.more().get(Result.VARIANT))).toList();
+        final List<String> late = results().stream().filter(result -> result.achievedRate() < RATE_SHARE_MIN * plan.rate())
+            .map(result -> String.valueOf(result.extraFields().get(Result.VARIANT))).toList();
         if (!late.isEmpty()) {
             doubts.add("fewer than " + Figures.count(plan.rate()) + "/s were achieved with "
                 + (late.size() == results().size() ? "every value" : String.join(", ", late))
@@ -166,26 +166,26 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         final List<String> findings = new ArrayList<>();
         final Map<String, Object> settings = new LinkedHashMap<>();
         for (final Decision decision : decisions) {
-            final String name = decision.question().key().name();
+            final String name = decision.tunable().key().name();
             findings.add(name + ' ' + decision.reason());
             final Map<String, Object> setting = new LinkedHashMap<>();
-            setting.put("before", decision.question().present());
+            setting.put("before", decision.tunable().currentValue());
             setting.put("value", decision.value());
             setting.put("isChanged", decision.isChanged());
             final Map<String, Object> tried = new LinkedHashMap<>();
-            decision.evidence().forEach(evidence -> tried.put(evidence.value(), evidence.figures()));
+            decision.measurements().forEach(evidence -> tried.put(evidence.value(), evidence.formatMetrics()));
             setting.put("tried", tried);
             settings.put(name, setting);
         }
-        findings.addAll(doubts());
+        findings.addAll(warnings());
         return new Document("tune", configuration.profileName(), configuration.text(ConfigKeys.DURABILITY), asked,
-            MachineFacts.of(directory.path()), results(), List.of(), runs, Map.of("findings", findings, "settings", settings));
+            MachineFacts.collect(directory.path()), results(), List.of(), runs, Map.of("findings", findings, "settings", settings));
     }
 
     /** Removes the per-thread allocation figures, which are irrelevant to tuning and would add a line for each tried value. */
     private static Result withoutThreads(final Result result) {
-        final Map<String, Object> more = new LinkedHashMap<>(result.more());
+        final Map<String, Object> more = new LinkedHashMap<>(result.extraFields());
         more.remove("allocatedBytesPerOperationByThread");
-        return result.withMore(more);
+        return result.withExtraFields(more);
     }
 }

@@ -1,6 +1,6 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.floor.DiskFloor;
+import io.cairn.bench.baseline.DiskBaseline;
 import io.cairn.bench.log.LogRig;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
@@ -75,20 +75,20 @@ final class WalCommand implements Callable<Integer> {
         for (int run = 1; run <= runs; run++) {
             final List<Result> results = new ArrayList<>();
             final String of = "run " + run + " of " + runs + ": ";
-            progress.say(of + "burst");
+            progress.show(of + "burst");
             results.add(burst(place));
             FileTrees.delete(place);
             Result disk = null;
             for (int turn = 0; turn < 2; turn++) {
                 // Alternate the order, so that the same measurement does not always follow the burst.
                 if (turn == run % 2) {
-                    progress.say(of + "sustained");
+                    progress.show(of + "sustained");
                     results.add(sustained(place));
                     FileTrees.delete(place);
                 } else {
-                    progress.say(of + "the disk's own sequential write");
+                    progress.show(of + "the disk's own sequential write");
                     disk = bytesResult("disk, sequential write of 1 MiB pieces", sustainedBytes,
-                        DiskFloor.sequentialWriteBytesPerSecond(directory.path(), sustainedBytes, LogRig.segmentBytes()), 1 << 20, 0);
+                        DiskBaseline.sequentialWriteBytesPerSecond(directory.path(), sustainedBytes, LogRig.segmentBytes()), 1 << 20, 0);
                 }
             }
             results.add(disk);
@@ -109,14 +109,14 @@ final class WalCommand implements Callable<Integer> {
         configuration.put("payloadBytes", payloadBytes);
         configuration.put("burstBytes", burstBytes);
         configuration.put("sustainedBytes", sustainedBytes);
-        configuration.put("forceMethod", LogRig.forceMethod());
+        configuration.put("forceMethod", LogRig.syncMethod());
         configuration.put("runs", runs);
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("durabilityMeaning", "handed to the operating system: survives a process crash, not a power loss");
         more.put("findings", findings);
         final Document document = new Document(
-            "wal", null, "os", configuration, MachineFacts.of(directory.path()), medians, List.of(), byRun, more);
-        progress.done();
+            "wal", null, "os", configuration, MachineFacts.collect(directory.path()), medians, List.of(), byRun, more);
+        progress.clear();
         output.write(spec.commandLine().getOut(), document);
         return 0;
     }
@@ -147,7 +147,7 @@ final class WalCommand implements Callable<Integer> {
             } finally {
                 rig.stopBackground();
             }
-            rig.forceAll();
+            rig.syncAll();
             final long elapsedNs = System.nanoTime() - startNs;
             return bytesResult("append, sustained", records * rig.recordBytes(), records * (double) rig.recordBytes() * 1e9 / elapsedNs,
                 rig.recordBytes(), rig.stalls());
@@ -167,6 +167,6 @@ final class WalCommand implements Callable<Integer> {
     }
 
     private static double rate(final Result result) {
-        return ((Number) result.more().get("bytesPerSecond")).doubleValue();
+        return ((Number) result.extraFields().get("bytesPerSecond")).doubleValue();
     }
 }

@@ -70,7 +70,7 @@ final class YcsbClientCommand implements Callable<Integer> {
         output.check();
         try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
             final Document document = measure(directory.path(), letters);
-            progress.done();
+            progress.clear();
             output.write(commandLine.getOut(), document);
             return 0;
         } catch (final IOException | IllegalStateException ex) {
@@ -92,15 +92,15 @@ final class YcsbClientCommand implements Callable<Integer> {
         configuration.put("keys", keys);
         configuration.put("operations", operations);
         final YcsbRunner runner = new YcsbRunner(directory, engineOptions.settings(), threads);
-        progress.say("loading " + Figures.count(keys) + " records");
+        progress.show("loading " + Figures.count(keys) + " records");
         final List<Result> results = new ArrayList<>(runner.load(keys));
         for (final char letter : YcsbRunner.WORKLOADS.toCharArray()) {
             if (letters.indexOf(letter) >= 0) {
-                progress.say("workload " + letter);
+                progress.show("workload " + letter);
                 results.addAll(runner.run(letter, operations));
             }
         }
-        return new Document("ycsb-client", profile, durability, configuration, MachineFacts.of(directory), results, List.of(), List.of(results),
+        return new Document("ycsb-client", profile, durability, configuration, MachineFacts.collect(directory), results, List.of(), List.of(results),
             Map.of("findings", List.of("every operation returned OK; rates include opening the engine in a new JVM")));
     }
 }

@@ -93,7 +93,7 @@ final class YcsbCommand implements Callable<Integer> {
             }
             final OperationMix mix = OperationMix.weighted(weights, runner.data.seed);
             final Phase phase = closed.phase(bench, "mix " + letter, series, mix, inFlight, durationNs);
-            runner.progress.say("warming up: " + phase.name());
+            runner.progress.show("warming up: " + phase.name());
             WarmUp.untilCompiled(durationNs, () -> phase.load().apply(runner.data.chooser()));
             phases.add(phase);
         }

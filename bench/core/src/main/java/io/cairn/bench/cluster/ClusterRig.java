@@ -10,10 +10,10 @@ public interface ClusterRig extends AutoCloseable {
     CairnClient client();
 
     /** Enters idle mode between measurements: a background thread keeps the cluster and client alive with little CPU. */
-    void rest();
+    void pause();
 
     /** Leaves idle mode before a measurement. From now on the generator thread must call {@link #doWork()} continuously. */
-    void wake();
+    void resume();
 
     /** Runs one duty cycle of the members if they have no threads of their own, and returns the work count. */
     int doWork();

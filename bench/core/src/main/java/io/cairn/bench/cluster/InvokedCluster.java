@@ -28,14 +28,14 @@ import java.util.stream.IntStream;
  * <p>Owned by the generator thread. A background thread drives the members during startup and between measurements.
  */
 public final class InvokedCluster implements ClusterRig {
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
-    private static final long REST_NS = 300_000;
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long PARK_NS = 300_000;
     private static final int PORTS = 10;
     /**
      * Driver duty cycles per round over UDP. One cycle reads one datagram per socket, but the leader's socket receives one from each follower, so a
      * single cycle would let a backlog build up.
      */
-    private static final int DRIVER_TURNS = 2;
+    private static final int DRIVER_CYCLES = 2;
     private static final int CLIENT_BUFFER_LENGTH = 1 << 24;
 
     private final boolean isSharedMemory;
@@ -47,10 +47,10 @@ public final class InvokedCluster implements ClusterRig {
     private final TlsOptions tls;
     private final List<StorageEngine> engines = new ArrayList<>();
     private final BackgroundLoop background = new BackgroundLoop("members", this::runInBackground);
-    private StorageEngine[] driven = {};
+    private StorageEngine[] invokedEngines = {};
     private CairnClient client;
     private int nextFollower;
-    private volatile boolean isResting;
+    private volatile boolean isPaused;
 
     private InvokedCluster(
         final int memberCount, final boolean isSharedMemory, final boolean isSecondThread, final SharedSecret secret, final TlsOptions tls) {
@@ -59,12 +59,12 @@ public final class InvokedCluster implements ClusterRig {
         this.memberCount = memberCount;
         this.isSharedMemory = isSharedMemory;
         this.isSecondThread = isSecondThread;
-        basePort = isSharedMemory ? 0 : LoopbackPorts.free(PORTS * memberCount);
+        basePort = isSharedMemory ? 0 : LoopbackPorts.findFree(PORTS * memberCount);
         driver = new InvokedDriver();
     }
 
     /**
-     * Starts the members, waits for a leader and connects a client. The cluster is returned in idle mode; see {@link #rest}.
+     * Starts the members, waits for a leader and connects a client. The cluster is returned in idle mode; see {@link #pause}.
      *
      * @param directory parent of the members' data directories.
      * @param settings the settings of every member. The threading mode is always overridden with invoker.
@@ -86,13 +86,13 @@ public final class InvokedCluster implements ClusterRig {
             new InvokedCluster(members, isSharedMemory, isSecondThread, secretFile == null ? null : SharedSecret.ofFile(secretFile), tls);
         try {
             for (int id = 0; id < members; id++) {
-                cluster.rest();
+                cluster.pause();
                 final StorageEngine engine = StorageEngine.launch(cluster.context(directory, settings, id));
                 cluster.background.stop();
                 cluster.engines.add(engine);
-                cluster.driven = cluster.engines.toArray(new StorageEngine[0]);
+                cluster.invokedEngines = cluster.engines.toArray(new StorageEngine[0]);
             }
-            cluster.rest();
+            cluster.pause();
             cluster.await(() -> cluster.engines.stream().anyMatch(StorageEngine::isLeader));
             cluster.client = CairnClient.connect(cluster.clientContext(inFlightMax, mtuLength));
             return cluster;
@@ -129,13 +129,13 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     private void await(final BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + PATIENCE_NS;
+        final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (!condition.getAsBoolean()) {
             background.checkFailure();
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NS) + " s");
+                throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NS) + " s");
             }
-            LockSupport.parkNanos(REST_NS);
+            LockSupport.parkNanos(PARK_NS);
         }
     }
 
@@ -145,15 +145,15 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     @Override
-    public void rest() {
-        isResting = true;
+    public void pause() {
+        isPaused = true;
         background.start();
     }
 
     @Override
-    public void wake() {
+    public void resume() {
         if (isSecondThread) {
-            isResting = false;
+            isPaused = false;
             background.start();
         } else {
             background.stop();
@@ -164,8 +164,8 @@ public final class InvokedCluster implements ClusterRig {
         if (driveMembers() != 0) {
             return;
         }
-        if (isResting) {
-            LockSupport.parkNanos(REST_NS);
+        if (isPaused) {
+            LockSupport.parkNanos(PARK_NS);
         } else {
             Thread.onSpinWait();
         }
@@ -176,26 +176,26 @@ public final class InvokedCluster implements ClusterRig {
      * UDP, the driver runs in between to deliver the leader's messages.
      */
     private int driveMembers() {
-        int work = runDriver(isSharedMemory ? 1 : DRIVER_TURNS);
-        final int count = driven.length;
+        int work = runDriver(isSharedMemory ? 1 : DRIVER_CYCLES);
+        final int count = invokedEngines.length;
         if (count == 0) {
             return work;
         }
-        final int leader = leading();
-        work += driven[leader].doWork();
+        final int leader = leaderIndex();
+        work += invokedEngines[leader].doWork();
         if (!isSharedMemory && count > 1) {
             work += runDriver(1);
         }
         for (int i = 0; i < count / 2; i++) {
             nextFollower = nextFollower + 1 < count - 1 ? nextFollower + 1 : 0;
-            work += driven[nextFollower < leader ? nextFollower : nextFollower + 1].doWork();
+            work += invokedEngines[nextFollower < leader ? nextFollower : nextFollower + 1].doWork();
         }
         return work;
     }
 
-    private int leading() {
-        for (int i = 0; i < driven.length; i++) {
-            if (driven[i].isLeader()) {
+    private int leaderIndex() {
+        for (int i = 0; i < invokedEngines.length; i++) {
+            if (invokedEngines[i].isLeader()) {
                 return i;
             }
         }

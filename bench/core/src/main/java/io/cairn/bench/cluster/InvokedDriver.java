@@ -12,7 +12,7 @@ import java.nio.file.Path;
 public final class InvokedDriver implements AutoCloseable {
     private static final int SOCKET_BUFFER_LENGTH = 2 << 20;
 
-    private final DriverDirectory directory = DriverDirectory.temporary("benchmark", DriverDirectory.MEMBER_ROOM_BYTES);
+    private final DriverDirectory directory = DriverDirectory.temporary("benchmark", DriverDirectory.MEMBER_FREE_BYTES);
     private final MediaDriver driver;
     private final AgentInvoker invoker;
 

@@ -38,12 +38,12 @@ import java.util.stream.Stream;
  * <p>The client writes in rounds: each store increments its own counter, and the round ends when all are acknowledged. A wrong count fails the run.
  */
 public final class LeaderKills {
-    private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);
-    private static final Duration PATIENCE = Duration.ofMillis(500);
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long CALM_MS = 1_000;
-    private static final long PACE_MS = 100;
-    private static final int SPREAD_MS = 500;
+    private static final long READY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long STEADY_MS = 1_000;
+    private static final long WRITE_PAUSE_MS = 100;
+    private static final int KILL_JITTER_MS = 500;
     private static final long LAG_MAX = 1_000;
 
     private final Plan plan;
@@ -56,7 +56,7 @@ public final class LeaderKills {
     /** Number of stores that write in each round. */
     private volatile int activeStores;
     /** True while a member restarts and catches up. The writer then pauses between rounds. */
-    private volatile boolean isPaced = true;
+    private volatile boolean isThrottled = true;
     private CompletableFuture<Void> writer;
 
     /** The signal sent to the leader. */
@@ -87,11 +87,11 @@ public final class LeaderKills {
     /**
      * The timings of one failover.
      *
-     * @param ledNs time from the signal until the new leader accepted commands, by the new leader's clock.
-     * @param silentNs longest gap between two completed write rounds during the failover.
+     * @param electionNs time from the signal until the new leader accepted commands, by the new leader's clock.
+     * @param writeGapNs longest gap between two completed write rounds during the failover.
      * @param resumedNs time from the election until the next write round completed.
      */
-    public record Kill(long ledNs, long silentNs, long resumedNs) {
+    public record Kill(long electionNs, long writeGapNs, long resumedNs) {
     }
 
     /**
@@ -111,9 +111,10 @@ public final class LeaderKills {
      * @param results receives the series for each signal and store count as soon as it is complete.
      */
     public void run(final Consumer<Series> results) {
-        try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), List.of(), READY_NS);
-            CairnClient client = CairnClient.connect(new CairnClientContext().cluster(processes.endpoints()).timeout(Duration.ofNanos(READY_NS)));
-            CairnClient observer = CairnClient.unconnected(new CairnClientContext().cluster(processes.endpoints()).timeout(PATIENCE))) {
+        try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), List.of(), READY_TIMEOUT_NS);
+            CairnClient client = CairnClient.connect(
+                new CairnClientContext().cluster(processes.endpoints()).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
+            CairnClient observer = CairnClient.unconnected(new CairnClientContext().cluster(processes.endpoints()).timeout(REQUEST_TIMEOUT))) {
             activeStores = plan.stores().get(0);
             writer = CompletableFuture.runAsync(() -> write(client), task -> {
                 final Thread thread = new Thread(task, "writer");
@@ -155,15 +156,15 @@ public final class LeaderKills {
                 endsNs.add(System.nanoTime());
             }
             rounds = rounds + 1;
-            if (isPaced) {
-                park(PACE_MS);
+            if (isThrottled) {
+                park(WRITE_PAUSE_MS);
             }
         }
     }
 
     private Kill killLeader(final MemberProcesses processes, final CairnClient observer, final Signal signal) {
-        awaitCalm(processes, observer);
-        park(random.nextInt(SPREAD_MS));
+        awaitSteadyState(processes, observer);
+        park(random.nextInt(KILL_JITTER_MS));
         final MemberProcess leader = processes.members().get(awaitLeader(processes, 0));
         final Queue<Long> endsNs = new ConcurrentLinkedQueue<>();
         roundEndsNs = endsNs;
@@ -178,17 +179,17 @@ public final class LeaderKills {
         final long before = rounds;
         await("a write after the election", () -> rounds > before + 1);
         roundEndsNs = null;
-        isPaced = true;
+        isThrottled = true;
         if (signal == Signal.STOP) {
             leader.resume();
         } else {
             leader.start();
-            leader.awaitReady(READY_NS);
+            leader.awaitReady(READY_TIMEOUT_NS);
         }
-        return figures(signalledNs, TimeUnit.MILLISECONDS.toNanos(electedMs - signalledMs), endsNs);
+        return measureFailover(signalledNs, TimeUnit.MILLISECONDS.toNanos(electedMs - signalledMs), endsNs);
     }
 
-    private static Kill figures(final long signalledNs, final long ledNs, final Queue<Long> endsNs) {
+    private static Kill measureFailover(final long signalledNs, final long ledNs, final Queue<Long> endsNs) {
         long silentNs = 0;
         long resumedNs = -1;
         long previousNs = signalledNs;
@@ -221,7 +222,7 @@ public final class LeaderKills {
     }
 
     /** Waits until there is a leader and all members have caught up, then lets the writer run at full speed for a second. */
-    private void awaitCalm(final MemberProcesses processes, final CairnClient observer) {
+    private void awaitSteadyState(final MemberProcesses processes, final CairnClient observer) {
         await("all members to be there", () -> {
             long furthest = 0;
             long least = Long.MAX_VALUE;
@@ -237,16 +238,16 @@ public final class LeaderKills {
             }
             return hasLeader && furthest - least < LAG_MAX + 10L * activeStores;
         });
-        isPaced = false;
+        isThrottled = false;
         final long before = rounds;
-        park(CALM_MS);
+        park(STEADY_MS);
         await("writes", () -> rounds > before);
     }
 
     private static MemberStatus status(final MemberProcesses processes, final CairnClient observer, final int id) {
         try {
             final AdminReply reply =
-                observer.administer(processes.endpoints().split(",")[id], AdminRequest.of(AdminRequest.STATUS), PATIENCE).join();
+                observer.administer(processes.endpoints().split(",")[id], AdminRequest.withOperation(AdminRequest.STATUS), REQUEST_TIMEOUT).join();
             return reply.status();
         } catch (final CompletionException ex) {
             return null;
@@ -254,12 +255,12 @@ public final class LeaderKills {
     }
 
     private void await(final String what, final BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + READY_NS;
+        final long deadlineNs = System.nanoTime() + READY_TIMEOUT_NS;
         while (!writer.isCompletedExceptionally() && !condition.getAsBoolean()) {
             if (System.nanoTime() - deadlineNs > 0) {
                 throw new IllegalStateException("timed out waiting for " + what);
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_NS);
         }
         if (writer.isCompletedExceptionally()) {
             throw new IllegalStateException("a write failed: " + writer.handle((none, failure) -> failure.getCause().getMessage()).join());

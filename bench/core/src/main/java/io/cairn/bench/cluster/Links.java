@@ -20,7 +20,7 @@ import java.util.List;
  */
 public final class Links {
     /** The loss percentage that drops every packet. */
-    public static final int CUT = 100;
+    public static final int FULL_LOSS = 100;
     static final String FILE = "torture.links";
     static final String MEMBER = "torture.member";
     static final String MEMBERS = "torture.members";
@@ -44,7 +44,7 @@ public final class Links {
         this.members = members;
         this.port = port;
         loss = map(file, members * members);
-        mend();
+        heal();
     }
 
     static MappedByteBuffer map(final Path file, final int length) {
@@ -68,16 +68,16 @@ public final class Links {
     /**
      * Sets the packet loss in one direction between two members.
      *
-     * @param percent the percentage of packets to drop, or {@link #CUT} for all.
+     * @param percent the percentage of packets to drop, or {@link #FULL_LOSS} for all.
      */
-    public void lose(final int from, final int to, final int percent) {
+    public void setLoss(final int from, final int to, final int percent) {
         if (from != to) {
             loss.put(from * members + to, (byte) percent);
         }
     }
 
     /** Removes the packet loss from all links. */
-    public void mend() {
+    public void heal() {
         for (int i = 0; i < members * members; i++) {
             loss.put(i, (byte) 0);
         }

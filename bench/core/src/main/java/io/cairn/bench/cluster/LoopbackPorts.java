@@ -17,7 +17,7 @@ public final class LoopbackPorts {
      * Returns the first of {@code count} consecutive ports that are currently free. The search starts at a pseudo-random position, so that concurrent
      * processes rarely collide.
      */
-    public static int free(final int count) {
+    public static int findFree(final int count) {
         final int rows = COUNT / count;
         final int start = (int) ((ProcessHandle.current().pid() * PRIME + System.nanoTime() / 1_000) % rows);
         for (int i = 0; i < rows; i++) {

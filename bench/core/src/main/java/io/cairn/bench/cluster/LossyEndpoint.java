@@ -57,7 +57,7 @@ public final class LossyEndpoint implements SendChannelEndpointSupplier {
     }
 
     private boolean isLost(final SplittableRandom random, final int percent) {
-        final boolean isLost = percent >= Links.CUT || percent > 0 && random.nextInt(Links.CUT) < percent;
+        final boolean isLost = percent >= Links.FULL_LOSS || percent > 0 && random.nextInt(Links.FULL_LOSS) < percent;
         if (isLost) {
             lostCount.incrementAndGet();
         }

@@ -27,8 +27,8 @@ public final class MemberProcess implements AutoCloseable {
         "-XX:PerMethodTrapLimit=0", "-XX:PerBytecodeTrapLimit=0", "-XX:-UseTypeSpeculation", "-XX:InlineSmallCode=1000",
         "-XX:ThreadPriorityPolicy=1", "-XX:CompilerThreadPriority=0");
     private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC");
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long END_S = 60;
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long EXIT_TIMEOUT_S = 60;
     private static final int TAIL_LINES = 6;
 
     private final int id;
@@ -37,7 +37,7 @@ public final class MemberProcess implements AutoCloseable {
     private final Path err;
     private Map<String, String> environment = Map.of();
     private Process process;
-    private long outBefore;
+    private long outputStartOffset;
     private boolean isPaused;
 
     /**
@@ -72,7 +72,7 @@ public final class MemberProcess implements AutoCloseable {
      * @param members all members, including the new one.
      * @param directory parent of the member's data directory and output files.
      */
-    static MemberProcess joining(final int id, final String members, final Path directory, final List<String> arguments) {
+    static MemberProcess forJoin(final int id, final String members, final Path directory, final List<String> arguments) {
         return new MemberProcess(id, members, directory, arguments, NODE_FLAGS, false);
     }
 
@@ -105,7 +105,7 @@ public final class MemberProcess implements AutoCloseable {
      *
      * @throws IOException if the process cannot be started.
      */
-    public static Process tool(final List<String> arguments) throws IOException {
+    public static Process startCli(final List<String> arguments) throws IOException {
         final List<String> words = javaCommand(List.of("-XX:TieredStopAtLevel=1"), MAIN);
         words.addAll(arguments);
         return new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.DISCARD).start();
@@ -118,7 +118,7 @@ public final class MemberProcess implements AutoCloseable {
     /** Starts the process. A restarted member reuses its data directory. */
     public void start() {
         try {
-            outBefore = Files.exists(out) ? Files.size(out) : 0;
+            outputStartOffset = Files.exists(out) ? Files.size(out) : 0;
             final ProcessBuilder builder = new ProcessBuilder(command);
             builder.environment().putAll(environment);
             process = builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
@@ -140,15 +140,15 @@ public final class MemberProcess implements AutoCloseable {
                 throw new IllegalStateException(
                     "member " + id + " was not ready after " + TimeUnit.NANOSECONDS.toSeconds(timeoutNs) + " s: " + tail());
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_NS);
         }
     }
 
     private boolean isReady() {
         try {
             final byte[] bytes = Files.readAllBytes(out);
-            return bytes.length > outBefore
-                && new String(bytes, (int) outBefore, bytes.length - (int) outBefore, StandardCharsets.UTF_8).contains(READY);
+            return bytes.length > outputStartOffset
+                && new String(bytes, (int) outputStartOffset, bytes.length - (int) outputStartOffset, StandardCharsets.UTF_8).contains(READY);
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
@@ -181,24 +181,24 @@ public final class MemberProcess implements AutoCloseable {
     /** Sends SIGKILL and waits for the process to exit. */
     public void kill() {
         process.toHandle().destroyForcibly();
-        awaitEnd();
+        awaitExit();
     }
 
     /** Sends SIGTERM and waits for the process to exit. */
     public void terminate() {
-        beginToEnd();
-        awaitEnd();
+        sendSigterm();
+        awaitExit();
     }
 
     /** Sends SIGTERM without waiting, so that the caller can keep generating load while it polls {@link #isAlive()}. */
-    public void beginToEnd() {
+    public void sendSigterm() {
         process.toHandle().destroy();
     }
 
-    private void awaitEnd() {
+    private void awaitExit() {
         try {
-            if (!process.waitFor(END_S, TimeUnit.SECONDS)) {
-                throw new IllegalStateException("member " + id + " did not end within " + END_S + " s: " + tail());
+            if (!process.waitFor(EXIT_TIMEOUT_S, TimeUnit.SECONDS)) {
+                throw new IllegalStateException("member " + id + " did not end within " + EXIT_TIMEOUT_S + " s: " + tail());
             }
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();

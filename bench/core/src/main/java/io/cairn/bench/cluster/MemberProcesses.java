@@ -20,7 +20,7 @@ public final class MemberProcesses implements AutoCloseable {
     private MemberProcesses(final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags) {
         this.directory = directory;
         this.arguments = arguments;
-        final int port = LoopbackPorts.free(PORTS * count);
+        final int port = LoopbackPorts.findFree(PORTS * count);
         for (int id = 0; id < count; id++) {
             addresses.add("127.0.0.1:" + (port + PORTS * id));
         }
@@ -39,10 +39,10 @@ public final class MemberProcesses implements AutoCloseable {
     }
 
     /** Starts an additional empty member, which waits to be added to the cluster, and returns its address as HOST:PORT. */
-    public String startBlank() {
+    public String startEmpty() {
         final int id = addresses.size();
-        addresses.add("127.0.0.1:" + LoopbackPorts.free(PORTS));
-        final MemberProcess blank = MemberProcess.joining(id, list(), directory, arguments);
+        addresses.add("127.0.0.1:" + LoopbackPorts.findFree(PORTS));
+        final MemberProcess blank = MemberProcess.forJoin(id, list(), directory, arguments);
         members.add(blank);
         blank.start();
         return addresses.get(id);

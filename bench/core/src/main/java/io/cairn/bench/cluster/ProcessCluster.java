@@ -19,8 +19,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Owned by the generator thread. Between measurements, a background thread keeps the client's connection alive.
  */
 public final class ProcessCluster implements ClusterRig {
-    private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);
-    private static final long REST_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long READY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long PARK_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final int CLIENT_BUFFER_LENGTH = 1 << 24;
 
     private final MemberProcesses processes;
@@ -32,12 +32,12 @@ public final class ProcessCluster implements ClusterRig {
         this.client = client;
         background = new BackgroundLoop("client-at-rest", () -> {
             client.doWork();
-            LockSupport.parkNanos(REST_NS);
+            LockSupport.parkNanos(PARK_NS);
         });
     }
 
     /**
-     * Starts the members, waits until they accept clients, and connects. The cluster is returned in idle mode; see {@link #rest}.
+     * Starts the members, waits until they accept clients, and connects. The cluster is returned in idle mode; see {@link #pause}.
      *
      * @param directory parent of the members' data directories.
      * @param secretFile the file with the cluster secret, or null for no authentication.
@@ -49,13 +49,13 @@ public final class ProcessCluster implements ClusterRig {
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
-        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, List.of(), READY_NS);
+        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, List.of(), READY_TIMEOUT_NS);
         try {
             final CairnClient client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
                 .authenticator(secretFile == null ? null : SharedSecret.ofFile(secretFile))
-                .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH).timeout(Duration.ofNanos(READY_NS)));
+                .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
             final ProcessCluster cluster = new ProcessCluster(processes, client);
-            cluster.rest();
+            cluster.pause();
             return cluster;
         } catch (final RuntimeException ex) {
             processes.close();
@@ -73,12 +73,12 @@ public final class ProcessCluster implements ClusterRig {
     }
 
     @Override
-    public void rest() {
+    public void pause() {
         background.start();
     }
 
     @Override
-    public void wake() {
+    public void resume() {
         background.stop();
     }
 

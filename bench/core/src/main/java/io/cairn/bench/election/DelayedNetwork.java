@@ -22,37 +22,37 @@ import java.util.Random;
  */
 final class DelayedNetwork {
     static final int MEMBERS = 5;
-    private static final int LETTERS_MAX = 1_024;
-    private static final int LETTER_BYTES_MAX = 1 << 20;
+    private static final int QUEUE_MAX = 1_024;
+    private static final int MESSAGE_BYTES_MAX = 1 << 20;
     /** Limits each message to one log entry, so that a member can be sent only some of the entries. */
     private static final int RECORDS_BYTES_MAX = 64;
 
     private final Random random;
-    private final Line[] lines = new Line[MEMBERS];
-    private final long[] reachesIndex = new long[MEMBERS];
-    private final long[][] arrivesNs = new long[MEMBERS][MEMBERS];
-    private final long[] saidIndex = new long[MEMBERS];
+    private final Endpoint[] endpoints = new Endpoint[MEMBERS];
+    private final long[] deliveryLimit = new long[MEMBERS];
+    private final long[][] lastArrivalNs = new long[MEMBERS][MEMBERS];
+    private final long[] sentIndex = new long[MEMBERS];
     private Delays delays = new Delays(0, 0);
-    private long order;
-    private int silent = -1;
-    private long heardTerm;
-    private long heardBy;
-    private int heardFrom = -1;
-    private int watched = -1;
-    private long ledTo;
+    private long nextSequence;
+    private int isolatedId = -1;
+    private long leaderTerm;
+    private long followerMask;
+    private int leaderId = -1;
+    private int watchedLeader = -1;
+    private long appendSentMask;
 
     /** A message in transit. */
-    private record Letter(long atNs, long order, int type, int from, long term, byte[] bytes) {
+    private record Envelope(long atNs, long sequence, int type, int from, long term, byte[] bytes) {
     }
 
     DelayedNetwork(final long seed) {
         random = new Random(seed);
-        reachEverybody();
+        clearDeliveryLimits();
     }
 
     Transport join(final int id, final long clusterId) {
-        lines[id] = new Line(id, clusterId);
-        return lines[id];
+        endpoints[id] = new Endpoint(id, clusterId);
+        return endpoints[id];
     }
 
     void delay(final Delays by) {
@@ -60,38 +60,38 @@ final class DelayedNetwork {
     }
 
     /** Isolates a member by dropping all messages to and from it; -1 ends the isolation. Messages that it has already sent are still delivered. */
-    void silence(final int id) {
-        silent = id;
+    void isolate(final int id) {
+        isolatedId = id;
         if (id >= 0) {
-            lines[id].letters.clear();
+            endpoints[id].inbox.clear();
         }
     }
 
     /** Drops messages that would deliver entries after {@code lastIndex} to the member. */
-    void reach(final int id, final long lastIndex) {
-        reachesIndex[id] = lastIndex;
+    void limitDelivery(final int id, final long lastIndex) {
+        deliveryLimit[id] = lastIndex;
     }
 
-    void reachEverybody() {
-        Arrays.fill(reachesIndex, Long.MAX_VALUE);
+    void clearDeliveryLimits() {
+        Arrays.fill(deliveryLimit, Long.MAX_VALUE);
     }
 
     /** Starts tracking the AppendEntries messages of the given leader, and clears earlier tracking. */
     void watch(final int leader) {
-        watched = leader;
-        ledTo = 0;
-        Arrays.fill(saidIndex, 0);
+        watchedLeader = leader;
+        appendSentMask = 0;
+        Arrays.fill(sentIndex, 0);
     }
 
     /** Returns a bit mask of the members to which the watched leader has sent AppendEntries since {@link #watch}. */
-    long ledTo() {
-        return ledTo;
+    long appendSentMask() {
+        return appendSentMask;
     }
 
     /** Returns true if the watched leader has sent its log up to {@code index} to every follower, counting dropped messages too. */
-    boolean hasSaid(final long index) {
+    boolean hasSentToAll(final long index) {
         for (int to = 0; to < MEMBERS; to++) {
-            if (to != watched && saidIndex[to] < index) {
+            if (to != watchedLeader && sentIndex[to] < index) {
                 return false;
             }
         }
@@ -99,56 +99,56 @@ final class DelayedNetwork {
     }
 
     /** Returns the latest leader if all other members, except an isolated one, have received its AppendEntries. Otherwise returns -1. */
-    int leaderHeard() {
-        final long others = (1L << MEMBERS) - 1 & ~(heardFrom < 0 ? 0 : 1L << heardFrom) & ~(silent < 0 ? 0 : 1L << silent);
-        return heardFrom >= 0 && heardFrom != silent && others == (others & heardBy) ? heardFrom : -1;
+    int establishedLeader() {
+        final long others = (1L << MEMBERS) - 1 & ~(leaderId < 0 ? 0 : 1L << leaderId) & ~(isolatedId < 0 ? 0 : 1L << isolatedId);
+        return leaderId >= 0 && leaderId != isolatedId && others == (others & followerMask) ? leaderId : -1;
     }
 
-    private void onArrived(final int to, final Letter letter) {
-        if (letter.type() == Message.APPEND && letter.term() >= heardTerm) {
-            heardBy = letter.term() > heardTerm ? 1L << to : heardBy | 1L << to;
-            heardTerm = letter.term();
-            heardFrom = letter.from();
+    private void onArrived(final int to, final Envelope envelope) {
+        if (envelope.type() == Message.APPEND && envelope.term() >= leaderTerm) {
+            followerMask = envelope.term() > leaderTerm ? 1L << to : followerMask | 1L << to;
+            leaderTerm = envelope.term();
+            leaderId = envelope.from();
         }
     }
 
-    private boolean carry(final Message message, final RecordRun records, final byte[] bytes) {
+    private boolean enqueue(final Message message, final RecordRun records, final byte[] bytes) {
         final int from = message.from;
         final int to = message.to;
-        if (from == watched && message.type == Message.APPEND) {
-            ledTo |= 1L << to;
-            saidIndex[to] = Math.max(saidIndex[to], message.logIndex + records.count());
+        if (from == watchedLeader && message.type == Message.APPEND) {
+            appendSentMask |= 1L << to;
+            sentIndex[to] = Math.max(sentIndex[to], message.logIndex + records.count());
         }
-        final boolean isUnreachable = from == silent || to == silent || lines[to] == null;
+        final boolean isUnreachable = from == isolatedId || to == isolatedId || endpoints[to] == null;
         if (isUnreachable) {
             return true;
         }
-        final boolean isBeyondLimit = records.count() > 0 && message.logIndex + records.count() > reachesIndex[to];
+        final boolean isBeyondLimit = records.count() > 0 && message.logIndex + records.count() > deliveryLimit[to];
         if (isBeyondLimit) {
             return true;
         }
-        if (lines[to].letters.size() >= LETTERS_MAX) {
+        if (endpoints[to].inbox.size() >= QUEUE_MAX) {
             return false;
         }
         final long storeNs = message.type == Message.VOTE_RESPONSE ? Delays.draw(delays.storeNs(), random) : 0;
         final long takesNs = Delays.draw(delays.networkNs(), random) + storeNs;
-        arrivesNs[from][to] = Math.max(arrivesNs[from][to], System.nanoTime() + takesNs);
-        lines[to].letters.add(new Letter(arrivesNs[from][to], order++, message.type, from, message.term, bytes));
+        lastArrivalNs[from][to] = Math.max(lastArrivalNs[from][to], System.nanoTime() + takesNs);
+        endpoints[to].inbox.add(new Envelope(lastArrivalNs[from][to], nextSequence++, message.type, from, message.term, bytes));
         return true;
     }
 
     /** The transport endpoint of one member. */
-    private final class Line implements Transport {
+    private final class Endpoint implements Transport {
         private final int self;
         private final MessageCodec codec;
-        private final Queue<Letter> letters = new PriorityQueue<>(
-            Comparator.comparingLong(Letter::atNs).thenComparingLong(Letter::order));
-        private final UnsafeBuffer arrived = new UnsafeBuffer(ByteBuffer.allocateDirect(LETTER_BYTES_MAX));
+        private final Queue<Envelope> inbox = new PriorityQueue<>(
+            Comparator.comparingLong(Envelope::atNs).thenComparingLong(Envelope::sequence));
+        private final UnsafeBuffer receiveBuffer = new UnsafeBuffer(ByteBuffer.allocateDirect(MESSAGE_BYTES_MAX));
         private final Message message = new Message();
-        private final RecordRun run = new RecordRun();
+        private final RecordRun recordRun = new RecordRun();
         private long reachable;
 
-        private Line(final int self, final long clusterId) {
+        private Endpoint(final int self, final long clusterId) {
             this.self = self;
             codec = new MessageCodec(clusterId);
         }
@@ -157,14 +157,14 @@ final class DelayedNetwork {
         public int poll(final Receiver receiver, final int limit) {
             final long nowNs = System.nanoTime();
             int count = 0;
-            while (count < limit && !letters.isEmpty() && letters.peek().atNs() - nowNs <= 0) {
-                final Letter letter = letters.peek();
-                onArrived(self, letter);
-                arrived.putBytes(0, letter.bytes());
-                if (codec.decode(arrived, 0, letter.bytes().length, message, run) && !receiver.onMessage(message, run)) {
+            while (count < limit && !inbox.isEmpty() && inbox.peek().atNs() - nowNs <= 0) {
+                final Envelope envelope = inbox.peek();
+                onArrived(self, envelope);
+                receiveBuffer.putBytes(0, envelope.bytes());
+                if (codec.decode(receiveBuffer, 0, envelope.bytes().length, message, recordRun) && !receiver.onMessage(message, recordRun)) {
                     return count;
                 }
-                letters.remove(letter);
+                inbox.remove(envelope);
                 count++;
             }
             return count;
@@ -177,16 +177,16 @@ final class DelayedNetwork {
             if (records.length() > 0) {
                 records.buffer().getBytes(0, bytes, MessageCodec.PREFIX_LENGTH, records.length());
             }
-            return carry(out, records, bytes);
+            return enqueue(out, records, bytes);
         }
 
         @Override
-        public void reach(final ClusterConfiguration configuration) {
+        public void configure(final ClusterConfiguration configuration) {
             reachable = configuration.membership().members() & ~(1L << self);
         }
 
         @Override
-        public long reachable() {
+        public long reachableMembers() {
             return reachable;
         }
 
@@ -197,7 +197,7 @@ final class DelayedNetwork {
 
         @Override
         public int recordBytesMax() {
-            return LETTER_BYTES_MAX - MessageCodec.PREFIX_LENGTH;
+            return MESSAGE_BYTES_MAX - MessageCodec.PREFIX_LENGTH;
         }
 
         @Override
@@ -207,7 +207,7 @@ final class DelayedNetwork {
 
         @Override
         public void close() {
-            letters.clear();
+            inbox.clear();
         }
     }
 }

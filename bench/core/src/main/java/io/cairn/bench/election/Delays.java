@@ -36,7 +36,7 @@ public record Delays(long networkNs, long storeNs) {
      *
      * @param electionNs the paper's time from an election timeout to the first heartbeat, if the first candidate won.
      */
-    public static Delays onThePapersDisks(final long electionNs) {
+    public static Delays onPaperDisks(final long electionNs) {
         final long roundTripNs = Math.min(LAN_ROUND_TRIP_NS, electionNs / 2);
         return new Delays(roundTripNs / 2, (electionNs - roundTripNs) / PAPER_WRITES);
     }
@@ -46,7 +46,7 @@ public record Delays(long networkNs, long storeNs) {
      *
      * @param broadcastNs time until a candidate has collected the votes.
      */
-    public static Delays onTheWay(final long broadcastNs) {
+    public static Delays inNetwork(final long broadcastNs) {
         return new Delays(broadcastNs / 2, 0);
     }
 

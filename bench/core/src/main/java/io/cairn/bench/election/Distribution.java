@@ -11,7 +11,7 @@ import java.util.Map;
  * and so is the mean.
  */
 public final class Distribution {
-    /** Labels of the values that {@link #figures} returns. */
+    /** Labels of the values that {@link #statistics} returns. */
     public static final List<String> NAMES = List.of("median", "mean", "p99", "max");
 
     private static final int POINTS_MAX = 200;
@@ -39,12 +39,12 @@ public final class Distribution {
     }
 
     /** Returns the number of trials that reached the time limit. */
-    public int cutOff() {
-        return (int) Arrays.stream(sortedNs).filter(this::isLimit).count();
+    public int timedOutCount() {
+        return (int) Arrays.stream(sortedNs).filter(this::isAtLimit).count();
     }
 
     /** Returns true if the value reaches the time limit and is therefore only a lower bound. */
-    public boolean isLimit(final double valueNs) {
+    public boolean isAtLimit(final double valueNs) {
         return valueNs >= limitNs;
     }
 
@@ -59,14 +59,14 @@ public final class Distribution {
     }
 
     /** Returns median, mean, p99 and maximum in nanoseconds, in the order of {@link #NAMES}. */
-    public List<Double> figures() {
+    public List<Double> statistics() {
         return List.of((double) percentileNs(50), meanNs(), (double) percentileNs(99), (double) percentileNs(100));
     }
 
     /** Returns the cumulative distribution as ascending pairs of percent and nanoseconds, omitting trials that timed out. */
     public List<List<Number>> curve() {
         final List<List<Number>> points = new ArrayList<>();
-        final int known = sortedNs.length - cutOff();
+        final int known = sortedNs.length - timedOutCount();
         final int count = Math.min(POINTS_MAX, known);
         for (int i = 0; i < count; i++) {
             final int at = count < 2 ? 0 : (int) ((long) i * (known - 1) / (count - 1));
@@ -78,9 +78,9 @@ public final class Distribution {
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         for (int i = 0; i < NAMES.size(); i++) {
-            json.put(NAMES.get(i), Math.round(figures().get(i)));
+            json.put(NAMES.get(i), Math.round(statistics().get(i)));
         }
-        json.put("cutOff", cutOff());
+        json.put("cutOff", timedOutCount());
         json.put("curve", curve());
         return json;
     }

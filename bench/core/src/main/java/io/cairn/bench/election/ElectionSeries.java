@@ -9,9 +9,9 @@ import java.util.Map;
  *
  * @param isEngine true for real engines, false for the simulation on virtual time.
  * @param leaderless time from the leader's crash until all survivors have heard from a new leader.
- * @param silent time from the leader's crash until a client's write is acknowledged; null on virtual time, which has no client.
+ * @param writeOutage time from the leader's crash until a client's write is acknowledged; null on virtual time, which has no client.
  */
-public record ElectionSeries(TimeoutRange range, boolean isPreVote, boolean isEngine, Distribution leaderless, Distribution silent) {
+public record ElectionSeries(TimeoutRange range, boolean isPreVote, boolean isEngine, Distribution leaderless, Distribution writeOutage) {
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("timeoutMs", range.label());
@@ -19,8 +19,8 @@ public record ElectionSeries(TimeoutRange range, boolean isPreVote, boolean isEn
         json.put("on", isEngine ? "engine" : "virtual time");
         json.put("trials", leaderless.count());
         json.put("leaderlessNs", leaderless.toJson());
-        if (silent != null) {
-            json.put("withoutWriteNs", silent.toJson());
+        if (writeOutage != null) {
+            json.put("withoutWriteNs", writeOutage.toJson());
         }
         final Map<String, Object> paper = new LinkedHashMap<>();
         final List<Double> figures = range.paperFigures();

@@ -44,28 +44,28 @@ public final class ElectionTable {
 
     /** Returns a row's cells: the measured time without a leader, the paper's time, and the time without writes if it was measured. */
     static List<String> cells(final ElectionSeries one) {
-        final List<String> cells = new ArrayList<>(cells(one.leaderless().figures(), one.leaderless()));
+        final List<String> cells = new ArrayList<>(cells(one.leaderless().statistics(), one.leaderless()));
         cells.addAll(cells(one.range().paperFigures(), null));
-        if (one.silent() != null) {
-            cells.addAll(cells(one.silent().figures(), one.silent()));
+        if (one.writeOutage() != null) {
+            cells.addAll(cells(one.writeOutage().statistics(), one.writeOutage()));
         }
         return cells;
     }
 
-    private static List<String> cells(final List<Double> figures, final Distribution of) {
-        return IntStream.range(0, figures.size()).mapToObj(i -> figure(figures.get(i), of, i == 1)).toList();
+    private static List<String> cells(final List<Double> figures, final Distribution distribution) {
+        return IntStream.range(0, figures.size()).mapToObj(i -> formatMs(figures.get(i), distribution, i == 1)).toList();
     }
 
     /**
      * Formats a duration in milliseconds, prefixed with {@code >} if it is a lower bound.
      *
-     * @param of the distribution that the value comes from, or null for a value from the paper.
+     * @param distribution the distribution that the value comes from, or null for a value from the paper.
      * @param isMean true for a mean, which is a lower bound if any trial timed out.
      */
-    static String figure(final double nanos, final Distribution of, final boolean isMean) {
+    static String formatMs(final double nanos, final Distribution distribution, final boolean isMean) {
         final double ms = nanos / NS_PER_MS;
-        final boolean isAtLimit = of != null && of.isLimit(nanos);
-        final boolean includesTimeouts = of != null && isMean && of.cutOff() > 0;
+        final boolean isAtLimit = distribution != null && distribution.isAtLimit(nanos);
+        final boolean includesTimeouts = distribution != null && isMean && distribution.timedOutCount() > 0;
         final boolean isBound = isAtLimit || includesTimeouts;
         return (isBound ? ">" : "") + String.format(Locale.ROOT, ms >= 999.5 ? "%,.0f" : "%.1f", ms);
     }

@@ -23,9 +23,9 @@ public final class EngineElections implements AutoCloseable {
     private static final int MEMBERS = DelayedNetwork.MEMBERS;
     private static final int PORT = 20_000;
     private static final int PORTS = 10;
-    private static final int HEARTBEATS_OF_CALM = 2;
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
-    private static final long REST_NS = 50_000;
+    private static final int STABLE_HEARTBEATS = 2;
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long PARK_NS = 50_000;
     private static final Delays NONE = new Delays(0, 0);
 
     private final TimeoutRange range;
@@ -103,13 +103,13 @@ public final class EngineElections implements AutoCloseable {
         for (int i = 0; i < trials; i++) {
             progress.accept(i);
             final long killedNs = kill(awaitHeartbeat());
-            await(limitNs + killedNs - System.nanoTime(), () -> network.leaderHeard() >= 0);
+            await(limitNs + killedNs - System.nanoTime(), () -> network.establishedLeader() >= 0);
             leaderlessNs[i] = Math.min(limitNs, System.nanoTime() - killedNs);
             final long before = writer.acknowledged();
             final boolean isWritten = writer.acknowledgedNs() - killedNs > 0 ||
                 await(limitNs + killedNs - System.nanoTime(), () -> writer.acknowledged() > before);
             silentNs[i] = isWritten ? writer.acknowledgedNs() - killedNs : limitNs;
-            revive();
+            restart();
         }
         return new ElectionSeries(range, isPreVote, true, new Distribution(leaderlessNs, limitNs), new Distribution(silentNs, limitNs));
     }
@@ -122,7 +122,7 @@ public final class EngineElections implements AutoCloseable {
         }
         work += writer.doWork(isWriting);
         if (work == 0) {
-            LockSupport.parkNanos(REST_NS);
+            LockSupport.parkNanos(PARK_NS);
         }
     }
 
@@ -138,7 +138,7 @@ public final class EngineElections implements AutoCloseable {
     }
 
     private void require(final String what, final BooleanSupplier condition) {
-        if (!await(PATIENCE_NS, condition)) {
+        if (!await(TIMEOUT_NS, condition)) {
             throw new IllegalStateException("timeouts of " + range.label() + " ms: timed out waiting for " + what +
                 "; is the machine too busy for them? --timeouts chooses others");
         }
@@ -154,7 +154,7 @@ public final class EngineElections implements AutoCloseable {
     }
 
     /** Returns true if there is a leader and every member has appended and committed the leader's entire log. */
-    private boolean isCalm() {
+    private boolean isStable() {
         final int leader = leader();
         if (leader < 0) {
             return false;
@@ -170,11 +170,11 @@ public final class EngineElections implements AutoCloseable {
 
     /** Pauses writes, waits until a stable leader has just sent a heartbeat to all followers, and returns that leader's id. */
     private int awaitHeartbeat() {
-        final long deadlineNs = System.nanoTime() + PATIENCE_NS;
+        final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (true) {
             network.delay(NONE);
             require("a leader and a write", () -> leader() >= 0 && writer.acknowledgedNs() != 0);
-            while (!(writer.isIdle() && isCalm())) {
+            while (!(writer.isIdle() && isStable())) {
                 drive(false);
                 if (System.nanoTime() - deadlineNs > 0) {
                     throw new IllegalStateException("timeouts of " + range.label() + " ms: no leader stays; is the machine too busy for them?");
@@ -182,9 +182,9 @@ public final class EngineElections implements AutoCloseable {
             }
             network.delay(delays);
             final int leader = leader();
-            for (int beat = 0; leader() == leader && beat < HEARTBEATS_OF_CALM; beat++) {
+            for (int beat = 0; leader() == leader && beat < STABLE_HEARTBEATS; beat++) {
                 network.watch(leader);
-                while (leader() == leader && Long.bitCount(network.ledTo()) < MEMBERS - 1) {
+                while (leader() == leader && Long.bitCount(network.appendSentMask()) < MEMBERS - 1) {
                     drive(false);
                 }
             }
@@ -204,28 +204,28 @@ public final class EngineElections implements AutoCloseable {
         long reaches = last;
         for (int id = 0; id < MEMBERS; id++) {
             if (id != leader) {
-                network.reach(id, reaches++);
+                network.limitDelivery(id, reaches++);
             }
         }
         network.watch(leader);
         writer.write(leader, MEMBERS - 1);
-        while (!network.hasSaid(last + MEMBERS - 1)) {
+        while (!network.hasSentToAll(last + MEMBERS - 1)) {
             engines[leader].doWork();
-            if (System.nanoTime() - heartbeatNs > PATIENCE_NS) {
+            if (System.nanoTime() - heartbeatNs > TIMEOUT_NS) {
                 throw new IllegalStateException("the leader does not send what it logs");
             }
         }
         dead = leader;
-        network.silence(leader);
-        network.reachEverybody();
-        writer.gone(leader);
+        network.isolate(leader);
+        network.clearDeliveryLimits();
+        writer.markCrashed(leader);
         return heartbeatNs + (long) (random.nextDouble() * range.heartbeatNs());
     }
 
-    private void revive() {
+    private void restart() {
         network.delay(NONE);
-        network.silence(-1);
-        writer.gone(-1);
+        network.isolate(-1);
+        writer.markCrashed(-1);
         dead = -1;
         final long before = writer.acknowledged();
         require("a write after the trial", () -> writer.acknowledged() > before);

@@ -16,18 +16,18 @@ import java.util.concurrent.TimeUnit;
  */
 final class SteadyWriter implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(500);
-    private static final int NOTHING = -1;
+    private static final int NONE = -1;
     private static final int REPLIES_MAX = 16;
 
     private final AsyncKeyValue[] clients;
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[Long.BYTES]);
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[Long.BYTES]);
-    private long pending = NOTHING;
+    private long pending = NONE;
     private long nextNs = System.nanoTime();
     private long acknowledgedNs;
     private long acknowledged;
     private int member;
-    private int gone = NOTHING;
+    private int crashedId = NONE;
 
     SteadyWriter(final StorageEngine[] engines) {
         clients = new AsyncKeyValue[engines.length];
@@ -37,10 +37,10 @@ final class SteadyWriter implements AutoCloseable {
     }
 
     /** Marks a member as crashed and abandons any write pending on it. Pass -1 after the member has recovered. */
-    void gone(final int id) {
-        gone = id;
-        if (member == gone) {
-            askNext();
+    void markCrashed(final int id) {
+        crashedId = id;
+        if (member == crashedId) {
+            switchMember();
         }
     }
 
@@ -55,22 +55,22 @@ final class SteadyWriter implements AutoCloseable {
         return clients[id].put(AsyncKeyValue.DEFAULT_TABLE, key, 0, key.capacity(), value, 0, value.capacity());
     }
 
-    private void askNext() {
-        pending = NOTHING;
+    private void switchMember() {
+        pending = NONE;
         do {
             member = (member + 1) % clients.length;
-        } while (member == gone);
+        } while (member == crashedId);
     }
 
     int doWork(final boolean isWriting) {
         int work = clients[member].poll(this::onReply, REPLIES_MAX);
         final long nowNs = System.nanoTime();
-        if (isWriting && pending == NOTHING && nowNs - nextNs >= 0) {
+        if (isWriting && pending == NONE && nowNs - nextNs >= 0) {
             nextNs = nowNs + PAUSE_NS;
             value.putLong(0, acknowledged);
             pending = put(member);
             if (pending < 0) {
-                askNext();
+                switchMember();
             }
             work++;
         }
@@ -82,17 +82,17 @@ final class SteadyWriter implements AutoCloseable {
         if (correlationId != pending) {
             return;
         }
-        pending = NOTHING;
+        pending = NONE;
         if (status == ReplyStatus.OK) {
             acknowledgedNs = System.nanoTime();
             acknowledged++;
         } else {
-            askNext();
+            switchMember();
         }
     }
 
     boolean isIdle() {
-        return pending == NOTHING;
+        return pending == NONE;
     }
 
     /** Returns the number of acknowledged writes. */

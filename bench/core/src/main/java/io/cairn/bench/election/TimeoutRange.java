@@ -33,14 +33,14 @@ public enum TimeoutRange {
 
     private final int minMs;
     private final int maxMs;
-    private final boolean isOfRandomness;
+    private final boolean isInUpperPanel;
     private final double paperMeanMs;
     private final double[] paperMs;
 
-    TimeoutRange(final int minMs, final int maxMs, final boolean isOfRandomness, final double paperMeanMs, final double... paperMs) {
+    TimeoutRange(final int minMs, final int maxMs, final boolean isInUpperPanel, final double paperMeanMs, final double... paperMs) {
         this.minMs = minMs;
         this.maxMs = maxMs;
-        this.isOfRandomness = isOfRandomness;
+        this.isInUpperPanel = isInUpperPanel;
         this.paperMeanMs = paperMeanMs;
         this.paperMs = paperMs;
     }
@@ -51,7 +51,7 @@ public enum TimeoutRange {
     }
 
     /** Returns the range with the given {@link #label}, or null if there is none. */
-    public static TimeoutRange of(final String label) {
+    public static TimeoutRange fromLabel(final String label) {
         for (final TimeoutRange range : values()) {
             if (range.label().equals(label)) {
                 return range;
@@ -65,7 +65,7 @@ public enum TimeoutRange {
      * minimum timeout.
      */
     public boolean isInPanel(final boolean isUpper) {
-        return isUpper == isOfRandomness || this == FROM_150_TO_300;
+        return isUpper == isInUpperPanel || this == FROM_150_TO_300;
     }
 
     public long minNs() {
@@ -86,7 +86,7 @@ public enum TimeoutRange {
         return paperMs[index] * NS_PER_MS;
     }
 
-    /** Returns the paper's median, mean, p99 and maximum in nanoseconds, in the order of {@link Distribution#figures}. */
+    /** Returns the paper's median, mean, p99 and maximum in nanoseconds, in the order of {@link Distribution#statistics}. */
     public List<Double> paperFigures() {
         return List.of(paperNs(MEDIAN), paperMeanMs * NS_PER_MS, paperNs(P99), paperNs(paperMs.length - 1));
     }

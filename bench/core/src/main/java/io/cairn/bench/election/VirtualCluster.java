@@ -16,24 +16,24 @@ import java.util.Random;
 final class VirtualCluster {
     static final int MEMBERS = 5;
     /** Interval between a member's ticks once its election timer could have expired. Each member ticks at its own random offset. */
-    private static final long LOOK_NS = 100_000;
+    private static final long TICK_NS = 100_000;
     private static final int IN_FLIGHT_MAX = 16;
     private static final long IN_FLIGHT_BYTES_MAX = 1_000;
 
     private final Random random;
     private final long timeoutMinNs;
     private final VirtualMember[] members = new VirtualMember[MEMBERS];
-    private final long[] lookNs = new long[MEMBERS];
-    private final long[][] arrivedNs = new long[MEMBERS][MEMBERS];
-    private final PriorityQueue<Event> events = new PriorityQueue<>(Comparator.comparingLong(Event::atNs).thenComparingLong(Event::order));
+    private final long[] nextTickNs = new long[MEMBERS];
+    private final long[][] lastArrivalNs = new long[MEMBERS][MEMBERS];
+    private final PriorityQueue<Event> events = new PriorityQueue<>(Comparator.comparingLong(Event::atNs).thenComparingLong(Event::sequence));
     private Delays delays = new Delays(0, 0);
     private long nowNs;
-    private long order;
-    private long heardTerm;
-    private long heardBy;
+    private long nextSequence;
+    private long leaderTerm;
+    private long followerMask;
 
     /** A scheduled message delivery or disk completion for one member. */
-    private record Event(long atNs, long order, VirtualMember member, Runnable what) {
+    private record Event(long atNs, long sequence, VirtualMember member, Runnable action) {
     }
 
     VirtualCluster(final TimeoutRange range, final boolean isPreVote, final long seed) {
@@ -47,7 +47,7 @@ final class VirtualCluster {
                 .preVote(isPreVote)
                 .seed(random.nextLong());
             members[id] = new VirtualMember(id, Membership.of(0, 1, 2, 3, 4), settings, this);
-            lookNs[id] = (long) (random.nextDouble() * LOOK_NS);
+            nextTickNs[id] = (long) (random.nextDouble() * TICK_NS);
         }
     }
 
@@ -64,37 +64,37 @@ final class VirtualCluster {
     }
 
     private void schedule(final long atNs, final VirtualMember member, final Runnable what) {
-        events.add(new Event(atNs, order++, member, what));
+        events.add(new Event(atNs, nextSequence++, member, what));
     }
 
-    private long disk() {
+    private long diskDoneNs() {
         return nowNs + Delays.draw(delays.storeNs(), random);
     }
 
-    void store(final VirtualMember member) {
-        schedule(disk(), member, member::onStored);
+    void storeHardState(final VirtualMember member) {
+        schedule(diskDoneNs(), member, member::onStored);
     }
 
-    void cut(final VirtualMember member) {
-        schedule(disk(), member, member::onCut);
+    void truncate(final VirtualMember member) {
+        schedule(diskDoneNs(), member, member::onTruncated);
     }
 
-    void force(final VirtualMember member, final long index, final int generation) {
-        schedule(disk(), member, () -> member.onForced(index, generation));
+    void sync(final VirtualMember member, final long index, final int generation) {
+        schedule(diskDoneNs(), member, () -> member.onSynced(index, generation));
     }
 
     void send(final Packet packet) {
         final Message message = packet.message();
         final VirtualMember to = members[message.to];
-        if (message.logIndex + packet.count() > to.reachesIndex && packet.count() > 0) {
+        if (message.logIndex + packet.count() > to.deliveryLimit && packet.count() > 0) {
             return;
         }
-        final long atNs = Math.max(arrivedNs[message.from][message.to], nowNs + Delays.draw(delays.networkNs(), random));
-        arrivedNs[message.from][message.to] = atNs;
+        final long atNs = Math.max(lastArrivalNs[message.from][message.to], nowNs + Delays.draw(delays.networkNs(), random));
+        lastArrivalNs[message.from][message.to] = atNs;
         schedule(atNs, to, () -> {
             if (message.type == Message.APPEND) {
-                heardBy = message.term > heardTerm ? 1L << to.id : heardBy | (message.term == heardTerm ? 1L << to.id : 0);
-                heardTerm = Math.max(heardTerm, message.term);
+                followerMask = message.term > leaderTerm ? 1L << to.id : followerMask | (message.term == leaderTerm ? 1L << to.id : 0);
+                leaderTerm = Math.max(leaderTerm, message.term);
             }
             to.receive(packet);
         });
@@ -106,9 +106,9 @@ final class VirtualCluster {
     }
 
     /** Stops dropping log entries for all members. */
-    void reachEverybody() {
+    void clearDeliveryLimits() {
         for (final VirtualMember member : members) {
-            member.reachesIndex = Long.MAX_VALUE;
+            member.deliveryLimit = Long.MAX_VALUE;
         }
     }
 
@@ -120,32 +120,32 @@ final class VirtualCluster {
     long step() {
         int next = 0;
         for (int id = 1; id < MEMBERS; id++) {
-            next = lookNs[id] < lookNs[next] ? id : next;
+            next = nextTickNs[id] < nextTickNs[next] ? id : next;
         }
-        while (!events.isEmpty() && events.peek().atNs() <= lookNs[next]) {
+        while (!events.isEmpty() && events.peek().atNs() <= nextTickNs[next]) {
             final Event event = events.remove();
             nowNs = event.atNs();
             if (event.member().isRunning) {
                 event.member().core.onTime(nowNs);
-                event.what().run();
-                event.member().act();
+                event.action().run();
+                event.member().processPending();
                 if (event.member().core.role() == Role.LEADER) {
-                    lookNs[event.member().id] = Math.min(lookNs[event.member().id], nowNs + LOOK_NS);
+                    nextTickNs[event.member().id] = Math.min(nextTickNs[event.member().id], nowNs + TICK_NS);
                     return 0;
                 }
             }
         }
-        nowNs = lookNs[next];
+        nowNs = nextTickNs[next];
         final VirtualMember member = members[next];
         if (!member.isRunning) {
-            lookNs[next] = Long.MAX_VALUE;
+            nextTickNs[next] = Long.MAX_VALUE;
             return 0;
         }
         member.core.onTime(nowNs);
-        final long ledTo = member.act();
-        lookNs[next] = nowNs + LOOK_NS;
+        final long ledTo = member.processPending();
+        nextTickNs[next] = nowNs + TICK_NS;
         if (member.core.role() != Role.LEADER) {
-            lookNs[next] = Math.max(lookNs[next], member.stoodNs() + timeoutMinNs);
+            nextTickNs[next] = Math.max(nextTickNs[next], member.campaignNs() + timeoutMinNs);
         }
         return ledTo;
     }
@@ -155,12 +155,12 @@ final class VirtualCluster {
         long others = 0;
         VirtualMember leader = null;
         for (final VirtualMember member : members) {
-            if (member.isRunning && member.core.role() == Role.LEADER && member.core.term() == heardTerm) {
+            if (member.isRunning && member.core.role() == Role.LEADER && member.core.term() == leaderTerm) {
                 leader = member;
             } else if (member.isRunning) {
                 others |= 1L << member.id;
             }
         }
-        return leader != null && others == (others & heardBy) ? leader : null;
+        return leader != null && others == (others & followerMask) ? leader : null;
     }
 }

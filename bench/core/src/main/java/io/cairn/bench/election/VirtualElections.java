@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class VirtualElections {
     private static final int ATTEMPTS_MAX = 1_000;
-    private static final int HEARTBEATS_OF_CALM = 3;
-    private static final long FOUNDING_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final int STABLE_HEARTBEATS = 3;
+    private static final long BOOTSTRAP_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private final TimeoutRange range;
     private final boolean isPreVote;
@@ -39,7 +39,7 @@ public final class VirtualElections {
     private long trial(final Random seeds) {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             final VirtualCluster cluster = new VirtualCluster(range, isPreVote, seeds.nextLong());
-            final VirtualMember leader = found(cluster);
+            final VirtualMember leader = bootstrap(cluster);
             if (leader != null && awaitHeartbeat(cluster, leader)) {
                 return kill(cluster, leader);
             }
@@ -48,19 +48,19 @@ public final class VirtualElections {
     }
 
     /** Bootstraps the cluster and returns the leader once every member has committed its first entry, or null on timeout. */
-    private static VirtualMember found(final VirtualCluster cluster) {
+    private static VirtualMember bootstrap(final VirtualCluster cluster) {
         cluster.member(0).core.onElectionTimeout();
-        while (cluster.nowNs() < FOUNDING_NS_MAX) {
+        while (cluster.nowNs() < BOOTSTRAP_NS_MAX) {
             cluster.step();
             final VirtualMember leader = cluster.leader();
-            if (leader != null && hasEverybody(cluster, leader)) {
+            if (leader != null && isCommittedOnAll(cluster, leader)) {
                 return leader;
             }
         }
         return null;
     }
 
-    private static boolean hasEverybody(final VirtualCluster cluster, final VirtualMember leader) {
+    private static boolean isCommittedOnAll(final VirtualCluster cluster, final VirtualMember leader) {
         for (int id = 0; id < VirtualCluster.MEMBERS; id++) {
             if (cluster.member(id).core.commitIndex() < leader.core.lastIndex()) {
                 return false;
@@ -73,7 +73,7 @@ public final class VirtualElections {
     private boolean awaitHeartbeat(final VirtualCluster cluster, final VirtualMember leader) {
         final long others = (1L << VirtualCluster.MEMBERS) - 1 & ~(1L << leader.id);
         cluster.delay(delays);
-        final long calmNs = cluster.nowNs() + HEARTBEATS_OF_CALM * range.heartbeatNs();
+        final long calmNs = cluster.nowNs() + STABLE_HEARTBEATS * range.heartbeatNs();
         long sentTo;
         do {
             sentTo = cluster.step();
@@ -85,22 +85,22 @@ public final class VirtualElections {
     }
 
     /** Makes the leader send a few last entries, so that each follower ends up with a different log length, and then stops it. */
-    private static void lastWords(final VirtualCluster cluster, final VirtualMember leader) {
+    private static void replicateUnevenly(final VirtualCluster cluster, final VirtualMember leader) {
         long reaches = leader.core.lastIndex();
         for (int id = 0; id < VirtualCluster.MEMBERS; id++) {
             if (id != leader.id) {
-                cluster.member(id).reachesIndex = reaches++;
+                cluster.member(id).deliveryLimit = reaches++;
                 leader.propose();
             }
         }
-        leader.act();
+        leader.processPending();
         leader.isRunning = false;
     }
 
     /** Crashes the leader and returns the time until a new one is known, counted from a random moment within the heartbeat interval. */
     private long kill(final VirtualCluster cluster, final VirtualMember leader) {
-        lastWords(cluster, leader);
-        cluster.reachEverybody();
+        replicateUnevenly(cluster, leader);
+        cluster.clearDeliveryLimits();
         final long killedNs = cluster.nowNs() + (long) (cluster.random().nextDouble() * range.heartbeatNs());
         while (cluster.nowNs() - killedNs < limitNs) {
             cluster.step();

@@ -22,17 +22,17 @@ final class VirtualMember implements RaftLog {
     final RaftCore core;
     boolean isRunning = true;
     /** The network drops messages that would deliver entries after this index to this member. */
-    long reachesIndex = Long.MAX_VALUE;
+    long deliveryLimit = Long.MAX_VALUE;
     private final VirtualCluster cluster;
     private final Membership membership;
-    private final Message out = new Message();
-    private final Queue<Packet> waiting = new ArrayDeque<>();
+    private final Message outgoing = new Message();
+    private final Queue<Packet> deferredPackets = new ArrayDeque<>();
     private long[] terms = new long[16];
-    private int last;
+    private int lastLogIndex;
     private int generation;
-    private long stoodNs;
+    private long campaignNs;
     private boolean isStoring;
-    private boolean isCutting;
+    private boolean isTruncating;
 
     VirtualMember(final int id, final Membership membership, final RaftSettings settings, final VirtualCluster cluster) {
         this.id = id;
@@ -59,7 +59,7 @@ final class VirtualMember implements RaftLog {
 
     @Override
     public long termAt(final long index) {
-        return index < 0 || index > last ? UNKNOWN : terms[(int) index];
+        return index < 0 || index > lastLogIndex ? UNKNOWN : terms[(int) index];
     }
 
     @Override
@@ -72,96 +72,96 @@ final class VirtualMember implements RaftLog {
     }
 
     private void append(final long term) {
-        if (last + 1 == ENTRIES_MAX) {
+        if (lastLogIndex + 1 == ENTRIES_MAX) {
             throw new IllegalStateException("a trial with more than " + ENTRIES_MAX + " entries: it should have been over");
         }
-        last++;
-        terms = last < terms.length ? terms : Arrays.copyOf(terms, terms.length * 2);
-        terms[last] = term;
+        lastLogIndex++;
+        terms = lastLogIndex < terms.length ? terms : Arrays.copyOf(terms, terms.length * 2);
+        terms[lastLogIndex] = term;
     }
 
     /** Appends an entry as leader and starts its fsync. */
     void propose() {
         append(core.term());
-        core.log().onAppended(last);
-        cluster.force(this, last, generation);
+        core.log().onAppended(lastLogIndex);
+        cluster.sync(this, lastLogIndex, generation);
     }
 
     void receive(final Packet packet) {
-        if (!waiting.isEmpty() || !isTaken(packet)) {
-            waiting.add(packet);
+        if (!deferredPackets.isEmpty() || !tryDeliver(packet)) {
+            deferredPackets.add(packet);
         }
     }
 
     /** Passes a message to the Raft core. Returns false if the message must be retried later. */
-    private boolean isTaken(final Packet packet) {
+    private boolean tryDeliver(final Packet packet) {
         final int outcome = core.onMessage(packet.message(), packet);
         if (outcome == Outcome.APPEND) {
             for (long index = core.log().appendFrom(); index <= core.log().appendTo(); index++) {
                 append(packet.term((int) (index - packet.message().logIndex - 1)));
             }
-            core.log().onEntriesAppended(last, terms[last], termStart(last));
-            cluster.force(this, last, generation);
-        } else if (outcome == Outcome.TRUNCATE && !isCutting) {
-            isCutting = true;
-            cluster.cut(this);
+            core.log().onEntriesAppended(lastLogIndex, terms[lastLogIndex], termStart(lastLogIndex));
+            cluster.sync(this, lastLogIndex, generation);
+        } else if (outcome == Outcome.TRUNCATE && !isTruncating) {
+            isTruncating = true;
+            cluster.truncate(this);
         }
         return outcome != Outcome.BUSY && outcome != Outcome.TRUNCATE;
     }
 
-    private void takeWaiting() {
-        while (!waiting.isEmpty() && isTaken(waiting.peek())) {
-            waiting.remove();
+    private void deliverDeferred() {
+        while (!deferredPackets.isEmpty() && tryDeliver(deferredPackets.peek())) {
+            deferredPackets.remove();
         }
     }
 
     /** Called when the hard state (term and vote) has been persisted. */
     void onStored() {
         isStoring = false;
-        core.onPromiseStored(core.term(), core.vote());
-        takeWaiting();
+        core.onHardStatePersisted(core.term(), core.vote());
+        deliverDeferred();
     }
 
     /** Called when an fsync of the log up to {@code index} has completed. */
-    void onForced(final long index, final int ofGeneration) {
+    void onSynced(final long index, final int ofGeneration) {
         core.log().onDurable(index, ofGeneration);
     }
 
     /** Called when the truncation of the log's tail has completed. */
-    void onCut() {
-        isCutting = false;
+    void onTruncated() {
+        isTruncating = false;
         generation++;
-        last = (int) core.log().truncateFrom() - 1;
-        core.log().onTruncated(last, terms[last], generation);
-        takeWaiting();
+        lastLogIndex = (int) core.log().truncateFrom() - 1;
+        core.log().onTruncated(lastLogIndex, terms[lastLogIndex], generation);
+        deliverDeferred();
     }
 
     /** Returns when this member last campaigned. Its election timer restarted then, and cannot expire before the minimum timeout has passed. */
-    long stoodNs() {
-        return stoodNs;
+    long campaignNs() {
+        return campaignNs;
     }
 
     /**
      * Starts the disk writes and sends the messages that the Raft core has pending. Returns a bit mask of the members that were sent AppendEntries.
      */
-    long act() {
-        if (core.isPromisePending() && !isStoring) {
+    long processPending() {
+        if (core.isHardStatePending() && !isStoring) {
             isStoring = true;
-            stoodNs = id == core.vote() ? cluster.nowNs() : stoodNs;
-            cluster.store(this);
+            campaignNs = id == core.vote() ? cluster.nowNs() : campaignNs;
+            cluster.storeHardState(this);
         }
         if (core.isNoOpDue()) {
             propose();
         }
         long led = 0;
         for (int to = 0; to < VirtualCluster.MEMBERS; to++) {
-            while (core.fill(to, out)) {
-                led |= out.type == Message.APPEND ? 1L << to : 0;
-                stoodNs = out.type == Message.PRE_VOTE ? cluster.nowNs() : stoodNs;
-                final boolean hasEntry = out.type == Message.APPEND && core.sendableIndex() > out.logIndex;
-                core.sent(out, out.logIndex + (hasEntry ? 1 : 0), hasEntry ? 1 : 0);
-                final Message copy = new Message().copyFrom(out);
-                cluster.send(hasEntry ? new Packet(copy, terms[(int) out.logIndex + 1]) : new Packet(copy));
+            while (core.nextMessage(to, outgoing)) {
+                led |= outgoing.type == Message.APPEND ? 1L << to : 0;
+                campaignNs = outgoing.type == Message.PRE_VOTE ? cluster.nowNs() : campaignNs;
+                final boolean hasEntry = outgoing.type == Message.APPEND && core.sendableIndex() > outgoing.logIndex;
+                core.onSent(outgoing, outgoing.logIndex + (hasEntry ? 1 : 0), hasEntry ? 1 : 0);
+                final Message copy = new Message().copyFrom(outgoing);
+                cluster.send(hasEntry ? new Packet(copy, terms[(int) outgoing.logIndex + 1]) : new Packet(copy));
             }
         }
         return led;

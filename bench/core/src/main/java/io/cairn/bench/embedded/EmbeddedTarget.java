@@ -47,7 +47,7 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
     private final MutableDirectBuffer scratch = new ExpandableDirectByteBuffer(4096);
 
     private Completions completions;
-    private long stamp;
+    private long valueVersion;
     private int inserted;
     private int lastFailedStatus = ReplyStatus.OK;
 
@@ -101,14 +101,15 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
 
     private long put(final int key) {
         return client.put(
-            AsyncKeyValue.DEFAULT_TABLE, bytes.key(key), 0, bytes.keyBytes(), bytes.value(key, ++stamp), 0, bytes.valueBytes());
+            AsyncKeyValue.DEFAULT_TABLE, bytes.key(key), 0, bytes.keyBytes(), bytes.value(key, ++valueVersion), 0, bytes.valueBytes());
     }
 
     private long putBatch(final int key) {
         batch.begin(scratch, 0);
         for (int i = 0; i < batchSize; i++) {
             final int member = (int) ((key + (long) i * 7_919) % keys);
-            batch.put(AsyncKeyValue.DEFAULT_TABLE, bytes.key(member), 0, bytes.keyBytes(), bytes.value(member, ++stamp), 0, bytes.valueBytes(), 0);
+            batch.put(
+                AsyncKeyValue.DEFAULT_TABLE, bytes.key(member), 0, bytes.keyBytes(), bytes.value(member, ++valueVersion), 0, bytes.valueBytes(), 0);
         }
         return client.command(scratch, 0, batch.length());
     }
@@ -134,14 +135,14 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
         }
         idByLowBits[low] = FREE;
         final int slot = slotByLowBits[low];
-        final boolean isRight = status == ReplyStatus.OK && isRight(slot, buffer, offset, length);
+        final boolean isRight = status == ReplyStatus.OK && isReplyValid(slot, buffer, offset, length);
         if (!isRight) {
             lastFailedStatus = status;
         }
         completions.onCompletion(slot, isRight ? OK : FAILED);
     }
 
-    private boolean isRight(final int slot, final DirectBuffer buffer, final int offset, final int length) {
+    private boolean isReplyValid(final int slot, final DirectBuffer buffer, final int offset, final int length) {
         final int operation = operationBySlot[slot];
         if (operation == LoadOperation.GET) {
             replies.wrap(buffer, offset, length);

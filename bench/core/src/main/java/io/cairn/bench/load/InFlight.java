@@ -91,7 +91,7 @@ final class InFlight implements Target.Completions {
     }
 
     /** Ends the phase immediately if any operation is back pressured or in flight, and counts those operations as unanswered. */
-    void giveUp() {
+    void abort() {
         if (isPending || count() != 0) {
             tally.unanswered = count() + (isPending ? 1 : 0);
             isSending = false;

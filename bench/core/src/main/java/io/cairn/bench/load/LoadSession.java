@@ -18,11 +18,11 @@ import java.util.function.BooleanSupplier;
  */
 public final class LoadSession {
     private static final long DRAIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
-    private static final long TURN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Target target;
     private final int inFlightMax;
-    private final IdleWatch watch;
+    private final DutyCycleObserver observer;
     private final IdleStrategy idle;
     private final NanoClock clock = SystemNanoClock.INSTANCE;
     private final LatencyRecorder recorder = new LatencyRecorder();
@@ -43,18 +43,18 @@ public final class LoadSession {
      * Creates a session with a custom idle strategy and optional jitter measurement.
      *
      * @param inFlightMax the maximum number of in-flight operations that the target accepts.
-     * @param watch notified of every duty cycle, or null.
+     * @param observer notified of every duty cycle, or null.
      * @param idle used when a duty cycle finds no work. A spinning strategy takes a core away from members on the same machine.
      */
-    public LoadSession(final Target target, final int inFlightMax, final IdleWatch watch, final IdleStrategy idle) {
+    public LoadSession(final Target target, final int inFlightMax, final DutyCycleObserver observer, final IdleStrategy idle) {
         this.target = target;
         this.inFlightMax = inFlightMax;
-        this.watch = watch;
+        this.observer = observer;
         this.idle = idle;
     }
 
     /** Runs a phase at a fixed rate; see {@link OpenLoop}. */
-    public PhaseOutcome open(final OperationMix mix, final KeyChooser keys, final long rate, final long durationNs) {
+    public PhaseOutcome openLoop(final OperationMix mix, final KeyChooser keys, final long rate, final long durationNs) {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
         prepare();
         loop.start(rate, durationNs, DRAIN_TIMEOUT_NS);
@@ -67,7 +67,7 @@ public final class LoadSession {
      *
      * @param isGoingOn checked on the calling thread before the first operation and then about once per millisecond. Its run time adds to latency.
      */
-    public PhaseOutcome openWhile(
+    public PhaseOutcome openLoopWhile(
         final OperationMix mix, final KeyChooser keys, final long rate, final long durationNsMax, final BooleanSupplier isGoingOn) {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
         prepare();
@@ -80,10 +80,10 @@ public final class LoadSession {
                 if (isOver) {
                     loop.stopWithWhatIsDue();
                 }
-                nextTurnNs = clock.nanoTime() + TURN_INTERVAL_NS;
-                skip();
+                nextTurnNs = clock.nanoTime() + CHECK_INTERVAL_NS;
+                onWork();
             }
-            turn(loop);
+            runCycle(loop);
         }
         return finish(loop.tally());
     }
@@ -93,7 +93,7 @@ public final class LoadSession {
      *
      * @param window the number of operations in flight, capped at the target's maximum.
      */
-    public PhaseOutcome closed(
+    public PhaseOutcome closedLoop(
         final OperationMix mix, final KeyChooser keys, final int window, final long durationNs, final long operationsMax) {
         final ClosedLoop loop = new ClosedLoop(target, clock, recorder, mix, keys, Math.min(window, inFlightMax));
         prepare();
@@ -107,27 +107,27 @@ public final class LoadSession {
     }
 
     private PhaseOutcome run(final Generator loop) {
-        skip();
+        onWork();
         while (!loop.isDone()) {
-            turn(loop);
+            runCycle(loop);
         }
         return finish(loop.tally());
     }
 
-    private void turn(final Generator loop) {
+    private void runCycle(final Generator loop) {
         if (loop.doWork() != 0) {
-            skip();
+            onWork();
             return;
         }
         idle.idle();
-        if (watch != null) {
-            watch.look();
+        if (observer != null) {
+            observer.onIdle();
         }
     }
 
-    private void skip() {
-        if (watch != null) {
-            watch.skip();
+    private void onWork() {
+        if (observer != null) {
+            observer.onWork();
         }
     }
 

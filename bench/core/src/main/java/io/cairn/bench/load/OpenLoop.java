@@ -44,14 +44,14 @@ public final class OpenLoop implements Generator {
         lastSentNs = clock.nanoTime();
         inFlight.start(lastSentNs);
         ratePerSecond = rate;
-        operationsMax = Math.max(1, scale(durationNs, rate, NANOS_PER_SECOND));
+        operationsMax = Math.max(1, multiplyDivide(durationNs, rate, NANOS_PER_SECOND));
         drainTimeoutNs = drainTimeout;
     }
 
     /** Shortens the phase to the operations that are already due. They are still sent, and their replies are awaited. */
     public void stopWithWhatIsDue() {
         if (inFlight.isSending()) {
-            final long due = 1 + scale(clock.nanoTime() - tally().startNs, ratePerSecond, NANOS_PER_SECOND);
+            final long due = 1 + multiplyDivide(clock.nanoTime() - tally().startNs, ratePerSecond, NANOS_PER_SECOND);
             operationsMax = Math.min(operationsMax, Math.max(tally().sent, due));
         }
     }
@@ -68,7 +68,7 @@ public final class OpenLoop implements Generator {
         final int work = (inFlight.isSending() ? send() : 0) + inFlight.poll();
         if (work == 0 && inFlight.isSending() && clock.nanoTime() - Math.max(lastSentNs, tally().lastCompletionNs) >= drainTimeoutNs) {
             // Give up on a target that neither accepts nor answers, or the phase would never end.
-            inFlight.giveUp();
+            inFlight.abort();
         }
         return work;
     }
@@ -78,7 +78,7 @@ public final class OpenLoop implements Generator {
         final long nowNs = clock.nanoTime();
         int sent = 0;
         while (sent < BURST_MAX && tally.sent < operationsMax) {
-            final long intendedNs = tally.startNs + scale(tally.sent, NANOS_PER_SECOND, ratePerSecond);
+            final long intendedNs = tally.startNs + multiplyDivide(tally.sent, NANOS_PER_SECOND, ratePerSecond);
             if (nowNs - intendedNs < 0 || !inFlight.offer(intendedNs)) {
                 break;
             }
@@ -93,7 +93,7 @@ public final class OpenLoop implements Generator {
     }
 
     /** Returns {@code value * multiplier / divisor}, rounded down, without overflowing the intermediate product. */
-    private static long scale(final long value, final long multiplier, final long divisor) {
+    private static long multiplyDivide(final long value, final long multiplier, final long divisor) {
         return value / divisor * multiplier + value % divisor * multiplier / divisor;
     }
 

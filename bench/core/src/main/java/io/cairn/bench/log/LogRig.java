@@ -32,7 +32,7 @@ public final class LogRig implements AutoCloseable {
     private static final long PARK_NS = 20_000;
 
     /** The sync method that the engine uses at durability levels that do not wait for an fsync. */
-    private static final ForceMethod FORCE_METHOD = ForceMethod.MSYNC_RANGE;
+    private static final ForceMethod SYNC_METHOD = ForceMethod.MSYNC_RANGE;
 
     private final WriteAheadLog log;
     private final SegmentAllocator allocator;
@@ -59,7 +59,7 @@ public final class LogRig implements AutoCloseable {
             .dir(directory)
             .storageIo(new MappedStorageIo())
             .segmentBytes(SEGMENT_BYTES)
-            .forceMethod(FORCE_METHOD)
+            .forceMethod(SYNC_METHOD)
             .segmentsAhead(segmentsAhead)
             .recycledMax(segmentsAhead)
             .conclude());
@@ -78,8 +78,8 @@ public final class LogRig implements AutoCloseable {
     /** Starts two background threads. One fsyncs full segments and compacts the log; the other preallocates and recycles segments. */
     public void startBackground() {
         isRunning = true;
-        background[0] = new Thread(() -> work(this::forceAndRelease), "log-syncer");
-        background[1] = new Thread(() -> work(allocator::doWork), "log-allocator");
+        background[0] = new Thread(() -> runLoop(this::syncAndCompact), "log-syncer");
+        background[1] = new Thread(() -> runLoop(allocator::doWork), "log-allocator");
         for (final Thread thread : background) {
             thread.setDaemon(true);
             thread.start();
@@ -101,7 +101,7 @@ public final class LogRig implements AutoCloseable {
         }
     }
 
-    private void work(final IntSupplier duty) {
+    private void runLoop(final IntSupplier duty) {
         try {
             while (isRunning) {
                 if (duty.getAsInt() == 0) {
@@ -113,7 +113,7 @@ public final class LogRig implements AutoCloseable {
         }
     }
 
-    private int forceAndRelease() {
+    private int syncAndCompact() {
         final int forced = log.forceFull();
         if (forced > 0) {
             final long recordsPerSegment = SEGMENT_BYTES / recordBytes;
@@ -161,13 +161,13 @@ public final class LogRig implements AutoCloseable {
     }
 
     /** Fsyncs the entire log on the calling thread. The background threads must be stopped. */
-    public void forceAll() {
+    public void syncAll() {
         log.force();
     }
 
     /** Fsyncs the log and recycles all segments but the last, on the calling thread. The background threads must be stopped. */
     public void recycle() {
-        forceAll();
+        syncAll();
         log.releasePrefix(index);
         prepare();
     }
@@ -183,8 +183,8 @@ public final class LogRig implements AutoCloseable {
     }
 
     /** Returns the name of the sync method, for reports. */
-    public static String forceMethod() {
-        return FORCE_METHOD.name().toLowerCase(Locale.ROOT);
+    public static String syncMethod() {
+        return SYNC_METHOD.name().toLowerCase(Locale.ROOT);
     }
 
     public static int segmentBytes() {

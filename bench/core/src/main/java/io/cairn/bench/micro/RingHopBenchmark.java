@@ -1,6 +1,6 @@
 package io.cairn.bench.micro;
 
-import io.cairn.bench.floor.RingFloor;
+import io.cairn.bench.baseline.RingBaseline;
 import org.agrona.concurrent.MessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
@@ -47,7 +47,7 @@ public class RingHopBenchmark {
     @Setup
     public void start() {
         isRunning = true;
-        echo = new Thread(() -> RingFloor.echo(requests, replies, () -> isRunning), "ring-hop-echo");
+        echo = new Thread(() -> RingBaseline.echo(requests, replies, () -> isRunning), "ring-hop-echo");
         echo.setDaemon(true);
         echo.start();
     }

@@ -37,27 +37,27 @@ public class SealBenchmark {
 
     /** Runs the handshake in which sender and receiver agree on a key. */
     @Setup
-    public void meet() {
+    public void handshake() {
         sender = new PeerAuthenticator(0, null, SECRET.keysFor("benchmark"), true, 0);
         receiver = new PeerAuthenticator(1, null, SECRET.keysFor("benchmark"), true, 0);
-        final int asked = sender.ask(1, 0);
-        receiver.hear(sender.encoded(), 0, asked, 0);
-        final int answered = receiver.answer(sender.encoded(), 0, 0);
-        sender.hear(receiver.encoded(), 0, answered, 0);
-        message = new UnsafeBuffer(BufferUtil.allocateDirectAligned(AuthenticatedStream.SEAL_LENGTH + lengthBytes, 64));
+        final int asked = sender.encodeRequest(1, 0);
+        receiver.onHandshake(sender.encoded(), 0, asked, 0);
+        final int answered = receiver.encodeResponse(sender.encoded(), 0, 0);
+        sender.onHandshake(receiver.encoded(), 0, answered, 0);
+        message = new UnsafeBuffer(BufferUtil.allocateDirectAligned(AuthenticatedStream.MAC_HEADER_LENGTH + lengthBytes, 64));
         seal();
     }
 
     @Benchmark
     public boolean seal() {
-        final boolean isKeyed = sender.control().isKeyed(1);
-        sender.control().seal(1, message, 0, lengthBytes);
+        final boolean isKeyed = sender.control().loadSendKey(1);
+        sender.control().sign(1, message, 0, lengthBytes);
         return isKeyed;
     }
 
     /** Verifies the MAC. The message is never marked as received, so replay protection does not reject the repetitions. */
     @Benchmark
     public boolean judge() {
-        return receiver.isGood(receiver.control(), message, 0, AuthenticatedStream.SEAL_LENGTH + lengthBytes, null, 0, 0);
+        return receiver.verify(receiver.control(), message, 0, AuthenticatedStream.MAC_HEADER_LENGTH + lengthBytes, null, 0, 0);
     }
 }

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /** Collects the reasons not to rely on a document's figures. Reports show them above the figures. */
 final class Caveats {
-    /** The field of {@link Document#more} that lists them. */
+    /** The field of {@link Document#extraFields} that lists them. */
     static final String FIELD = "caveats";
     /** With fewer runs, ranges are too often apart by chance. */
     private static final int RUNS_MIN = 3;
@@ -20,18 +20,19 @@ final class Caveats {
     }
 
     /** Returns the recorded caveats, followed by those that can be read from the figures. */
-    static List<String> of(final Document document) {
+    static List<String> collect(final Document document) {
         final Set<String> caveats = new LinkedHashSet<>(document.texts(FIELD));
-        final Set<String> shortfalls = document.results().stream().flatMap(result -> result.shortfall().stream()).collect(Collectors.toSet());
+        final Set<String> shortfalls = document.results().stream().flatMap(result -> result.rateWarnings().stream()).collect(Collectors.toSet());
         document.findings().stream()
-            .filter(finding -> finding.startsWith(MachineFacts.BUSY) || finding.startsWith(MachineFacts.IN_MEMORY) || shortfalls.contains(finding))
+            .filter(finding -> finding.startsWith(MachineFacts.BUSY_WARNING_PREFIX) || finding.startsWith(
+            MachineFacts.IN_MEMORY) || shortfalls.contains(finding))
             .forEach(caveats::add);
         document.results().stream().filter(result -> compilerCores(result) > Result.COMPILER_CORES_SETTLED)
             .max(Comparator.comparingDouble(Caveats::compilerCores))
             .ifPresent(result -> caveats.add(String.format(Locale.ROOT,
                 "compilation had not settled: it took %.0f %% of a core during %s; lengthen the warm-up", 100 * compilerCores(result),
                 result.label())));
-        if (document.runs().size() < RUNS_MIN && !SeriesComparison.of(document).isEmpty()) {
+        if (document.runs().size() < RUNS_MIN && !SeriesComparison.readAll(document).isEmpty()) {
             caveats.add(FEW_RUNS);
         }
         return List.copyOf(caveats);
@@ -39,16 +40,16 @@ final class Caveats {
 
     /** Returns the findings that are not shown as caveats. */
     static List<String> otherFindings(final Document document) {
-        final List<String> caveats = of(document);
+        final List<String> caveats = collect(document);
         return document.findings().stream().filter(finding -> !caveats.contains(finding)).toList();
     }
 
     /** Returns the caveats of all documents, each with its document's name if there are several. */
-    static List<String> of(final Differences differences) {
+    static List<String> collect(final Differences differences) {
         final List<String> caveats = new ArrayList<>();
         for (int i = 0; i < differences.documents().size(); i++) {
             final String prefix = differences.documents().size() > 1 ? differences.names().get(i) + ": " : "";
-            of(differences.documents().get(i)).forEach(caveat -> caveats.add(prefix + caveat));
+            collect(differences.documents().get(i)).forEach(caveat -> caveats.add(prefix + caveat));
         }
         if (differences.documents().size() > 1 && differences.documents().stream().anyMatch(document -> document.runs().size() < RUNS_MIN)) {
             caveats.add(FEW_RUNS);
@@ -57,6 +58,6 @@ final class Caveats {
     }
 
     private static double compilerCores(final Result result) {
-        return result.more().get(Result.COMPILER_CORES) instanceof final Number cores ? cores.doubleValue() : 0;
+        return result.extraFields().get(Result.COMPILER_CORES) instanceof final Number cores ? cores.doubleValue() : 0;
     }
 }

@@ -19,12 +19,12 @@ public final class ComparisonTable {
             this.title = title;
         }
 
-        static Section of(final SeriesComparison comparison) {
+        static Section classify(final SeriesComparison comparison) {
             final List<Verdict> verdicts = comparison.metrics().stream().map(MetricComparison::verdict).toList();
             if (verdicts.contains(Verdict.WORSE)) {
                 return verdicts.get(0) == Verdict.WORSE ? SLOWER : SLOWER_TAIL;
             }
-            return verdicts.stream().anyMatch(Verdict::isOpen) ? UNDECIDED : FASTER;
+            return verdicts.stream().anyMatch(Verdict::isInconclusive) ? UNDECIDED : FASTER;
         }
     }
 
@@ -36,11 +36,11 @@ public final class ComparisonTable {
         if (comparisons.isEmpty()) {
             return List.of();
         }
-        final boolean hasVariants = comparisons.stream().map(SeriesComparison::own).distinct().count() > 1;
-        final Function<SeriesComparison, String> versus = one -> hasVariants ? one.own() + " / " + one.other() : one.other();
+        final boolean hasVariants = comparisons.stream().map(SeriesComparison::ownName).distinct().count() > 1;
+        final Function<SeriesComparison, String> versus = one -> hasVariants ? one.ownName() + " / " + one.otherName() : one.otherName();
         final String names = "  %-" + width(comparisons, SeriesComparison::series) + "s  %-" + width(comparisons, versus) + "s  ";
         final Map<Section, List<SeriesComparison>> sections =
-            comparisons.stream().collect(Collectors.groupingBy(Section::of, () -> new EnumMap<>(Section.class), Collectors.toList()));
+            comparisons.stream().collect(Collectors.groupingBy(Section::classify, () -> new EnumMap<>(Section.class), Collectors.toList()));
         final List<String> lines = new ArrayList<>();
         lines.add("Cairn against its peers by the medians of the runs, its own figure first: slower in "
             + sections.getOrDefault(Section.SLOWER, List.of()).size() + " of " + comparisons.size() + ", in the tail alone in "
@@ -62,8 +62,8 @@ public final class ComparisonTable {
     }
 
     private static String figures(final MetricComparison metric, final String durability) {
-        return String.format(Locale.ROOT, "%-5s  %-14s %-20s", metric.name(), metric.words(),
-            '(' + metric.format(metric.own().median()) + ", " + metric.format(metric.other().median()) + ')')
+        return String.format(Locale.ROOT, "%-5s  %-14s %-20s", metric.name(), metric.verdictText(),
+            '(' + metric.format(metric.ownSpread().median()) + ", " + metric.format(metric.otherSpread().median()) + ')')
             + durability + (metric.verdict() == Verdict.SINGLE_RUN ? "  no range" : "  ranges " + metric.ranges())
             + (metric.baseline() == null ? "" : "; " + metric.baselineRange());
     }

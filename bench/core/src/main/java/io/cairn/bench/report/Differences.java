@@ -26,9 +26,9 @@ public record Differences(List<Document> documents, List<String> names, double t
      * Compares one series of the first document with the same series of another document.
      *
      * @param name the label of the other document.
-     * @param obstacle why the series cannot be compared, or null if they can.
+     * @param skipReason why the series cannot be compared, or null if they can.
      */
-    public record Pair(String series, String name, List<MetricComparison> metrics, String obstacle) {
+    public record Pair(String series, String name, List<MetricComparison> metrics, String skipReason) {
     }
 
     /** Returns the settings and machine facts that differ between the documents, each with its value in every document. */
@@ -38,7 +38,7 @@ public record Differences(List<Document> documents, List<String> names, double t
         all.stream().flatMap(settings -> settings.keySet().stream()).distinct().forEach(key -> {
             final List<String> values = all.stream().map(settings -> HtmlReport.show(settings.get(key))).toList();
             if (values.stream().distinct().count() > 1) {
-                differing.put(HtmlReport.words(key), values);
+                differing.put(HtmlReport.splitCamelCase(key), values);
             }
         });
         return differing;
@@ -50,7 +50,7 @@ public record Differences(List<Document> documents, List<String> names, double t
         settings.put("profile", document.profile());
         settings.put("durability", document.durability());
         settings.putAll(document.configuration());
-        if (documents.stream().allMatch(one -> one.more().containsKey(Document.ENGINE_SETTINGS))) {
+        if (documents.stream().allMatch(one -> one.extraFields().containsKey(Document.ENGINE_SETTINGS))) {
             engineSettings(document).forEach(settings::putIfAbsent);
         }
         document.machine().forEach((key, value) -> settings.put(MEASURED.contains(key) ? key : "machine: " + key, value));
@@ -61,7 +61,7 @@ public record Differences(List<Document> documents, List<String> names, double t
     /** Returns the engine's values in effect. Those of a variant are listed only where they differ from the first store's, under its name. */
     static Map<String, Object> engineSettings(final Document document) {
         final Map<String, Object> settings = new LinkedHashMap<>();
-        if (document.more().get(Document.ENGINE_SETTINGS) instanceof final Map<?, ?> stores) {
+        if (document.extraFields().get(Document.ENGINE_SETTINGS) instanceof final Map<?, ?> stores) {
             stores.forEach((store, values) -> {
                 if (values instanceof final Map<?, ?> keys) {
                     keys.forEach((key, value) -> {
@@ -78,13 +78,14 @@ public record Differences(List<Document> documents, List<String> names, double t
 
     /** Says that {@link #settings} is empty, and whether that covers the engine's. */
     String sameSettings() {
-        return "settings and machine are the same" + (documents.stream().allMatch(one -> one.more().containsKey(Document.ENGINE_SETTINGS)) ? "" :
+        return "settings and machine are the same" + (
+            documents.stream().allMatch(one -> one.extraFields().containsKey(Document.ENGINE_SETTINGS)) ? "" :
             ", as far as the files record them");
     }
 
     /** Returns the series that can be compared, each with the first document as the other side. */
     List<SeriesComparison> comparisons() {
-        return pairs().stream().filter(pair -> pair.obstacle() == null)
+        return pairs().stream().filter(pair -> pair.skipReason() == null)
             .map(pair -> new SeriesComparison(pair.series(), pair.name(), names.get(0), null, pair.metrics())).toList();
     }
 
@@ -114,9 +115,10 @@ public record Differences(List<Document> documents, List<String> names, double t
         }
         figures.add(Summary.RATE);
         final List<Latency> groupCommits = Stream.of(documents.get(0), document)
-            .flatMap(one -> Floor.groupCommitRuns(one.floors(), base, one.durability()).stream()).toList();
+            .flatMap(one -> Baseline.groupCommitRuns(one.baselines(), base, one.durability()).stream()).toList();
         return new Pair(base.label(), name, figures.stream().map(figure ->
-            new MetricComparison(figure, Spread.of(otherRuns, figure), Spread.of(baseRuns, figure), null, tolerancePercent).beside(groupCommits))
+            new MetricComparison(
+            figure, Spread.summarize(otherRuns, figure), Spread.summarize(baseRuns, figure), null, tolerancePercent).withBaseline(groupCommits))
             .toList(), null);
     }
 

@@ -15,9 +15,9 @@ import java.util.stream.Stream;
  * @param configuration the benchmark's parameters.
  * @param machine facts about the machine; see {@link MachineFacts}.
  * @param results each series, aggregated over all runs.
- * @param floors the machine's baselines.
+ * @param baselines the machine's baselines.
  * @param runs the results of each individual run.
- * @param more additional top-level JSON fields.
+ * @param extraFields additional top-level JSON fields.
  */
 public record Document(
     String command,
@@ -26,13 +26,13 @@ public record Document(
     Map<String, Object> configuration,
     Map<String, Object> machine,
     List<Result> results,
-    List<Floor> floors,
+    List<Baseline> baselines,
     List<List<Result>> runs,
-    Map<String, Object> more) {
+    Map<String, Object> extraFields) {
 
     /** Version of the JSON schema. Increment it when a field changes its meaning. */
     public static final int SCHEMA_VERSION = 1;
-    /** The field of {@link #more} that holds, for each embedded Cairn by name, the value in effect of every configuration key. */
+    /** The field of {@link #extraFields} that holds, for each embedded Cairn by name, the value in effect of every configuration key. */
     public static final String ENGINE_SETTINGS = "engineSettings";
 
     private static final List<String> OWN_FIELDS = List.of(
@@ -49,7 +49,7 @@ public record Document(
         json.put("machine", machine);
         json.put("results", results.stream().map(result -> result.toJson(true)).toList());
         final Map<String, Object> floorMap = new LinkedHashMap<>();
-        floors.forEach(floor -> floorMap.put(floor.name(), floor.toJson()));
+        baselines.forEach(baseline -> floorMap.put(baseline.name(), baseline.toJson()));
         json.put("floors", floorMap);
         final List<Object> runList = new ArrayList<>();
         for (int i = 0; i < runs.size(); i++) {
@@ -59,9 +59,9 @@ public record Document(
             runList.add(run);
         }
         json.put("runs", runList);
-        json.put("summary", Summary.of(runs).stream().map(Summary::toJson).toList());
-        json.putAll(more);
-        json.put(Caveats.FIELD, Caveats.of(this));
+        json.put("summary", Summary.summarize(runs).stream().map(Summary::toJson).toList());
+        json.putAll(extraFields);
+        json.put(Caveats.FIELD, Caveats.collect(this));
         return json;
     }
 
@@ -80,11 +80,11 @@ public record Document(
         }
         final Map<String, Object> json = object(raw);
         final List<Result> results = results(json.get("results"));
-        final List<Floor> floors = new ArrayList<>();
+        final List<Baseline> baselines = new ArrayList<>();
         if (json.get("floors") instanceof final Map<?, ?> floorMap) {
-            object(floorMap).forEach((name, floor) -> {
-                if (floor instanceof final Map<?, ?> fields) {
-                    floors.add(Floor.fromJson(name, object(fields)));
+            object(floorMap).forEach((name, baseline) -> {
+                if (baseline instanceof final Map<?, ?> fields) {
+                    baselines.add(Baseline.fromJson(name, object(fields)));
                 }
             });
         }
@@ -105,33 +105,33 @@ public record Document(
             json.get("configuration") instanceof final Map<?, ?> configuration ? object(configuration) : Map.of(),
             json.get("machine") instanceof final Map<?, ?> machine ? object(machine) : Map.of(),
             results,
-            floors,
+            baselines,
             runs,
             more);
     }
 
     /** Returns a copy with the finding inserted before the existing ones. */
-    public Document found(final String finding) {
-        return with("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
+    public Document withFinding(final String finding) {
+        return withField("findings", Stream.concat(Stream.of(finding), findings().stream()).toList());
     }
 
     /** Returns a copy with a finding that is a reason not to rely on the figures. Reports show it above them. */
-    public Document warned(final String caveat) {
-        return found(caveat).with(Caveats.FIELD, Stream.concat(Stream.of(caveat), texts(Caveats.FIELD).stream()).toList());
+    public Document withCaveat(final String caveat) {
+        return withFinding(caveat).withField(Caveats.FIELD, Stream.concat(Stream.of(caveat), texts(Caveats.FIELD).stream()).toList());
     }
 
     /** Says how the results combine the runs. Files of {@code run} and {@code peers} without caveats are of releases that stored medians. */
     String aggregation() {
-        final boolean hasMedians = more.containsKey(SeriesComparison.FIELD) && !more.containsKey(Caveats.FIELD)
+        final boolean hasMedians = extraFields.containsKey(SeriesComparison.FIELD) && !extraFields.containsKey(Caveats.FIELD)
             && results.stream().allMatch(result -> result.latency() == null || result.latency().encoded() == null);
         return runs.size() < 2 ? "" : (hasMedians ? "medians of " + runs.size() + " runs" : "all " + runs.size() + " runs together");
     }
 
-    /** Returns a copy with one field of {@link #more} added or replaced. */
-    public Document with(final String field, final Object value) {
-        final Map<String, Object> fields = new LinkedHashMap<>(more);
+    /** Returns a copy with one field of {@link #extraFields} added or replaced. */
+    public Document withField(final String field, final Object value) {
+        final Map<String, Object> fields = new LinkedHashMap<>(extraFields);
         fields.put(field, value);
-        return new Document(command, profile, durability, configuration, machine, results, floors, runs, fields);
+        return new Document(command, profile, durability, configuration, machine, results, baselines, runs, fields);
     }
 
     public List<String> findings() {
@@ -139,7 +139,7 @@ public record Document(
     }
 
     List<String> texts(final String field) {
-        return more.get(field) instanceof final List<?> texts ? texts.stream().map(String::valueOf).toList() : List.of();
+        return extraFields.get(field) instanceof final List<?> texts ? texts.stream().map(String::valueOf).toList() : List.of();
     }
 
     private static List<Result> results(final Object value) {
@@ -164,11 +164,11 @@ public record Document(
         return object;
     }
 
-    /** Returns the baseline with the given name, which is a constant of {@link Floor}, or null if it was not measured. */
-    public Floor floor(final String name) {
-        for (final Floor floor : floors) {
-            if (floor.name().equals(name)) {
-                return floor;
+    /** Returns the baseline with the given name, which is a constant of {@link Baseline}, or null if it was not measured. */
+    public Baseline baseline(final String name) {
+        for (final Baseline baseline : baselines) {
+            if (baseline.name().equals(name)) {
+                return baseline;
             }
         }
         return null;

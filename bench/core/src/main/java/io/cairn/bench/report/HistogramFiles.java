@@ -25,10 +25,10 @@ public final class HistogramFiles {
     }
 
     /** Returns the histograms in nanoseconds by label: the series, then the baselines. A document that was read from JSON has none. */
-    public static Map<String, Histogram> of(final Document document) {
+    public static Map<String, Histogram> byLabel(final Document document) {
         final Map<String, Latency> latencies = new LinkedHashMap<>();
         document.results().forEach(result -> latencies.put(result.label(), result.latency()));
-        document.floors().forEach(floor -> latencies.put(floor.label(), floor.latency()));
+        document.baselines().forEach(baseline -> latencies.put(baseline.label(), baseline.latency()));
         final Map<String, Histogram> histograms = new LinkedHashMap<>();
         latencies.forEach((label, latency) -> {
             if (latency != null && latency.encoded() != null) {
@@ -39,7 +39,7 @@ public final class HistogramFiles {
     }
 
     /** Returns a histogram log with one interval for each histogram, tagged with its name. Values are in nanoseconds. */
-    public static String log(final Map<String, Histogram> histograms) {
+    public static String formatLog(final Map<String, Histogram> histograms) {
         final ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (PrintStream print = new PrintStream(text, false, StandardCharsets.UTF_8)) {
             final HistogramLogWriter writer = new HistogramLogWriter(print);
@@ -64,7 +64,7 @@ public final class HistogramFiles {
     public static List<Path> writePercentiles(final Path file, final Map<String, Histogram> histograms) throws IOException {
         final List<Path> written = new ArrayList<>();
         for (final Map.Entry<String, Histogram> entry : histograms.entrySet()) {
-            final Path path = written.isEmpty() ? file : beside(file, entry.getKey());
+            final Path path = written.isEmpty() ? file : siblingFile(file, entry.getKey());
             try (OutputStream out = Files.newOutputStream(path); PrintStream print = new PrintStream(out, false, StandardCharsets.UTF_8)) {
                 entry.getValue().outputPercentileDistribution(print, TICKS_PER_HALF_DISTANCE, NANOS_PER_MICRO);
                 if (print.checkError()) {
@@ -80,7 +80,7 @@ public final class HistogramFiles {
         return series.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
     }
 
-    private static Path beside(final Path file, final String series) {
+    private static Path siblingFile(final Path file, final String series) {
         final String name = file.getFileName().toString();
         final int dot = name.lastIndexOf('.');
         final String suffix = slug(series);

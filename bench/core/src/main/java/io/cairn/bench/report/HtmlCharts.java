@@ -10,7 +10,7 @@ import java.util.Set;
  */
 final class HtmlCharts {
     private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
-    private static final Set<String> DISK_BASELINES = Set.of(Floor.FORCE, Floor.FORCES_TOGETHER);
+    private static final Set<String> DISK_BASELINES = Set.of(Baseline.FSYNC, Baseline.CONCURRENT_FSYNC);
 
     private final List<Document> documents;
     private final List<String> names;
@@ -22,7 +22,7 @@ final class HtmlCharts {
         documents = differences.documents();
         names = differences.names();
         measured = documents.stream().flatMap(document -> document.results().stream()).filter(result -> result.latency() != null).toList();
-        hasVariants = measured.stream().anyMatch(result -> result.more().containsKey(Result.VARIANT));
+        hasVariants = measured.stream().anyMatch(result -> result.extraFields().containsKey(Result.VARIANT));
         colours = measured.stream().map(this::curveName).distinct().toList();
     }
 
@@ -32,7 +32,7 @@ final class HtmlCharts {
 
     private String curveName(final Result result) {
         final String load = result.series().substring(result.operation().length()).replaceFirst("^, ", "");
-        return hasVariants ? String.valueOf(result.more().getOrDefault(Result.VARIANT, "cairn")) : load;
+        return hasVariants ? String.valueOf(result.extraFields().getOrDefault(Result.VARIANT, "cairn")) : load;
     }
 
     String render() {
@@ -55,10 +55,10 @@ final class HtmlCharts {
                 }
             }
         }
-        for (final Floor floor : baselines(measured.stream().filter(result -> chartName(result).equals(name)).toList())) {
-            final long count = floor.more().get("count") instanceof final Number number ? number.longValue() : 10_000;
-            final String style = "s" + curves.size() + " floor f-" + floor.name().replaceAll("[^A-Za-z0-9]", "-");
-            curves.add(new PercentileChart.Series(floor.label(), style, floor.latency(), count));
+        for (final Baseline baseline : baselines(measured.stream().filter(result -> chartName(result).equals(name)).toList())) {
+            final long count = baseline.extraFields().get("count") instanceof final Number number ? number.longValue() : 10_000;
+            final String style = "s" + curves.size() + " floor f-" + baseline.name().replaceAll("[^A-Za-z0-9]", "-");
+            curves.add(new PercentileChart.Series(baseline.label(), style, baseline.latency(), count));
         }
         final StringBuilder out = new StringBuilder("<div class=\"percentiles\"><h3>" + Html.escape(name) + "</h3><div class=\"legend\">");
         for (int i = 0; i < curves.size(); i++) {
@@ -72,16 +72,16 @@ final class HtmlCharts {
     }
 
     /** The disk's baselines belong beside fsynced writes. The others would crowd a chart of several products, so only the table has them there. */
-    private List<Floor> baselines(final List<Result> results) {
+    private List<Baseline> baselines(final List<Result> results) {
         final Document document = documents.get(0);
         final boolean isSynced = results.stream().anyMatch(result -> result.waitsForFsync(document.durability()));
-        final List<Floor> groupCommits =
-            results.stream().flatMap(result -> Floor.groupCommit(document.floors(), result, document.durability()).stream()).toList();
-        return document.floors().stream().filter(floor -> {
-            if (floor.isGroupCommit()) {
-                return groupCommits.contains(floor);
+        final List<Baseline> groupCommits =
+            results.stream().flatMap(result -> Baseline.groupCommit(document.baselines(), result, document.durability()).stream()).toList();
+        return document.baselines().stream().filter(baseline -> {
+            if (baseline.isGroupCommit()) {
+                return groupCommits.contains(baseline);
             }
-            return DISK_BASELINES.contains(floor.name()) ? isSynced && (!hasVariants || groupCommits.isEmpty()) : !hasVariants;
+            return DISK_BASELINES.contains(baseline.name()) ? isSynced && (!hasVariants || groupCommits.isEmpty()) : !hasVariants;
         }).toList();
     }
 }

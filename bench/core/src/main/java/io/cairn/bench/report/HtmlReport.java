@@ -47,26 +47,27 @@ public final class HtmlReport {
         out.append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
         chips(first);
         out.append("</p>\n");
-        if (isShared(Document::durability) && first.more().get("durabilityMeaning") instanceof final String meaning) {
+        if (isShared(Document::durability) && first.extraFields().get("durabilityMeaning") instanceof final String meaning) {
             out.append("<p class=\"note\">Durability ").append(escape(String.valueOf(first.durability()))).append(": ").append(escape(meaning))
                 .append(".</p>\n");
         }
         out.append("</header>\n");
-        out.append(HtmlOverview.trust(Caveats.of(differences)));
+        out.append(HtmlOverview.renderCaveats(Caveats.collect(differences)));
         if (documents.size() > 1) {
-            out.append(HtmlOverview.leaders(differences.comparisons()));
+            out.append(HtmlOverview.renderCards(differences.comparisons()));
             settings();
-            compared("Against " + names.get(0), differences.rule(), differences.comparisons());
-        } else if (SeriesComparison.of(first).isEmpty()) {
+            renderComparison("Against " + names.get(0), differences.rule(), differences.comparisons());
+        } else if (SeriesComparison.readAll(first).isEmpty()) {
             cards(first);
         } else {
-            out.append(HtmlOverview.leaders(SeriesComparison.of(first)));
-            compared("Cairn against its peers", Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), SeriesComparison.of(first));
+            out.append(HtmlOverview.renderCards(SeriesComparison.readAll(first)));
+            renderComparison(
+                "Cairn against its peers", Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), SeriesComparison.readAll(first));
         }
         out.append(new HtmlCharts(differences).render());
         table();
         timelines();
-        claims();
+        renderFindings();
         runs();
         context();
         return Html.page(title(), out.append("</main>\n<script>\n").append(Html.resource("report.js")).append("</script>\n"));
@@ -85,7 +86,7 @@ public final class HtmlReport {
         }
         for (final String key : List.of("threading", "keys", "keyBytes", "valueBytes")) {
             if (document.configuration().get(key) != null && isShared(one -> show(one.configuration().get(key)))) {
-                chip(words(key), show(document.configuration().get(key)));
+                chip(splitCamelCase(key), show(document.configuration().get(key)));
             }
         }
         if (document.machine().get("finishedAt") != null && documents.size() == 1) {
@@ -129,9 +130,9 @@ public final class HtmlReport {
             "<div class=\"settings\">" + Html.table(Stream.concat(Stream.of("setting"), names.stream()).toList(), rows) + "</div>\n"));
     }
 
-    private void compared(final String title, final String rule, final List<SeriesComparison> comparisons) {
-        final List<String> obstacles = differences.pairs().stream().filter(pair -> pair.obstacle() != null)
-            .map(pair -> pair.name() + ", " + pair.series() + ": " + pair.obstacle()).toList();
+    private void renderComparison(final String title, final String rule, final List<SeriesComparison> comparisons) {
+        final List<String> obstacles = differences.pairs().stream().filter(pair -> pair.skipReason() != null)
+            .map(pair -> pair.name() + ", " + pair.series() + ": " + pair.skipReason()).toList();
         out.append(Html.panel(title, "<p class=\"note\">" + escape(rule) + "</p>\n" + HtmlOverview.table(comparisons)
             + (obstacles.isEmpty() ? "" : "<ul>" + Html.tags("li", obstacles) + "</ul>\n")));
     }
@@ -141,7 +142,7 @@ public final class HtmlReport {
     }
 
     private void table() {
-        final boolean isScored = documents.stream().allMatch(document -> document.results().stream().allMatch(Result::isScored));
+        final boolean isScored = documents.stream().allMatch(document -> document.results().stream().allMatch(Result::isMicrobenchmark));
         final StringBuilder rows = new StringBuilder();
         final StringBuilder floorRows = new StringBuilder();
         for (int i = 0; i < documents.size(); i++) {
@@ -152,8 +153,9 @@ public final class HtmlReport {
                     List.of(Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()), rate, bytes) :
                     cells(result.latency(), rate, Figures.count(result.count()), bytes)));
             }
-            for (final Floor floor : documents.get(i).floors()) {
-                floorRows.append(Html.row(prefix(i) + floor.label(), cells(floor.latency(), "", "", "")).replace("<tr>", "<tr class=\"floor-row\">"));
+            for (final Baseline baseline : documents.get(i).baselines()) {
+                floorRows.append(
+                    Html.row(prefix(i) + baseline.label(), cells(baseline.latency(), "", "", "")).replace("<tr>", "<tr class=\"floor-row\">"));
             }
         }
         final String aggregation =
@@ -164,14 +166,15 @@ public final class HtmlReport {
     }
 
     private static List<String> cells(final Latency latency, final String... more) {
-        return Stream.concat(Latency.KEYS.stream().map(key -> latency == null ? "–" : Figures.nanos(latency.figure(key))), Stream.of(more)).toList();
+        return Stream.concat(
+            Latency.KEYS.stream().map(key -> latency == null ? "–" : Figures.nanos(latency.percentile(key))), Stream.of(more)).toList();
     }
 
     /** Renders a collapsible timeline per phase. In each document, the phase with the slowest operation starts expanded. */
     private void timelines() {
         final StringBuilder phases = new StringBuilder();
         for (int i = 0; i < documents.size(); i++) {
-            final List<Timeline> timelines = Timeline.of(documents.get(i));
+            final List<Timeline> timelines = Timeline.readAll(documents.get(i));
             final Timeline worst = timelines.stream().max(Comparator.comparingLong(Timeline::maxNs)).orElse(null);
             for (final Timeline timeline : timelines) {
                 final TimelineChart chart = new TimelineChart(timeline);
@@ -189,7 +192,7 @@ public final class HtmlReport {
         }
     }
 
-    private void claims() {
+    private void renderFindings() {
         final List<String> findings = documents.stream().flatMap(document -> Caveats.otherFindings(document).stream()).toList();
         if (!findings.isEmpty()) {
             out.append(Html.panel("Findings", "<ul>" + Html.tags("li", findings) + "</ul>\n"));
@@ -202,7 +205,7 @@ public final class HtmlReport {
             return;
         }
         final StringBuilder rows = new StringBuilder();
-        final List<Summary> summaries = Summary.of(runs);
+        final List<Summary> summaries = Summary.summarize(runs);
         final List<String> columns = new ArrayList<>(List.of("series", "50 %", "99 %", "99.9 %", "max", "ops/s"));
         final boolean hasCores = summaries.stream().anyMatch(summary -> summary.spread(Summary.CORES) != null);
         if (hasCores) {
@@ -214,10 +217,10 @@ public final class HtmlReport {
             rows.append(cell(summary.spread(Summary.RATE), Figures::count))
                 .append(hasCores ? cell(summary.spread(Summary.CORES), Figures::threeDigits) : "").append("</tr>\n");
         }
-        for (final Floor floor : documents.get(0).floors()) {
-            if (!floor.runs().isEmpty()) {
-                rows.append("<tr class=\"floor-row\"><th>").append(escape(floor.label())).append("</th>");
-                Stream.of("p50", "p99", "p99.9", "max").forEach(key -> rows.append(cell(floor.spread(key), Figures::nanos)));
+        for (final Baseline baseline : documents.get(0).baselines()) {
+            if (!baseline.runs().isEmpty()) {
+                rows.append("<tr class=\"floor-row\"><th>").append(escape(baseline.label())).append("</th>");
+                Stream.of("p50", "p99", "p99.9", "max").forEach(key -> rows.append(cell(baseline.spread(key), Figures::nanos)));
                 rows.append("</tr>\n");
             }
         }
@@ -256,12 +259,13 @@ public final class HtmlReport {
 
     private void definitions(final Map<String, Object> facts) {
         out.append("<dl>");
-        facts.forEach((key, value) -> out.append("<dt>").append(escape(words(key))).append("</dt><dd>").append(escape(show(value))).append("</dd>"));
+        facts.forEach(
+            (key, value) -> out.append("<dt>").append(escape(splitCamelCase(key))).append("</dt><dd>").append(escape(show(value))).append("</dd>"));
         out.append("</dl>");
     }
 
     /** Converts camel case to lower-case words, such as "keyBytes" to "key bytes". */
-    static String words(final String camelCase) {
+    static String splitCamelCase(final String camelCase) {
         return camelCase.replaceAll("([a-z0-9])([A-Z])", "$1 $2").toLowerCase(Locale.ROOT);
     }
 

@@ -33,7 +33,7 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
     }
 
     /** Summarizes a histogram of nanoseconds. All percentiles are 0 if it is empty. */
-    public static Latency of(final Histogram histogram) {
+    public static Latency fromHistogram(final Histogram histogram) {
         final List<List<Number>> curve = new ArrayList<>();
         for (final HistogramIterationValue value : histogram.percentiles(TICKS_PER_HALF_DISTANCE)) {
             curve.add(List.of(value.getPercentileLevelIteratedTo(), value.getValueIteratedTo()));
@@ -73,23 +73,23 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
         final Histogram total = runs.get(0).histogram();
         total.setAutoResize(true);
         runs.stream().skip(1).forEach(run -> total.add(run.histogram()));
-        return of(total);
+        return fromHistogram(total);
     }
 
     /** Returns the six percentiles in nanoseconds, in the order of {@link #KEYS}. */
-    public List<Long> figures() {
+    public List<Long> percentiles() {
         return List.of(p50, p90, p99, p999, p9999, max);
     }
 
     /** Returns the percentile with the given name from {@link #KEYS}. */
-    public long figure(final String key) {
-        return figures().get(KEYS.indexOf(key));
+    public long percentile(final String key) {
+        return percentiles().get(KEYS.indexOf(key));
     }
 
     /** Returns the six percentiles as a new map, in the order of {@link #KEYS}. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
-        final List<Long> figures = figures();
+        final List<Long> figures = percentiles();
         for (int i = 0; i < KEYS.size(); i++) {
             json.put(KEYS.get(i), figures.get(i));
         }

@@ -19,7 +19,7 @@ public final class MachineFacts {
     /** The start of the finding that fsyncs were not real. */
     public static final String IN_MEMORY = "the data directory is in memory";
     /** The start of the finding that other work competed with the benchmark. */
-    static final String BUSY = "the machine was busy";
+    static final String BUSY_WARNING_PREFIX = "the machine was busy";
 
     private static final double LOAD_AVERAGE_BEFORE = loadAverage();
 
@@ -31,7 +31,7 @@ public final class MachineFacts {
      *
      * @param directory the data directory whose file system type is reported, or null.
      */
-    public static Map<String, Object> of(final Path directory) {
+    public static Map<String, Object> collect(final Path directory) {
         final Map<String, Object> facts = new LinkedHashMap<>();
         final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         facts.put("cores", Runtime.getRuntime().availableProcessors());
@@ -57,10 +57,10 @@ public final class MachineFacts {
     }
 
     /** Returns a warning if the one-minute load average before the run exceeded the number of cores, and otherwise null. */
-    public static String busyBefore() {
+    public static String loadWarning() {
         final int cores = Runtime.getRuntime().availableProcessors();
         return cores >= LOAD_AVERAGE_BEFORE ? null :
-            BUSY + " before this run (load average " + LOAD_AVERAGE_BEFORE + " on " + cores + " cores): its figures are worth little";
+            BUSY_WARNING_PREFIX + " before this run (load average " + LOAD_AVERAGE_BEFORE + " on " + cores + " cores): its figures are worth little";
     }
 
     /** Returns the total length of all files under the directory. */

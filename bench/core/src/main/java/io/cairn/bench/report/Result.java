@@ -18,7 +18,7 @@ import java.util.stream.DoubleStream;
  * @param achievedRate completed operations per second.
  * @param latency the latency distribution, or null if none was recorded.
  * @param allocatedBytesPerOperation heap allocation summed over all threads, or null if it was not measured.
- * @param more additional JSON fields.
+ * @param extraFields additional JSON fields.
  */
 public record Result(
     String operation,
@@ -28,22 +28,22 @@ public record Result(
     long count,
     Latency latency,
     Double allocatedBytesPerOperation,
-    Map<String, Object> more) {
+    Map<String, Object> extraFields) {
 
-    /** Field of {@link #more} that distinguishes series with the same operation and mode, with a value such as "during a snapshot". */
+    /** Field of {@link #extraFields} that distinguishes series with the same operation and mode, with a value such as "during a snapshot". */
     public static final String VARIANT = "variant";
-    /** Field of {@link #more}: the time of JIT compilation during the recorded load, divided by its duration. */
+    /** Field of {@link #extraFields}: the time of JIT compilation during the recorded load, divided by its duration. */
     public static final String COMPILER_CORES = "compilerCores";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
 
-    /** The fields of {@link #more} that count something, and so add up over runs. */
+    /** The fields of {@link #extraFields} that count something, and so add up over runs. */
     private static final Set<String> COUNTS = Set.of("unsent", "backPressured", "missed", "snapshots", "flushes", "compactions");
     private static final Pattern READS = Pattern.compile("(get|scan|read|restart)\\b.*");
 
     /**
      * Combines the runs of one series. Latencies come from the merged histograms, and the rate is that of all runs together. Of the numbers in
-     * {@link #more}, counts are added, maxima and the use of cores cover all runs, and the others are medians.
+     * {@link #extraFields}, counts are added, maxima and the use of cores cover all runs, and the others are medians.
      */
     public static Result merge(final List<Result> runs) {
         final Result first = runs.get(0);
@@ -55,12 +55,12 @@ public record Result(
             Latency.merge(runs.stream().map(Result::latency).toList());
         final Double allocated = runs.stream().anyMatch(run -> run.allocatedBytesPerOperation == null) ? null :
             Double.valueOf(runs.stream().mapToDouble(run -> run.allocatedBytesPerOperation * run.count).sum() / Math.max(1, count));
-        final Map<String, Object> more = new LinkedHashMap<>(first.more);
+        final Map<String, Object> more = new LinkedHashMap<>(first.extraFields);
         more.replaceAll((name, value) -> {
             if (!(value instanceof Long || value instanceof Double)) {
                 return value;
             }
-            final double merged = merge(name, runs.stream().mapToDouble(run -> ((Number) run.more.getOrDefault(name, value)).doubleValue()));
+            final double merged = merge(name, runs.stream().mapToDouble(run -> ((Number) run.extraFields.getOrDefault(name, value)).doubleValue()));
             return value instanceof Long ? (Object) Math.round(merged) : (Object) merged;
         });
         return new Result(first.operation, first.mode, first.rate, rate, count, latency, allocated, more);
@@ -73,17 +73,17 @@ public record Result(
         if (field.endsWith("Max")) {
             return values.max().orElseThrow();
         }
-        return COMPILER_CORES.equals(field) || Summary.CORES.equals(field) ? values.average().orElseThrow() : Spread.of(values).median();
+        return COMPILER_CORES.equals(field) || Summary.CORES.equals(field) ? values.average().orElseThrow() : Spread.summarize(values).median();
     }
 
     /** Returns true if the series writes and waits for an fsync. {@code otherwise} is the durability of a series that does not name its own. */
     public boolean waitsForFsync(final String otherwise) {
-        return "group".equals(more.getOrDefault("durability", otherwise)) && !READS.matcher(operation).matches();
+        return "group".equals(extraFields.getOrDefault("durability", otherwise)) && !READS.matcher(operation).matches();
     }
 
     /** Returns the display name for tables and charts: the {@link #series} and the variant. */
     public String label() {
-        return more.get(VARIANT) instanceof final String variant ? series() + ", " + variant : series();
+        return extraFields.get(VARIANT) instanceof final String variant ? series() + ", " + variant : series();
     }
 
     /** Returns the operation, the mode, and the rate or in-flight count. */
@@ -91,22 +91,22 @@ public record Result(
         final StringBuilder label = new StringBuilder(operation);
         if (rate != null) {
             label.append(", ").append(mode).append(' ').append(Figures.count(rate)).append("/s");
-        } else if (more.get("inFlight") instanceof final Number inFlight) {
+        } else if (extraFields.get("inFlight") instanceof final Number inFlight) {
             label.append(", ").append(mode).append(' ').append(Figures.count(inFlight.longValue())).append(" in flight");
-        } else if (!mode.isEmpty() && !isScored()) {
+        } else if (!mode.isEmpty() && !isMicrobenchmark()) {
             label.append(", ").append(mode);
         }
         return label.toString();
     }
 
     /** Returns true if this is a microbenchmark score (a time or rate with an error margin) rather than a latency distribution. */
-    public boolean isScored() {
-        return more.get("score") instanceof Number;
+    public boolean isMicrobenchmark() {
+        return extraFields.get("score") instanceof Number;
     }
 
     /** Returns the key that identifies this series across runs and documents: operation, mode, variant and in-flight count. */
     public String key() {
-        return operation + '/' + mode + '/' + more.getOrDefault(VARIANT, "") + '/' + more.getOrDefault("inFlight", "");
+        return operation + '/' + mode + '/' + extraFields.getOrDefault(VARIANT, "") + '/' + extraFields.getOrDefault("inFlight", "");
     }
 
     /** Returns true if the other result has the same {@link #key} and target rate. */
@@ -114,12 +114,12 @@ public record Result(
         return key().equals(other.key()) && Objects.equals(rate, other.rate);
     }
 
-    public Result withMore(final Map<String, Object> fields) {
+    public Result withExtraFields(final Map<String, Object> fields) {
         return new Result(operation, mode, rate, achievedRate, count, latency, allocatedBytesPerOperation, fields);
     }
 
     /** Returns a warning if an open loop achieved less than 98 % of its target rate, and otherwise an empty list. */
-    public List<String> shortfall() {
+    public List<String> rateWarnings() {
         return rate == null || achievedRate >= 0.98 * rate ? List.of() :
             List.of(label() + ": only " + Figures.count(achievedRate) + "/s were achieved, so latency is mostly queueing");
     }
@@ -134,7 +134,7 @@ public record Result(
         json.put("count", count);
         json.put("latencyNs", latency == null ? null : latency.toJson());
         json.put("allocatedBytesPerOperation", allocatedBytesPerOperation);
-        json.putAll(more);
+        json.putAll(extraFields);
         if (isWithCurve && latency != null) {
             json.put("curve", latency.curve());
         }

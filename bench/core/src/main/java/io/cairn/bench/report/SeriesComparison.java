@@ -12,8 +12,8 @@ import java.util.Objects;
  * @param durability the durability of both, or null if it is not known.
  * @param metrics the metric by which the series is judged, followed by its tails.
  */
-public record SeriesComparison(String series, String own, String other, String durability, List<MetricComparison> metrics) {
-    /** The field of {@link Document#more} that lists the comparisons of Cairn with its peers. */
+public record SeriesComparison(String series, String ownName, String otherName, String durability, List<MetricComparison> metrics) {
+    /** The field of {@link Document#extraFields} that lists the comparisons of Cairn with its peers. */
     public static final String FIELD = "comparisons";
 
     /**
@@ -21,19 +21,19 @@ public record SeriesComparison(String series, String own, String other, String d
      *
      * @throws IllegalArgumentException if one is malformed.
      */
-    public static List<SeriesComparison> of(final Document document) {
-        return document.more().get(FIELD) instanceof final List<?> list ? list.stream().map(SeriesComparison::fromJson).toList() : List.of();
+    public static List<SeriesComparison> readAll(final Document document) {
+        return document.extraFields().get(FIELD) instanceof final List<?> list ? list.stream().map(SeriesComparison::fromJson).toList() : List.of();
     }
 
     public Map<String, Object> toJson() {
         final Map<String, Object> figures = new LinkedHashMap<>();
-        metrics.forEach(metric -> figures.put(metric.figure(), metric.toJson()));
+        metrics.forEach(metric -> figures.put(metric.metric(), metric.toJson()));
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("series", series);
-        json.put("cairn", own);
-        json.put("peer", other);
+        json.put("cairn", ownName);
+        json.put("peer", otherName);
         json.put("durability", durability);
-        json.put("runs", Math.min(metrics.get(0).own().runs(), metrics.get(0).other().runs()));
+        json.put("runs", Math.min(metrics.get(0).ownSpread().runs(), metrics.get(0).otherSpread().runs()));
         json.put("figures", figures);
         return json;
     }

@@ -12,23 +12,23 @@ public record Spread(double median, double min, double max, int runs) {
      * Summarizes one metric over the runs of a series.
      *
      * @param runs the results of one series; must not be empty.
-     * @param figure {@link Summary#RATE}, one of {@link Latency#KEYS}, or a numeric field of {@link Result#more}.
+     * @param figure {@link Summary#RATE}, one of {@link Latency#KEYS}, or a numeric field of {@link Result#extraFields}.
      */
-    public static Spread of(final List<Result> runs, final String figure) {
-        return of(runs.stream().mapToDouble(run -> value(run, figure)));
+    public static Spread summarize(final List<Result> runs, final String figure) {
+        return summarize(runs.stream().mapToDouble(run -> value(run, figure)));
     }
 
     /** Summarizes a stream with one value per run. */
-    public static Spread of(final DoubleStream runs) {
+    public static Spread summarize(final DoubleStream runs) {
         final double[] values = runs.sorted().toArray();
         return new Spread((values[(values.length - 1) / 2] + values[values.length / 2]) / 2, values[0], values[values.length - 1], values.length);
     }
 
     private static double value(final Result run, final String figure) {
         if (Latency.KEYS.contains(figure)) {
-            return run.latency().figure(figure);
+            return run.latency().percentile(figure);
         }
-        return Summary.RATE.equals(figure) ? run.achievedRate() : ((Number) run.more().get(figure)).doubleValue();
+        return Summary.RATE.equals(figure) ? run.achievedRate() : ((Number) run.extraFields().get(figure)).doubleValue();
     }
 
     /** Returns true if the two ranges overlap, in which case the runs show no significant difference. */

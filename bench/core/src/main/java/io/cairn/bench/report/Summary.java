@@ -14,28 +14,28 @@ import java.util.Map;
 public record Summary(Result sample, Map<String, Spread> spreads) {
     /** Name of the metric for the achieved rate. */
     public static final String RATE = "achievedRate";
-    /** Field of {@link Result#more} that holds the process's CPU time divided by elapsed time. It is summarized if every run has it. */
+    /** Field of {@link Result#extraFields} that holds the process's CPU time divided by elapsed time. It is summarized if every run has it. */
     public static final String CORES = "cores";
 
     /** Groups the runs' results by {@link Result#key} and returns one summary per series, in the order of the first run. */
-    public static List<Summary> of(final List<List<Result>> runs) {
+    public static List<Summary> summarize(final List<List<Result>> runs) {
         final Map<String, List<Result>> byKey = new LinkedHashMap<>();
         for (final List<Result> run : runs) {
             for (final Result result : run) {
                 byKey.computeIfAbsent(result.key(), key -> new ArrayList<>()).add(result);
             }
         }
-        return byKey.values().stream().map(Summary::ofSeries).toList();
+        return byKey.values().stream().map(Summary::summarizeSeries).toList();
     }
 
-    private static Summary ofSeries(final List<Result> series) {
+    private static Summary summarizeSeries(final List<Result> series) {
         final Map<String, Spread> spreads = new LinkedHashMap<>();
         if (series.stream().allMatch(result -> result.latency() != null)) {
-            Latency.KEYS.forEach(key -> spreads.put(key, Spread.of(series, key)));
+            Latency.KEYS.forEach(key -> spreads.put(key, Spread.summarize(series, key)));
         }
-        spreads.put(RATE, Spread.of(series, RATE));
-        if (series.stream().allMatch(result -> result.more().get(CORES) instanceof Number)) {
-            spreads.put(CORES, Spread.of(series, CORES));
+        spreads.put(RATE, Spread.summarize(series, RATE));
+        if (series.stream().allMatch(result -> result.extraFields().get(CORES) instanceof Number)) {
+            spreads.put(CORES, Spread.summarize(series, CORES));
         }
         return new Summary(series.get(0), spreads);
     }
@@ -49,8 +49,8 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("operation", sample.operation());
         json.put("mode", sample.mode());
-        if (sample.more().containsKey(Result.VARIANT)) {
-            json.put(Result.VARIANT, sample.more().get(Result.VARIANT));
+        if (sample.extraFields().containsKey(Result.VARIANT)) {
+            json.put(Result.VARIANT, sample.extraFields().get(Result.VARIANT));
         }
         for (final String part : List.of("median", "min", "max")) {
             final Map<String, Object> figures = new LinkedHashMap<>();

@@ -26,7 +26,7 @@ public final class TextReport {
 
     /** Renders one document. Every line ends with a line feed. */
     public static String render(final Document document) {
-        return new TextReport().one(document);
+        return new TextReport().renderSingle(document);
     }
 
     /**
@@ -34,32 +34,32 @@ public final class TextReport {
      * line feed.
      */
     public static String compare(final Differences differences) {
-        return new TextReport().several(differences);
+        return new TextReport().renderComparison(differences);
     }
 
-    private String one(final Document document) {
-        head(document);
-        warnings(Caveats.of(document));
+    private String renderSingle(final Document document) {
+        appendTitle(document);
+        warnings(Caveats.collect(document));
         document.results().forEach(result -> widen(result.label()));
-        document.floors().forEach(floor -> widen("  " + floor.label()));
-        if (document.results().stream().allMatch(Result::isScored)) {
+        document.baselines().forEach(baseline -> widen("  " + baseline.label()));
+        if (document.results().stream().allMatch(Result::isMicrobenchmark)) {
             scores(document.results());
         } else {
             header(document.aggregation());
             document.results().forEach(result -> row(result.label(), result));
         }
-        if (!document.floors().isEmpty()) {
+        if (!document.baselines().isEmpty()) {
             out.append("baselines of the machine, in this run\n");
-            for (final Floor floor : document.floors()) {
-                name("  " + floor.label());
-                figures(floor.latency());
+            for (final Baseline baseline : document.baselines()) {
+                name("  " + baseline.label());
+                figures(baseline.latency());
                 out.append('\n');
             }
         }
         allocations(document);
         spread(document);
-        spikes(Timeline.of(document));
-        paragraph(ComparisonTable.lines(SeriesComparison.of(document)));
+        spikes(Timeline.readAll(document));
+        paragraph(ComparisonTable.lines(SeriesComparison.readAll(document)));
         paragraph(Caveats.otherFindings(document));
         return out.toString();
     }
@@ -95,21 +95,22 @@ public final class TextReport {
     }
 
     private static String error(final Result result) {
-        if (!(result.more().get("scoreError") instanceof final Number error) || !(result.more().get("score") instanceof final Number score)
+        if (!(result.extraFields().get("scoreError") instanceof final Number error) || !(
+            result.extraFields().get("score") instanceof final Number score)
             || Double.isNaN(error.doubleValue()) || score.doubleValue() <= 0) {
             return "–";
         }
         return String.format(Locale.ROOT, "%.1f %%", 100 * error.doubleValue() / score.doubleValue());
     }
 
-    private void head(final Document document) {
+    private void appendTitle(final Document document) {
         out.append("cairn-bench ").append(document.command());
         if (document.profile() != null) {
             out.append(" · profile ").append(document.profile());
         }
         if (document.durability() != null) {
             out.append(" · durability ").append(document.durability());
-            if (document.more().get("durabilityMeaning") instanceof final String meaning) {
+            if (document.extraFields().get("durabilityMeaning") instanceof final String meaning) {
                 out.append(" (").append(meaning).append(')');
             }
         }
@@ -126,7 +127,7 @@ public final class TextReport {
             if (fact.getValue() == null || fact.getValue() instanceof Map || fact.getValue() instanceof List) {
                 continue;
             }
-            final String text = HtmlReport.words(fact.getKey()) + ' ' + fact.getValue();
+            final String text = HtmlReport.splitCamelCase(fact.getKey()) + ' ' + fact.getValue();
             if (width > 0 && width + text.length() > 130) {
                 out.append('\n');
                 separator = "";
@@ -141,7 +142,7 @@ public final class TextReport {
         }
     }
 
-    private String several(final Differences differences) {
+    private String renderComparison(final Differences differences) {
         final List<Document> documents = differences.documents();
         final List<String> names = differences.names();
         for (int i = 0; i < documents.size(); i++) {
@@ -156,7 +157,7 @@ public final class TextReport {
         documents.get(0).results().forEach(result -> widen(result.label()));
         settings(differences);
         out.append('\n');
-        warnings(Caveats.of(differences));
+        warnings(Caveats.collect(differences));
         header("");
         for (final Result result : documents.get(0).results()) {
             row(result.label(), result);
@@ -168,9 +169,9 @@ public final class TextReport {
         ratios(differences);
         out.append("\nbaselines of the machine, in each run\n");
         for (int i = 0; i < documents.size(); i++) {
-            for (final Floor floor : documents.get(i).floors()) {
-                name("  " + names.get(i) + ": " + floor.label());
-                figures(floor.latency());
+            for (final Baseline baseline : documents.get(i).baselines()) {
+                name("  " + names.get(i) + ": " + baseline.label());
+                figures(baseline.latency());
                 out.append('\n');
             }
         }
@@ -197,11 +198,11 @@ public final class TextReport {
     private void ratios(final Differences differences) {
         final List<List<String>> rows = new ArrayList<>();
         for (final Differences.Pair pair : differences.pairs()) {
-            rows.add(List.of("  " + pair.series() + ": " + pair.name() + (pair.obstacle() == null ? "" : " (" + pair.obstacle() + ')')));
+            rows.add(List.of("  " + pair.series() + ": " + pair.name() + (pair.skipReason() == null ? "" : " (" + pair.skipReason() + ')')));
             for (final MetricComparison metric : pair.metrics()) {
                 final boolean hasRanges = metric.verdict() != Verdict.SINGLE_RUN;
-                rows.add(List.of("    " + metric.name(), withRange(metric.other(), metric::format, hasRanges),
-                    "to " + withRange(metric.own(), metric::format, hasRanges),
+                rows.add(List.of("    " + metric.name(), withRange(metric.otherSpread(), metric::format, hasRanges),
+                    "to " + withRange(metric.ownSpread(), metric::format, hasRanges),
                     metric.ratio() + (metric.ratioRange().isEmpty() ? "" : " (" + metric.ratioRange() + ')'),
                     metric.verdict() + (metric.baseline() == null ? "" : " (" + metric.baselineRange() + ')')));
             }
@@ -271,14 +272,14 @@ public final class TextReport {
 
     private void figures(final Latency latency) {
         for (int i = 0; i < COLUMNS.size(); i++) {
-            cell(latency == null ? "–" : Figures.nanos(latency.figures().get(i)), FIGURE_WIDTH);
+            cell(latency == null ? "–" : Figures.nanos(latency.percentiles().get(i)), FIGURE_WIDTH);
         }
     }
 
     private void allocations(final Document document) {
         final List<String> lines = new ArrayList<>();
         for (final Result result : document.results()) {
-            if (result.more().get("allocatedBytesPerOperationByThread") instanceof final Map<?, ?> threads && !threads.isEmpty()) {
+            if (result.extraFields().get("allocatedBytesPerOperationByThread") instanceof final Map<?, ?> threads && !threads.isEmpty()) {
                 final StringBuilder line = new StringBuilder("  ").append(result.label()).append(':');
                 threads.forEach((thread, bytes) -> line.append(' ').append(thread).append(' ')
                     .append(Figures.bytesPerOperation(((Number) bytes).doubleValue())).append(" B;"));
@@ -296,7 +297,7 @@ public final class TextReport {
             return;
         }
         out.append("\nmedian of ").append(document.runs().size()).append(" runs (lowest – highest)\n");
-        for (final Summary summary : Summary.of(document.runs())) {
+        for (final Summary summary : Summary.summarize(document.runs())) {
             name("  " + summary.sample().label());
             if (summary.spread("p50") != null) {
                 range("50%", summary.spread("p50"));
@@ -310,10 +311,10 @@ public final class TextReport {
             }
             out.append('\n');
         }
-        for (final Floor floor : document.floors()) {
-            if (!floor.runs().isEmpty()) {
-                name("  " + floor.label());
-                Stream.of("p50", "p99", "p99.9").forEach(key -> range(key.substring(1) + '%', floor.spread(key)));
+        for (final Baseline baseline : document.baselines()) {
+            if (!baseline.runs().isEmpty()) {
+                name("  " + baseline.label());
+                Stream.of("p50", "p99", "p99.9").forEach(key -> range(key.substring(1) + '%', baseline.spread(key)));
                 out.append('\n');
             }
         }

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * @param spikes the slowest operations, worst first.
  */
 public record Timeline(String label, long intervalNs, List<Long> worstNs, List<Long> meanNs, List<Lane> lanes, List<Spike> spikes) {
-    /** The field of {@link Document#more} that lists timelines. */
+    /** The field of {@link Document#extraFields} that lists timelines. */
     public static final String FIELD = "timelines";
     /** The cause reported for a spike that no recorded event explains. */
     public static final String UNEXPLAINED = "unexplained";
@@ -110,8 +110,8 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
      *
      * @throws IllegalArgumentException if a timeline is malformed.
      */
-    public static List<Timeline> of(final Document document) {
-        return objects(document.more().get(FIELD)).stream().map(Timeline::fromJson).toList();
+    public static List<Timeline> readAll(final Document document) {
+        return objects(document.extraFields().get(FIELD)).stream().map(Timeline::fromJson).toList();
     }
 
     public Map<String, Object> toJson() {

@@ -17,7 +17,7 @@ public enum Verdict {
         this.text = text;
     }
 
-    boolean isOpen() {
+    boolean isInconclusive() {
         return this == UNDECIDED || this == SINGLE_RUN;
     }
 

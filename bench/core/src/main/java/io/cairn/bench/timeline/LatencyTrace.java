@@ -37,7 +37,7 @@ public final class LatencyTrace {
             threadId = Thread.currentThread().getId();
         }
         final long latencyNs = Math.max(0, endNs - startNs);
-        final int index = fit(endNs);
+        final int index = intervalFor(endNs);
         if (add(index, 1, latencyNs, latencyNs)) {
             setWorst(index, endNs, operation, threadId);
         }
@@ -60,7 +60,7 @@ public final class LatencyTrace {
         for (final LatencyTrace trace : used) {
             for (int i = 0; i < trace.length; i++) {
                 if (trace.counts[i] > 0) {
-                    merged.addInterval(merged.fit(trace.worstEndNs[i]), trace.counts[i], trace.totalNs[i], trace, i);
+                    merged.addInterval(merged.intervalFor(trace.worstEndNs[i]), trace.counts[i], trace.totalNs[i], trace, i);
                 }
             }
         }
@@ -68,14 +68,14 @@ public final class LatencyTrace {
     }
 
     /** Returns the index of the interval that contains the time, first doubling the interval length as often as needed. */
-    private int fit(final long timeNs) {
+    private int intervalFor(final long timeNs) {
         while ((timeNs >> shift) - (firstNs >> shift) >= INTERVALS_MAX) {
-            widen();
+            doubleInterval();
         }
         return (int) Math.max(0, (timeNs >> shift) - (firstNs >> shift));
     }
 
-    private void widen() {
+    private void doubleInterval() {
         final int odd = (int) (firstNs >> shift) & 1;
         final int oldLength = length;
         length = 0;

@@ -75,18 +75,19 @@ public final class TimelineRecorder implements AutoCloseable {
     /** Stops recording and returns a copy of the document with the timelines added. */
     public Document addTo(final Document document) {
         if (recording == null) {
-            return failure == null ? document : document.found("there is no timeline: " + failure);
+            return failure == null ? document : document.withFinding("there is no timeline: " + failure);
         }
         try {
             readEvents();
         } catch (final IOException | IllegalStateException ex) {
-            return document.found("there is no timeline: the JFR recording in " + System.getProperty("java.io.tmpdir") + " failed (" + ex + ')');
+            return document.withFinding(
+                "there is no timeline: the JFR recording in " + System.getProperty("java.io.tmpdir") + " failed (" + ex + ')');
         } finally {
             close();
         }
-        final Document timed = document.with(Timeline.FIELD, builders.stream().map(builder -> builder.build().toJson()).toList());
+        final Document timed = document.withField(Timeline.FIELD, builders.stream().map(builder -> builder.build().toJson()).toList());
         return phaseCount == builders.size() ? timed :
-            timed.found("timelines cover the " + builders.size() + " of " + phaseCount + " phases with the slowest operations");
+            timed.withFinding("timelines cover the " + builders.size() + " of " + phaseCount + " phases with the slowest operations");
     }
 
     private void readEvents() throws IOException {

@@ -23,7 +23,7 @@ import javax.security.auth.x500.X500Principal;
  */
 final class CertificateAuthority {
     /** Longer than any run. */
-    static final Duration LONG_LIFE = Duration.ofDays(365);
+    static final Duration LONG_VALIDITY = Duration.ofDays(365);
 
     private static final X500Principal NAME = new X500Principal("CN=cairn-ca");
     private static final int INTEGER = 0x02;
@@ -40,7 +40,7 @@ final class CertificateAuthority {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
 
     private final KeyPair keys = newKeys();
-    private final String certificate = sign(NAME, keys, Instant.now().plus(LONG_LIFE), IS_CA);
+    private final String certificate = sign(NAME, keys, Instant.now().plus(LONG_VALIDITY), IS_CA);
 
     /** Returns this CA's certificate as PEM. */
     String certificate() {

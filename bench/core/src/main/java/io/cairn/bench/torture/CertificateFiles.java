@@ -20,7 +20,7 @@ import java.util.Map;
 final class CertificateFiles {
     private final Path directory;
     private final Path bundle;
-    private final Map<String, TlsRole> holders = new LinkedHashMap<>();
+    private final Map<String, TlsRole> roleByName = new LinkedHashMap<>();
     private CertificateAuthority issuer = new CertificateAuthority();
 
     /** Creates the bundle and the clients' certificates in an existing directory. */
@@ -28,19 +28,19 @@ final class CertificateFiles {
         this.directory = directory;
         bundle = directory.resolve("ca.pem");
         removeOldAuthority();
-        List.of(TlsRole.READ, TlsRole.WRITE, TlsRole.ADMIN).forEach(role -> holders.put(role.word(), role));
+        List.of(TlsRole.READ, TlsRole.WRITE, TlsRole.ADMIN).forEach(role -> roleByName.put(role.organizationalUnit(), role));
         renewAll();
     }
 
     /** Issues a certificate to a new member, and returns its options for {@code cairn node}. */
-    List<String> admit(final int member) {
-        holders.put(nameOf(member), TlsRole.MEMBER);
-        renew(member, Instant.now().plus(CertificateAuthority.LONG_LIFE));
+    List<String> addMember(final int member) {
+        roleByName.put(nameOf(member), TlsRole.MEMBER);
+        renew(member, Instant.now().plus(CertificateAuthority.LONG_VALIDITY));
         return arguments(nameOf(member));
     }
 
     List<String> operatorArguments() {
-        return arguments(TlsRole.ADMIN.word());
+        return arguments(TlsRole.ADMIN.organizationalUnit());
     }
 
     private List<String> arguments(final String name) {
@@ -48,7 +48,7 @@ final class CertificateFiles {
     }
 
     CairnClientContext apply(final CairnClientContext context, final TlsRole role) {
-        return context.tls(bundle, fileOf(role.word()), fileOf(role.word()));
+        return context.tls(bundle, fileOf(role.organizationalUnit()), fileOf(role.organizationalUnit()));
     }
 
     void renew(final int member, final Instant expiry) {
@@ -56,7 +56,7 @@ final class CertificateFiles {
     }
 
     void renewAll() {
-        holders.keySet().forEach(name -> issue(name, Instant.now().plus(CertificateAuthority.LONG_LIFE)));
+        roleByName.keySet().forEach(name -> issue(name, Instant.now().plus(CertificateAuthority.LONG_VALIDITY)));
     }
 
     /** Appends a new CA to the bundle. It issues all further certificates. */
@@ -71,7 +71,7 @@ final class CertificateFiles {
     }
 
     private void issue(final String name, final Instant expiry) {
-        replace(fileOf(name), issuer.issue("CN=" + name + ",OU=" + holders.get(name).word(), expiry));
+        replace(fileOf(name), issuer.issue("CN=" + name + ",OU=" + roleByName.get(name).organizationalUnit(), expiry));
     }
 
     private static String nameOf(final int member) {

@@ -14,36 +14,36 @@ import java.util.function.BooleanSupplier;
 /** Draws the victims and durations of faults from the run's seed, and counts the faults. Not thread-safe. */
 final class FaultSchedule {
     private static final long QUIET_MIN_MS = 200;
-    private static final long HARM_MIN_MS = 50;
+    private static final long FAULT_MIN_MS = 50;
     private static final long SHORT_MAX_MS = 3_000;
 
     /** Upper bound of a long fault, chosen to exceed Aeron's ten-second timeouts. */
     private static final long LONG_MAX_MS = 20_000;
-    private static final int LONG_ONE_OF = 4;
-    private static final int SECOND_FAULT_ONE_OF = 3;
+    private static final int LONG_ONE_IN = 4;
+    private static final int SECOND_FAULT_ONE_IN = 3;
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final SplittableRandom random;
-    private final BooleanSupplier isOver;
+    private final BooleanSupplier isFinished;
     private final Map<String, Integer> counts = new LinkedHashMap<>();
 
-    /** @param isOver returns true once fault injection should stop, which also ends a random wait. */
-    FaultSchedule(final long seed, final BooleanSupplier isOver) {
+    /** @param isFinished returns true once fault injection should stop, which also ends a random wait. */
+    FaultSchedule(final long seed, final BooleanSupplier isFinished) {
         random = new SplittableRandom(seed);
-        this.isOver = isOver;
+        this.isFinished = isFinished;
     }
 
     SplittableRandom random() {
         return random;
     }
 
-    boolean isOver() {
-        return isOver.getAsBoolean();
+    boolean isFinished() {
+        return isFinished.getAsBoolean();
     }
 
     /** Draws whether a second fault joins the current one. */
     boolean addsSecondFault() {
-        return random.nextInt(SECOND_FAULT_ONE_OF) == 0;
+        return random.nextInt(SECOND_FAULT_ONE_IN) == 0;
     }
 
     List<MemberProcess> victims(final List<MemberProcess> members, final int count) {
@@ -60,16 +60,16 @@ final class FaultSchedule {
     }
 
     void waitShort() {
-        waitFor(HARM_MIN_MS, SHORT_MAX_MS);
+        waitFor(FAULT_MIN_MS, SHORT_MAX_MS);
     }
 
     void waitLong() {
-        waitFor(HARM_MIN_MS, random.nextInt(LONG_ONE_OF) == 0 ? LONG_MAX_MS : SHORT_MAX_MS);
+        waitFor(FAULT_MIN_MS, random.nextInt(LONG_ONE_IN) == 0 ? LONG_MAX_MS : SHORT_MAX_MS);
     }
 
     private void waitFor(final long minMs, final long maxMs) {
         final long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(random.nextLong(minMs, maxMs));
-        while (!isOver() && System.nanoTime() - deadlineNs < 0) {
+        while (!isFinished() && System.nanoTime() - deadlineNs < 0) {
             LockSupport.parkNanos(POLL_NS);
         }
     }

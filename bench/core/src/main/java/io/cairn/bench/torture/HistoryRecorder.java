@@ -12,12 +12,12 @@ import java.util.List;
 final class HistoryRecorder {
     private final List<Operation> operations = new ArrayList<>();
     private long lastAnswerNs = System.nanoTime();
-    private long longestSilenceNs;
+    private long longestOutageNs;
 
     void add(final Operation operation) {
         operations.add(operation);
         if (operation.outcome() == Operation.Outcome.OK) {
-            longestSilenceNs = Math.max(longestSilenceNs, operation.end() - lastAnswerNs);
+            longestOutageNs = Math.max(longestOutageNs, operation.end() - lastAnswerNs);
             lastAnswerNs = operation.end();
         }
     }
@@ -26,7 +26,7 @@ final class HistoryRecorder {
         return operations;
     }
 
-    long longestSilenceNs() {
-        return longestSilenceNs;
+    long longestOutageNs() {
+        return longestOutageNs;
     }
 }

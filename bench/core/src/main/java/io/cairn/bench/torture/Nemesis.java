@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 final class Nemesis {
     private static final int LOSS_MIN = 5;
     private static final int LOSS_MAX = 60;
-    private static final int LEAVE_BYTES_MAX = 1 << 20;
+    private static final int FREE_BYTES_MAX = 1 << 20;
 
     private final TortureCluster cluster;
     private final List<MemberProcess> members;
@@ -59,7 +59,7 @@ final class Nemesis {
     /** Injects faults until the schedule is over. Throws if a member has exited unexpectedly, or if clients make no progress when they must. */
     void run() {
         final List<FaultKind> round = new ArrayList<>();
-        for (schedule.waitBetweenFaults(); !schedule.isOver() && !kinds.isEmpty(); schedule.waitBetweenFaults()) {
+        for (schedule.waitBetweenFaults(); !schedule.isFinished() && !kinds.isEmpty(); schedule.waitBetweenFaults()) {
             if (round.isEmpty()) {
                 round.addAll(kinds);
             }
@@ -67,15 +67,15 @@ final class Nemesis {
             progress.beforeFault();
             inject(kind);
             members.forEach(TortureCluster::requireAlive);
-            progress.require("after a fault (" + kind.spelling() + ")");
+            progress.requireProgress("after a fault (" + kind.spelling() + ")");
         }
         if (kinds.contains(FaultKind.CERTIFICATES) && operatorFaults.hasOriginalAuthority()) {
             operatorFaults.changeCertificates();
-            progress.require("after the CA was rotated");
+            progress.requireProgress("after the CA was rotated");
         }
         if (kinds.contains(FaultKind.MEMBERSHIP)) {
             operatorFaults.replaceOriginals();
-            progress.require("after the last original member had gone");
+            progress.requireProgress("after the last original member had gone");
         }
     }
 
@@ -110,7 +110,7 @@ final class Nemesis {
         victims.forEach(MemberProcess::kill);
         onInjected(fault, victims.size() == 1);
         schedule.waitShort();
-        progress.duringFaultOfOne(fault);
+        progress.checkDuringSingleFault(fault);
         victims.forEach(MemberProcess::start);
         victims.forEach(victim -> victim.awaitReady(Torture.TIMEOUT_NS));
     }
@@ -119,7 +119,7 @@ final class Nemesis {
         victims.forEach(MemberProcess::pause);
         onInjected(fault, victims.size() == 1);
         schedule.waitLong();
-        progress.duringFaultOfOne(fault);
+        progress.checkDuringSingleFault(fault);
         if (random.nextInt(4) == 0) {
             victims.get(0).kill();
             victims.get(0).start();
@@ -131,7 +131,7 @@ final class Nemesis {
     private void restart(final MemberProcess victim) {
         TortureCluster.stop(victim);
         schedule.count("restart");
-        progress.duringFaultOfOne("restart");
+        progress.checkDuringSingleFault("restart");
         victim.start();
         victim.awaitReady(Torture.TIMEOUT_NS);
     }
@@ -139,10 +139,10 @@ final class Nemesis {
     private void partition() {
         final List<String> faults = faultsOf(FaultKind.PARTITION);
         final int shape = random.nextInt(members.size() > 2 ? faults.size() : faults.size() - 1);
-        cut(shape);
+        disconnect(shape);
         onInjected(faults.get(shape), shape >= 1 && shape <= 3);
         schedule.waitLong();
-        progress.duringFaultOfOne(faults.get(shape));
+        progress.checkDuringSingleFault(faults.get(shape));
         if (schedule.addsSecondFault()) {
             if (random.nextBoolean() && kinds.contains(FaultKind.KILL)) {
                 kill("kill", victims(1));
@@ -150,11 +150,11 @@ final class Nemesis {
                 pause("pause", victims(1));
             }
         }
-        links.mend();
+        links.heal();
     }
 
     /** Cuts links in the given shape. Members are given by their position in the list, not by their id. */
-    private void cut(final int shape) {
+    private void disconnect(final int shape) {
         final int one = random.nextInt(members.size());
         final int other = (one + 1 + random.nextInt(members.size() - 1)) % members.size();
         final int side = shape == 1 ? 1 << one : 1 + random.nextInt((1 << members.size()) - 2);
@@ -168,7 +168,7 @@ final class Nemesis {
                     case 4 -> from == one && to == other;
                     default -> crosses && from != one && to != one;
                 };
-                links.lose(members.get(from).id(), members.get(to).id(), isCut ? Links.CUT : 0);
+                links.setLoss(members.get(from).id(), members.get(to).id(), isCut ? Links.FULL_LOSS : 0);
             }
         }
     }
@@ -178,12 +178,12 @@ final class Nemesis {
         for (final MemberProcess from : members) {
             for (final MemberProcess to : members) {
                 if (random.nextBoolean()) {
-                    links.lose(from.id(), to.id(), random.nextInt(LOSS_MIN, LOSS_MAX));
+                    links.setLoss(from.id(), to.id(), random.nextInt(LOSS_MIN, LOSS_MAX));
                 }
             }
         }
         schedule.waitLong();
-        links.mend();
+        links.heal();
     }
 
     /**
@@ -197,9 +197,9 @@ final class Nemesis {
             return;
         }
         schedule.count("full disk");
-        cluster.disk().fill(random.nextInt(LEAVE_BYTES_MAX));
+        cluster.disk().fill(random.nextInt(FREE_BYTES_MAX));
         schedule.waitLong();
-        progress.duringFaultOfOne("full disk");
+        progress.checkDuringSingleFault("full disk");
         if (schedule.addsSecondFault()) {
             member.kill();
             member.start();
@@ -222,7 +222,7 @@ final class Nemesis {
         schedule.count("stalled disk");
         cluster.stalls().stall(member.id(), true);
         schedule.waitLong();
-        progress.duringFaultOfOne("stalled disk");
+        progress.checkDuringSingleFault("stalled disk");
         if (schedule.addsSecondFault() && kinds.contains(FaultKind.KILL)) {
             member.kill();
             member.start();

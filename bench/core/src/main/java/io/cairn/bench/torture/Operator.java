@@ -35,25 +35,25 @@ final class Operator implements AutoCloseable {
     }
 
     /** Asks all members for their status. Returns the leader's, or null if there is no leader. */
-    private MemberStatus askAll() {
+    private MemberStatus pollStatuses() {
         final List<CompletableFuture<AdminReply>> replies =
-            cluster.ids().stream().map(id -> ask(id, AdminRequest.of(AdminRequest.STATUS), STATUS_TIMEOUT)).toList();
+            cluster.ids().stream().map(id -> sendRequest(id, AdminRequest.withOperation(AdminRequest.STATUS), STATUS_TIMEOUT)).toList();
         statuses = replies.stream().map(CompletableFuture::join).filter(Objects::nonNull).map(AdminReply::status).toList();
         return statuses.stream().filter(status -> status.role() == Role.LEADER).findFirst().orElse(null);
     }
 
-    private CompletableFuture<AdminReply> ask(final int id, final AdminRequest request, final Duration timeout) {
+    private CompletableFuture<AdminReply> sendRequest(final int id, final AdminRequest request, final Duration timeout) {
         return client.administer(cluster.endpoint(id), request, timeout).exceptionally(unanswered -> null);
     }
 
     /** Returns true if every member is a voter that follows one leader and reports no problem, so that the cluster can lose any one of them. */
     boolean isHealthy() {
-        final MemberStatus leader = askAll();
+        final MemberStatus leader = pollStatuses();
         return leader != null && statuses.size() == cluster.members().size() && isSettled(leader) &&
-            statuses.stream().allMatch(status -> follows(status, leader));
+            statuses.stream().allMatch(status -> isHealthyFollower(status, leader));
     }
 
-    private static boolean follows(final MemberStatus member, final MemberStatus leader) {
+    private static boolean isHealthyFollower(final MemberStatus member, final MemberStatus leader) {
         return member.leader() == leader.id() && member.role() != Role.LEARNER && member.notice().isEmpty() &&
             member.configuration().equals(leader.configuration());
     }
@@ -74,14 +74,14 @@ final class Operator implements AutoCloseable {
      */
     void change(final List<AdminRequest.Edit> edits, final Predicate<Membership> isDone, final IntConsumer onAccepted) {
         await("the change " + edits + " did not complete", () -> {
-            final MemberStatus leader = askAll();
+            final MemberStatus leader = pollStatuses();
             if (leader == null || !isSettled(leader)) {
                 return false;
             }
             if (isDone.test(leader.configuration().membership())) {
                 return true;
             }
-            final AdminReply reply = ask(leader.id(), AdminRequest.change(edits, false), CHANGE_TIMEOUT).join();
+            final AdminReply reply = sendRequest(leader.id(), AdminRequest.change(edits, false), CHANGE_TIMEOUT).join();
             if (reply != null && reply.code() == AdminReply.OK) {
                 onAccepted.accept(leader.id());
             }
@@ -103,7 +103,7 @@ final class Operator implements AutoCloseable {
 
     /** Returns the state of the members in one line. */
     String describe() {
-        askAll();
+        pollStatuses();
         return "of the members " + cluster.ids() + " these answer: " + statuses.stream().map(status -> status.id() + " " + status.role() + " term " +
             status.term() + " applied " + status.appliedIndex() + " " + status.configuration().membership() + " " + status.notice()).toList();
     }

@@ -21,7 +21,7 @@ final class OperatorFaults {
 
     /** Members and clients read their files once a second. */
     private static final long RELOAD_NS = TimeUnit.MILLISECONDS.toNanos(1_500);
-    private static final Duration SHORT_LIFE = Duration.ofSeconds(6);
+    private static final Duration SHORT_VALIDITY = Duration.ofSeconds(6);
     private static final int MEMBERS_MIN = 3;
 
     private final TortureCluster cluster;
@@ -29,8 +29,8 @@ final class OperatorFaults {
     private final FaultSchedule schedule;
     private final ProgressCheck progress;
     private final boolean mayKill;
-    private int membershipTurn;
-    private int certificatesTurn;
+    private int membershipFaultCount;
+    private int certificateFaultCount;
 
     /** @param mayKill true if the leader may be killed in the middle of a change. */
     OperatorFaults(
@@ -45,7 +45,7 @@ final class OperatorFaults {
     /** Changes the membership of a healthy cluster, which keeps its original size or has one member more. */
     void changeMembers() {
         operator.awaitHealth();
-        final int turn = membershipTurn++;
+        final int turn = membershipFaultCount++;
         if (turn % 2 == 0 && (turn % 4 == 0 || cluster.members().size() < MEMBERS_MIN)) {
             replaceOldest();
         } else if (turn % 2 == 0) {
@@ -105,11 +105,11 @@ final class OperatorFaults {
 
     /** Returns true until the first change of certificates, which rotates the CA. */
     boolean hasOriginalAuthority() {
-        return certificatesTurn == 0;
+        return certificateFaultCount == 0;
     }
 
     void changeCertificates() {
-        final int turn = certificatesTurn++ % CERTIFICATES.size();
+        final int turn = certificateFaultCount++ % CERTIFICATES.size();
         final CertificateFiles files = cluster.certificates();
         schedule.count(CERTIFICATES.get(turn));
         switch (turn) {
@@ -127,15 +127,15 @@ final class OperatorFaults {
     /** Lets the certificate of a member expire under its open sessions. Another member may restart before the certificate is renewed. */
     private void expire(final CertificateFiles files) {
         final MemberProcess member = victim();
-        final Instant expiry = Instant.now().plus(SHORT_LIFE);
+        final Instant expiry = Instant.now().plus(SHORT_VALIDITY);
         files.renew(member.id(), expiry);
         restart(member);
         FaultSchedule.sleep(Duration.between(Instant.now(), expiry).toNanos() + RELOAD_NS);
-        progress.duringFaultOfOne("expired certificate");
+        progress.checkDuringSingleFault("expired certificate");
         if (schedule.random().nextBoolean()) {
             restart(victim());
         }
-        distribute(() -> files.renew(member.id(), Instant.now().plus(CertificateAuthority.LONG_LIFE)));
+        distribute(() -> files.renew(member.id(), Instant.now().plus(CertificateAuthority.LONG_VALIDITY)));
     }
 
     private static void restart(final MemberProcess member) {

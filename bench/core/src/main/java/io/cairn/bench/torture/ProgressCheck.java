@@ -39,9 +39,9 @@ final class ProgressCheck {
     }
 
     /** Requires progress while a fault of one member lasts, if all the others are healthy. Only the first call after {@link #beforeFault} checks. */
-    void duringFaultOfOne(final String fault) {
+    void checkDuringSingleFault(final String fault) {
         if (canLoseOne) {
-            require("during a fault of one member (" + fault + ")");
+            requireProgress("during a fault of one member (" + fault + ")");
             duringFaultCount++;
         }
         canLoseOne = false;
@@ -53,7 +53,7 @@ final class ProgressCheck {
     }
 
     /** Waits until every survivor has had two more successes, because the first may have been under way already. */
-    void require(final String when) {
+    void requireProgress(final String when) {
         final long startNs = System.nanoTime();
         for (final Survivor survivor : survivors) {
             final long before = survivor.successCount();

@@ -41,16 +41,16 @@ public final class Torture {
     /** How long anything that must happen may take. */
     static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
 
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long STATUS_S = 60;
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long STATUS_TIMEOUT_S = 60;
     private static final long READER = 1_000_000_000L;
 
     private final Plan plan;
     private final Consumer<String> progress;
     private final List<String> findings = new ArrayList<>();
     private final List<Operation> history = new ArrayList<>();
-    private volatile boolean isNemesisOver;
-    private volatile boolean isOver;
+    private volatile boolean isNemesisFinished;
+    private volatile boolean isFinished;
 
     /**
      * The parameters of a torture run.
@@ -77,9 +77,9 @@ public final class Torture {
      * The outcome of a torture run.
      *
      * @param findings one line per violation; empty if the run passed.
-     * @param harm the number of injected faults, by kind.
+     * @param faultCounts the number of injected faults, by kind.
      * @param skipped the kinds of fault that could not be injected on this machine, with the reasons.
-     * @param longestSilenceNs the longest time for which any one client had no successful operation.
+     * @param longestOutageNs the longest time for which any one client had no successful operation.
      * @param progressChecks how many times clients were required to make progress while a fault lasted.
      * @param watchedCount the number of changes that the watch received.
      * @param digest the members' common final digest, or null if their digests differ.
@@ -88,9 +88,9 @@ public final class Torture {
         List<String> findings,
         List<Operation> history,
         Verdict verdict,
-        Map<String, Integer> harm,
+        Map<String, Integer> faultCounts,
         List<String> skipped,
-        long longestSilenceNs,
+        long longestOutageNs,
         int progressChecks,
         long watchedCount,
         String digest) {
@@ -110,7 +110,7 @@ public final class Torture {
         progress.accept("starting " + plan.members() + " members");
         try (TortureCluster cluster = new TortureCluster(plan)) {
             cluster.start();
-            mark(cluster, "begun");
+            writeMarker(cluster, "begun");
             try (Operator operator = new Operator(cluster)) {
                 return run(cluster, operator);
             }
@@ -119,16 +119,16 @@ public final class Torture {
 
     private Report run(final TortureCluster cluster, final Operator operator) {
         final List<TortureClient> clients =
-            IntStream.rangeClosed(0, plan.clients()).mapToObj(number -> new TortureClient(number, plan, cluster, () -> isOver)).toList();
+            IntStream.rangeClosed(0, plan.clients()).mapToObj(number -> new TortureClient(number, plan, cluster, () -> isFinished)).toList();
         final TortureWatch watch = new TortureWatch(cluster.context(TlsRole.READ).timeout(Duration.ofNanos(TIMEOUT_NS)));
         final ProgressCheck check = new ProgressCheck(cluster, operator, List.of(clients.get(0), clients.get(plan.clients()), watch));
-        final FaultSchedule schedule = new FaultSchedule(plan.seed(), () -> isNemesisOver);
+        final FaultSchedule schedule = new FaultSchedule(plan.seed(), () -> isNemesisFinished);
         final Thread watcher = start(watch, "torture-watch");
         String digest = null;
         try {
             torture(clients, check, new Nemesis(cluster, operator, plan.faults(), schedule, check));
             progress.accept("reading everything back");
-            final long endIndex = mark(cluster, "ended");
+            final long endIndex = writeMarker(cluster, "ended");
             watch.endAfter(endIndex);
             final Map<String, String> finalValues = readBack(cluster);
             join(watcher);
@@ -146,7 +146,7 @@ public final class Torture {
         if (verdict.answer() != Verdict.Answer.LINEARIZABLE) {
             findings.add("the history is " + verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' '));
         }
-        final long longestSilenceNs = clients.stream().mapToLong(client -> client.recorder().longestSilenceNs()).max().orElse(0);
+        final long longestSilenceNs = clients.stream().mapToLong(client -> client.recorder().longestOutageNs()).max().orElse(0);
         return new Report(
             List.copyOf(findings), List.copyOf(history), verdict, schedule.counts(), List.copyOf(cluster.skipped()), longestSilenceNs,
             check.duringFaultCount(), watch.successCount(), digest);
@@ -155,12 +155,12 @@ public final class Torture {
     private void torture(final List<TortureClient> clients, final ProgressCheck check, final Nemesis nemesis) {
         final List<Thread> threads = clients.stream().map(client -> start(client, "torture-client-" + clients.indexOf(client))).toList();
         try {
-            check.require("before the first fault");
+            check.requireProgress("before the first fault");
             start(this::countDown, "torture-clock");
             nemesis.run();
         } finally {
-            isNemesisOver = true;
-            isOver = true;
+            isNemesisFinished = true;
+            isFinished = true;
             threads.forEach(this::join);
             clients.forEach(client -> history.addAll(client.recorder().operations()));
         }
@@ -169,11 +169,11 @@ public final class Torture {
 
     private void countDown() {
         final long startNs = System.nanoTime();
-        while (!isNemesisOver && System.nanoTime() - startNs < plan.durationNs()) {
+        while (!isNemesisFinished && System.nanoTime() - startNs < plan.durationNs()) {
             progress.accept("torturing, " + TimeUnit.NANOSECONDS.toSeconds(plan.durationNs() - System.nanoTime() + startNs) + " s to go");
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_NS);
         }
-        isNemesisOver = true;
+        isNemesisFinished = true;
     }
 
     private static Thread start(final Runnable task, final String name) {
@@ -196,7 +196,7 @@ public final class Torture {
     }
 
     /** Waits until the cluster takes a write, and returns its index. */
-    private static long mark(final TortureCluster cluster, final String value) {
+    private static long writeMarker(final TortureCluster cluster, final String value) {
         try (CairnClient client = connect(cluster); KeyValueStore store = client.keyValueStore()) {
             return store.put(TortureClient.bytes("service"), TortureClient.bytes(value));
         }
@@ -253,7 +253,7 @@ public final class Torture {
             } catch (final IOException | IllegalArgumentException ex) {
                 seen = ex.getMessage();
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_NS);
         } while (System.nanoTime() - deadlineNs < 0);
         findings.add("the members' digests did not become equal: " + seen.replaceAll("\\s+", " "));
         return null;
@@ -277,10 +277,10 @@ public final class Torture {
     private static String status(final TortureCluster cluster) throws IOException {
         final List<String> arguments = new ArrayList<>(List.of("cluster", "status", "--digest", "--json"));
         arguments.addAll(cluster.toolArguments());
-        final Process process = MemberProcess.tool(arguments);
+        final Process process = MemberProcess.startCli(arguments);
         final String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
-            if (!process.waitFor(STATUS_S, TimeUnit.SECONDS)) {
+            if (!process.waitFor(STATUS_TIMEOUT_S, TimeUnit.SECONDS)) {
                 process.toHandle().destroyForcibly();
                 throw new IOException("cluster status hangs");
             }

@@ -50,20 +50,20 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
     private final TortureCluster cluster;
     private final long intervalNs;
     private final SplittableRandom random;
-    private final BooleanSupplier isOver;
+    private final BooleanSupplier isFinished;
     private final HistoryRecorder recorder = new HistoryRecorder();
     private long process;
-    private int onceKeys;
-    private int stamp;
+    private int uniqueKeyCount;
+    private int valueVersion;
     private String lastSeen;
     private volatile long successCount;
     private volatile Throwable failure;
 
     /** @param number 0 for the writer, the plan's number of clients for the reader, and anything in between for a short-lived client. */
-    TortureClient(final int number, final Torture.Plan plan, final TortureCluster cluster, final BooleanSupplier isOver) {
+    TortureClient(final int number, final Torture.Plan plan, final TortureCluster cluster, final BooleanSupplier isFinished) {
         this.number = number;
         this.cluster = cluster;
-        this.isOver = isOver;
+        this.isFinished = isFinished;
         clients = plan.clients() + 1;
         type = number == 0 ? Type.WRITER : number == plan.clients() ? Type.READER : Type.SHORT_LIVED;
         intervalNs = plan.rate() == 0 ? 0 : TimeUnit.SECONDS.toNanos(1) / plan.rate();
@@ -77,7 +77,7 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
             if (type != Type.SHORT_LIVED) {
                 session(Long.MAX_VALUE);
             }
-            while (!isOver.getAsBoolean()) {
+            while (!isFinished.getAsBoolean()) {
                 shortSession();
                 process += clients;
             }
@@ -97,7 +97,7 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
 
     private void session(final long operationCount) {
         try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
-            for (long i = 0; i < operationCount && !isOver.getAsBoolean(); i++) {
+            for (long i = 0; i < operationCount && !isFinished.getAsBoolean(); i++) {
                 if (operate(store) == Outcome.OK) {
                     successCount++;
                     LockSupport.parkNanos(intervalNs);
@@ -137,11 +137,11 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
         if (drawn < 80) {
             return record(store, Kind.GET, counter(random.nextInt(COUNTERS)), null, null);
         }
-        return record(store, Kind.INCR, "once-" + number + "-" + onceKeys++, null, null);
+        return record(store, Kind.INCR, "once-" + number + "-" + uniqueKeyCount++, null, null);
     }
 
     private String value() {
-        return number + "." + ++stamp;
+        return number + "." + ++valueVersion;
     }
 
     private Outcome record(final KeyValueStore store, final Kind kind, final String key, final String expected, final String value) {

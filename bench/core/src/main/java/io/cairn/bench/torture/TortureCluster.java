@@ -31,7 +31,7 @@ final class TortureCluster implements AutoCloseable {
     private static final long DISK_BYTES = 96L << 20;
 
     private final Torture.Plan plan;
-    private final int port = LoopbackPorts.free(Links.PORTS * IDS);
+    private final int port = LoopbackPorts.findFree(Links.PORTS * IDS);
     private final List<String> skipped = new ArrayList<>();
 
     /** The members, oldest first. */
@@ -98,7 +98,7 @@ final class TortureCluster implements AutoCloseable {
     private MemberProcess newProcess(final int id, final Collection<Integer> ids, final boolean bootstraps) {
         final String list = ids.stream().map(each -> each + "=" + endpoint(each)).collect(Collectors.joining(","));
         final List<String> arguments = new ArrayList<>(plan.arguments());
-        arguments.addAll(certificates == null ? List.of() : certificates.admit(id));
+        arguments.addAll(certificates == null ? List.of() : certificates.addMember(id));
         final List<String> flags = new ArrayList<>(plan.jvmFlags());
         flags.addAll(links.flags(id));
         return new MemberProcess(id, list, plan.directory(), arguments, flags, bootstraps)

@@ -39,71 +39,71 @@ public final class EngineTurns implements TuneRun.Turns {
     private final TunePlan plan;
     private final String profile;
     private final Durability durability;
-    private final Path place;
+    private final Path directory;
     private final Listener listener;
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    private Question loaded;
-    private boolean isCompiled;
+    private Tunable loadedTunable;
+    private boolean isWarmedUp;
 
     /** Receives the start and the outcome of every turn (one measurement of one value). */
     public interface Listener {
         /** Called when a turn starts. Run 0 is the warm-up. */
-        void onTurn(Question question, String value, int run);
+        void onTurn(Tunable tunable, String value, int run);
 
         /** Called when a recorded turn has ended. Recorded runs are numbered from 1. */
-        void onOutcome(Question question, String value, int run, PhaseOutcome outcome);
+        void onOutcome(Tunable tunable, String value, int run, PhaseOutcome outcome);
     }
 
     /**
      * Prepares the measurements without opening an engine.
      *
      * @param profile the base profile of every engine.
-     * @param place an empty directory on the disk to measure.
+     * @param directory an empty directory on the disk to measure.
      */
     public EngineTurns(
-        final TunePlan plan, final String profile, final Durability durability, final Path place, final Listener listener) {
+        final TunePlan plan, final String profile, final Durability durability, final Path directory, final Listener listener) {
         this.plan = plan;
         this.profile = profile;
         this.durability = durability;
-        this.place = place;
+        this.directory = directory;
         this.listener = listener;
     }
 
     @Override
-    public Sample take(final Question question, final String value, final Map<String, String> settings, final int run) {
-        listener.onTurn(question, value, run);
+    public Sample runTurn(final Tunable tunable, final String value, final Map<String, String> settings, final int run) {
+        listener.onTurn(tunable, value, run);
         final Map<String, String> overrides = new LinkedHashMap<>(settings);
         TRIGGERS.forEach(trigger -> overrides.put(trigger, "0"));
-        final int keys = question.valueBytes() == plan.valueBytes() ? plan.keys() :
-            (int) Math.max(1, Math.min(plan.keys(), LONG_VALUES_BYTES_MAX / question.valueBytes()));
+        final int keys = tunable.valueBytes() == plan.valueBytes() ? plan.keys() :
+            (int) Math.max(1, Math.min(plan.keys(), LONG_VALUES_BYTES_MAX / tunable.valueBytes()));
         try (EmbeddedEngine engine = EmbeddedEngine.open(
-                place.resolve(question.key().name()), new EngineSettings(profile, durability, null, overrides));
-            EmbeddedTarget target = engine.newTarget(new KeyBytes(KEY_BYTES, question.valueBytes()), keys, 1)) {
+                directory.resolve(tunable.key().name()), new EngineSettings(profile, durability, null, overrides));
+            EmbeddedTarget target = engine.newTarget(new KeyBytes(KEY_BYTES, tunable.valueBytes()), keys, 1)) {
             final LoadSession session = new LoadSession(target, engine.inFlightMax());
             final OperationMix puts = OperationMix.only(LoadOperation.PUT);
             final KeyChooser chooser = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, keys, SEED + run);
-            if (loaded != question) {
+            if (loadedTunable != tunable) {
                 final KeyChooser all = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, keys, SEED);
-                check(session.closed(puts, all, LOAD_WINDOW, LOAD_TIMEOUT_NS, keys), target);
-                loaded = question;
+                check(session.closedLoop(puts, all, LOAD_WINDOW, LOAD_TIMEOUT_NS, keys), target);
+                loadedTunable = tunable;
             }
-            if (!isCompiled) {
-                check(session.open(puts, chooser, plan.rate(), plan.compileNs()), target);
-                isCompiled = true;
+            if (!isWarmedUp) {
+                check(session.openLoop(puts, chooser, plan.rate(), plan.compileNs()), target);
+                isWarmedUp = true;
             }
-            check(session.open(puts, chooser, plan.rate(), plan.warmUpNs()), target);
-            return run == 0 ? null : record(question, value, run, session, target, chooser);
+            check(session.openLoop(puts, chooser, plan.rate(), plan.warmUpNs()), target);
+            return run == 0 ? null : record(tunable, value, run, session, target, chooser);
         }
     }
 
     private Sample record(
-        final Question question, final String value, final int run, final LoadSession session, final EmbeddedTarget target, final KeyChooser keys) {
+        final Tunable tunable, final String value, final int run, final LoadSession session, final EmbeddedTarget target, final KeyChooser keys) {
         final long startNs = System.nanoTime();
         final long busyBeforeNs = engineTimeNs();
-        final PhaseOutcome outcome = session.open(OperationMix.only(LoadOperation.PUT), keys, plan.rate(), plan.durationNs());
+        final PhaseOutcome outcome = session.openLoop(OperationMix.only(LoadOperation.PUT), keys, plan.rate(), plan.durationNs());
         final double cores = Math.max(0, engineTimeNs() - busyBeforeNs) / (double) Math.max(1, System.nanoTime() - startNs);
         check(outcome, target);
-        listener.onOutcome(question, value, run, outcome);
+        listener.onOutcome(tunable, value, run, outcome);
         final Histogram latency = outcome.histogram(LoadOperation.PUT);
         return new Sample(latency.getValueAtPercentile(50), latency.getValueAtPercentile(99), cores);
     }

@@ -26,7 +26,7 @@ public final class TuneRun {
          * @param settings all tuned settings by name, including the value under test.
          * @param run 0 for the warm-up; recorded runs are numbered from 1.
          */
-        Sample take(Question question, String value, Map<String, String> settings, int run);
+        Sample runTurn(Tunable tunable, String value, Map<String, String> settings, int run);
     }
 
     /** Creates a tuner that records {@code runs} turns per value. */
@@ -40,34 +40,34 @@ public final class TuneRun {
      *
      * @param isTimeLeft checked before each setting; if it returns false, that setting keeps its current value.
      */
-    public List<Decision> decide(final List<Question> questions, final BooleanSupplier isTimeLeft) {
-        questions.forEach(question -> settings.put(question.key().name(), question.present()));
+    public List<Decision> decide(final List<Tunable> questions, final BooleanSupplier isTimeLeft) {
+        questions.forEach(tunable -> settings.put(tunable.key().name(), tunable.currentValue()));
         final List<Decision> decisions = new ArrayList<>();
-        for (final Question question : questions) {
-            final Decision decision = !question.isOpen() ? Decision.untried(question) :
-                isTimeLeft.getAsBoolean() ? ask(question) : Decision.untried(question.closed("the time was up"));
-            settings.put(question.key().name(), decision.value());
+        for (final Tunable tunable : questions) {
+            final Decision decision = !tunable.hasAlternatives() ? Decision.untried(tunable) :
+                isTimeLeft.getAsBoolean() ? tune(tunable) : Decision.untried(tunable.skipped("the time was up"));
+            settings.put(tunable.key().name(), decision.value());
             decisions.add(decision);
         }
         return decisions;
     }
 
-    private Decision ask(final Question question) {
+    private Decision tune(final Tunable tunable) {
         final Map<String, List<Sample>> samples = new LinkedHashMap<>();
         for (int run = 0; run <= runs; run++) {
-            for (final String value : question.values()) {
-                final Sample sample = turns.take(question, value, with(question.key(), value), run);
+            for (final String value : tunable.values()) {
+                final Sample sample = turns.runTurn(tunable, value, settingsWith(tunable.key(), value), run);
                 if (run > 0) {
                     samples.computeIfAbsent(value, ignored -> new ArrayList<>()).add(sample);
                 }
             }
         }
-        final List<Evidence> evidence = new ArrayList<>();
-        samples.forEach((value, seen) -> evidence.add(new Evidence(value, List.copyOf(seen))));
-        return Decision.of(question, evidence);
+        final List<Measurements> evidence = new ArrayList<>();
+        samples.forEach((value, seen) -> evidence.add(new Measurements(value, List.copyOf(seen))));
+        return Decision.choose(tunable, evidence);
     }
 
-    private Map<String, String> with(final ConfigKey key, final String value) {
+    private Map<String, String> settingsWith(final ConfigKey key, final String value) {
         final Map<String, String> all = new LinkedHashMap<>(settings);
         all.put(key.name(), value);
         return all;

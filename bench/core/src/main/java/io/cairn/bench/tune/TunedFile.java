@@ -43,13 +43,13 @@ public final class TunedFile {
     }
 
     private void decision(final Decision decision) {
-        comment(decision.question().key().doc());
+        comment(decision.tunable().key().doc());
         comment(decision.reason());
-        final int width = decision.evidence().stream().mapToInt(evidence -> evidence.value().length()).max().orElse(0);
-        for (final Evidence evidence : decision.evidence()) {
-            comment("  " + evidence.value() + " ".repeat(width - evidence.value().length()) + "  " + evidence.figures());
+        final int width = decision.measurements().stream().mapToInt(evidence -> evidence.value().length()).max().orElse(0);
+        for (final Measurements evidence : decision.measurements()) {
+            comment("  " + evidence.value() + " ".repeat(width - evidence.value().length()) + "  " + evidence.formatMetrics());
         }
-        setting(decision.question().key().name(), decision.value());
+        setting(decision.tunable().key().name(), decision.value());
     }
 
     private void setting(final String name, final String value) {

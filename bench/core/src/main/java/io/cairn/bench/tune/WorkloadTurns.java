@@ -25,7 +25,7 @@ public final class WorkloadTurns implements TuneRun.Turns {
     private final Workload workload;
     private final long compileNs;
     private final String profile;
-    private final Path place;
+    private final Path directory;
     private final Listener listener;
     private final SplittableRandom seeds = new SplittableRandom(SEED);
     private boolean isLoaded;
@@ -33,10 +33,10 @@ public final class WorkloadTurns implements TuneRun.Turns {
     /** Receives the start and the outcome of every turn (one measurement of one value). */
     public interface Listener {
         /** Called when a turn starts. Run 0 is the warm-up. */
-        void onTurn(Question question, String value, int run);
+        void onTurn(Tunable tunable, String value, int run);
 
         /** Called when a recorded turn has ended. */
-        void onOutcome(Question question, String value, int run, WorkloadOutcome outcome);
+        void onOutcome(Tunable tunable, String value, int run, WorkloadOutcome outcome);
     }
 
     /**
@@ -44,13 +44,13 @@ public final class WorkloadTurns implements TuneRun.Turns {
      *
      * @param workload a workload with a fixed rate, a durability and a single thread count.
      * @param compileNs the duration of each warm-up turn, which lets the JIT compile the code paths of that value.
-     * @param place an empty directory on the disk to measure.
+     * @param directory an empty directory on the disk to measure.
      */
-    public WorkloadTurns(final Workload workload, final long compileNs, final String profile, final Path place, final Listener listener) {
+    public WorkloadTurns(final Workload workload, final long compileNs, final String profile, final Path directory, final Listener listener) {
         this.workload = workload;
         this.compileNs = compileNs;
         this.profile = profile;
-        this.place = place;
+        this.directory = directory;
         this.listener = listener;
     }
 
@@ -60,36 +60,36 @@ public final class WorkloadTurns implements TuneRun.Turns {
             Math.min(defaults.compileNs(), workload.durationNs()), workload.keys(), workload.valueSizes().meanBytes());
     }
 
-    /** Like {@link Questions#of}, but skips any setting that could only be measured with larger values than the workload writes. */
-    public static List<Question> questions(
+    /** Like {@link Tunables#select}, but skips any setting that could only be measured with larger values than the workload writes. */
+    public static List<Tunable> tunables(
         final EffectiveConfiguration configuration, final Workload workload, final TunePlan plan, final int cores) {
         final Mix mix = workload.mix();
         final long putRate = Math.round(plan.rate()
             * (mix.share(Mix.Operation.PUT) + mix.share(Mix.Operation.TRANSACTION) + mix.share(Mix.Operation.BATCH) * workload.batchPuts()));
         final TunePlan puts = new TunePlan(
             putRate, plan.runs(), plan.durationNs(), plan.warmUpNs(), plan.compileNs(), plan.keys(), plan.valueBytes());
-        return Questions.of(configuration, puts, cores).stream()
-            .map(question -> question.valueBytes() == plan.valueBytes() ? question : question.closed("a turn of this workload fills no segment"))
+        return Tunables.select(configuration, puts, cores).stream()
+            .map(tunable -> tunable.valueBytes() == plan.valueBytes() ? tunable : tunable.skipped("a turn of this workload fills no segment"))
             .toList();
     }
 
     @Override
-    public Sample take(final Question question, final String value, final Map<String, String> settings, final int run) {
-        listener.onTurn(question, value, run);
-        final WorkloadOutcome outcome = measure(run == 0 ? workload.lasting(0, compileNs) : workload, settings);
+    public Sample runTurn(final Tunable tunable, final String value, final Map<String, String> settings, final int run) {
+        listener.onTurn(tunable, value, run);
+        final WorkloadOutcome outcome = measure(run == 0 ? workload.withDurations(0, compileNs) : workload, settings);
         if (run == 0) {
             return null;
         }
         final Latency latency = outcome.total("", Map.of()).latency();
         final Sample sample = new Sample(latency.p50(), latency.p99(), outcome.cores());
-        listener.onOutcome(question, value, run, outcome);
+        listener.onOutcome(tunable, value, run, outcome);
         return sample;
     }
 
     private WorkloadOutcome measure(final Workload turn, final Map<String, String> settings) {
         final SharedCairn store = new SharedCairn(new EngineSettings(profile, workload.durability(), null, settings));
         try {
-            store.open(place, workload.isSynced());
+            store.open(directory, workload.isSynced());
             if (!isLoaded) {
                 WorkloadLoader.load(store, workload, SEED);
                 isLoaded = true;

@@ -30,7 +30,7 @@ final class KeyNumbers {
     }
 
     /** Finds the ends of the queue in the store itself, so that a run continues where the last one stopped. */
-    static KeyNumbers find(final SharedStore store, final Workload workload) {
+    static KeyNumbers fromStore(final SharedStore store, final Workload workload) {
         if (!workload.isAscending()) {
             return new KeyNumbers(workload, 0, workload.keys());
         }
@@ -62,19 +62,19 @@ final class KeyNumbers {
             case PUT, BATCH -> tail.getAndIncrement();
             // An empty queue deletes a key that is already gone, and not the one that the next put will add.
             case DELETE -> Math.max(0, head.updateAndGet(oldest -> Math.min(oldest + 1, tail.get())) - 1);
-            case TRANSACTION -> workload.readsOldest() ? claim() : amongNewest(drawn);
-            default -> workload.readsOldest() ? head.get() : amongNewest(drawn);
+            case TRANSACTION -> workload.readsOldest() ? claimOldKey() : recentKey(drawn);
+            default -> workload.readsOldest() ? head.get() : recentKey(drawn);
         };
     }
 
-    private long claim() {
+    private long claimOldKey() {
         final long oldest = head.get();
         final long newest = Math.max(oldest, tail.get() - 1);
         final long from = oldest + Math.min(CLAIM_DISTANCE, (newest - oldest) / 2);
         return claimed.updateAndGet(last -> last < from || last >= newest ? from : last + 1);
     }
 
-    private long amongNewest(final int drawn) {
+    private long recentKey(final int drawn) {
         final long oldest = head.get();
         final long end = tail.get();
         return end == oldest ? oldest : end - 1 - drawn % (end - oldest);

@@ -16,7 +16,7 @@ public final class Mix {
         final TracedOperation traced;
 
         Operation(final boolean isWrite) {
-            traced = new TracedOperation(Notation.word(this), isWrite);
+            traced = new TracedOperation(Notation.lowerCaseName(this), isWrite);
         }
     }
 
@@ -35,7 +35,7 @@ public final class Mix {
         final int[] parts = new int[OPERATIONS.length];
         for (final Notation.Share share : Notation.shares(text, "get 95%, put 5%")) {
             final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction");
-            Notation.require(Stream.of(OPERATIONS).map(Notation::word).anyMatch(name::equals),
+            Notation.require(Stream.of(OPERATIONS).map(Notation::lowerCaseName).anyMatch(name::equals),
                 "expected get, scan, put, batch, transaction or delete, or several with percentages, such as get 95%, put 5%");
             final int index = Notation.choice(name, OPERATIONS).ordinal();
             Notation.require(parts[index] == 0, name + " is named twice");
@@ -49,7 +49,7 @@ public final class Mix {
             return only;
         }
         int index = 0;
-        for (int rest = random.nextInt(Notation.WHOLE); rest >= parts[index]; index++) {
+        for (int rest = random.nextInt(Notation.HUNDRED_PERCENT); rest >= parts[index]; index++) {
             rest -= parts[index];
         }
         return OPERATIONS[index];
@@ -62,17 +62,18 @@ public final class Mix {
 
     /** Returns the operation's share of all calls, from 0 to 1. */
     public double share(final Operation operation) {
-        return (double) parts[operation.ordinal()] / Notation.WHOLE;
+        return (double) parts[operation.ordinal()] / Notation.HUNDRED_PERCENT;
     }
 
     /** Returns the share of all calls that write, from 0 to 1. */
     public double writeShare() {
-        return (double) operations().stream().filter(each -> each.traced.isWrite()).mapToInt(each -> parts[each.ordinal()]).sum() / Notation.WHOLE;
+        return (double) operations().stream().filter(each -> each.traced.isWrite()).mapToInt(
+            each -> parts[each.ordinal()]).sum() / Notation.HUNDRED_PERCENT;
     }
 
     @Override
     public String toString() {
-        return operations().stream().map(operation -> new Notation.Share(Notation.word(operation), parts[operation.ordinal()]).toString())
+        return operations().stream().map(operation -> new Notation.Share(Notation.lowerCaseName(operation), parts[operation.ordinal()]).toString())
             .collect(Collectors.joining(", "));
     }
 }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 final class Notation {
     /** The value of 100 %. Shares are counted in hundredths of a percent. */
-    static final int WHOLE = 10_000;
+    static final int HUNDRED_PERCENT = 10_000;
 
     private static final Pattern QUANTITY = Pattern.compile("(\\d{1,18}(?:\\.\\d{1,9})?) ?(\\p{L}*)");
     private static final Pattern GROUPED = Pattern.compile("[1-9]\\d{0,2}([,_' ]\\d{3}){1,5}");
@@ -48,17 +48,17 @@ final class Notation {
     record Share(String item, int parts) {
         @Override
         public String toString() {
-            return parts == WHOLE ? item : item + ' ' + percent(parts) + '%';
+            return parts == HUNDRED_PERCENT ? item : item + ' ' + percent(parts) + '%';
         }
     }
 
     static long count(final String text, final long min, final long max) {
         final String plain = GROUPED.matcher(text).matches() ? text.replaceAll("\\D", "") : text;
-        return within(quantity(plain, COUNTS, "a whole number, such as 16, 4000, 50k or 1m"), min, max, Figures::count);
+        return requireInRange(quantity(plain, COUNTS, "a whole number, such as 16, 4000, 50k or 1m"), min, max, Figures::count);
     }
 
     private static int sizeBytes(final String text, final int min, final int max) {
-        return (int) within(quantity(text, SIZES, "a number of bytes, such as 100, 1500 or 4k"), min, max, Figures::bytes);
+        return (int) requireInRange(quantity(text, SIZES, "a number of bytes, such as 100, 1500 or 4k"), min, max, Figures::bytes);
     }
 
     /** Parses one size or a range of sizes, and returns its two ends in bytes. */
@@ -75,7 +75,7 @@ final class Notation {
 
     static long durationNs(final String text, final long minNs, final long maxNs) {
         final BigDecimal ns = "0".equals(text) ? BigDecimal.ZERO : quantity(text, DURATIONS, "a time with its unit, such as 500ms, 10s, 5m or 1h");
-        return within(ns, minNs, maxNs, bound -> duration((long) bound));
+        return requireInRange(ns, minNs, maxNs, bound -> duration((long) bound));
     }
 
     private static BigDecimal quantity(final String text, final Map<String, Long> units, final String expected) {
@@ -87,7 +87,7 @@ final class Notation {
         return value;
     }
 
-    private static long within(final BigDecimal value, final long min, final long max, final DoubleFunction<String> format) {
+    private static long requireInRange(final BigDecimal value, final long min, final long max, final DoubleFunction<String> format) {
         require(value.compareTo(BigDecimal.valueOf(min)) >= 0 && value.compareTo(BigDecimal.valueOf(max)) <= 0,
             "must be between " + format.apply(min) + " and " + format.apply(max));
         return value.longValue();
@@ -107,11 +107,11 @@ final class Notation {
                 shares.add(new Share(first.group(2), parts(first.group(1))));
             } else {
                 require(items.length == 1 && !item.contains("%"), "give each item a percentage, such as " + example);
-                shares.add(new Share(item, WHOLE));
+                shares.add(new Share(item, HUNDRED_PERCENT));
             }
         }
         final int total = shares.stream().mapToInt(Share::parts).sum();
-        require(total == WHOLE, "the shares add up to " + percent(total) + "%, not 100%");
+        require(total == HUNDRED_PERCENT, "the shares add up to " + percent(total) + "%, not 100%");
         return shares;
     }
 
@@ -131,12 +131,12 @@ final class Notation {
     }
 
     static <E extends Enum<E>> E choice(final String text, final E[] choices) {
-        final List<String> words = Stream.of(choices).map(Notation::word).toList();
+        final List<String> words = Stream.of(choices).map(Notation::lowerCaseName).toList();
         require(words.contains(text), "expected one of " + String.join(", ", words));
         return choices[words.indexOf(text)];
     }
 
-    static String word(final Enum<?> constant) {
+    static String lowerCaseName(final Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 

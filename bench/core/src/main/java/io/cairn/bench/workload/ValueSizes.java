@@ -38,14 +38,15 @@ public final class ValueSizes {
 
     int draw(final SplittableRandom random) {
         int index = 0;
-        for (int rest = random.nextInt(Notation.WHOLE); rest >= ranges[index].parts; index++) {
+        for (int rest = random.nextInt(Notation.HUNDRED_PERCENT); rest >= ranges[index].parts; index++) {
             rest -= ranges[index].parts;
         }
         return random.nextInt(ranges[index].minBytes, ranges[index].maxBytes + 1);
     }
 
     public int meanBytes() {
-        return (int) (Stream.of(ranges).mapToLong(range -> (long) range.parts * (range.minBytes + range.maxBytes)).sum() / (2 * Notation.WHOLE));
+        return (int) (
+            Stream.of(ranges).mapToLong(range -> (long) range.parts * (range.minBytes + range.maxBytes)).sum() / (2 * Notation.HUNDRED_PERCENT));
     }
 
     /** Returns an upper bound on the length of any value, random or JSON. */

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The settings of a workload file. Immutable: {@link #with} returns a modified copy. */
+/** The settings of a workload file. Immutable: {@link #withSetting} returns a modified copy. */
 public final class Workload {
     /** Upper limit for each of the settings {@code threads} and {@code writers}. */
     public static final int THREADS_MAX = 1_024;
@@ -92,7 +92,7 @@ public final class Workload {
      * @param value the new value, whose string form is parsed as in a workload file, or null to change nothing.
      * @throws IllegalArgumentException if the value is invalid. The message omits the key and value, so that the caller can add them.
      */
-    public Workload with(final String key, final Object value) {
+    public Workload withSetting(final String key, final Object value) {
         if (value == null) {
             return this;
         }
@@ -102,7 +102,7 @@ public final class Workload {
     }
 
     /** Returns a copy with a different warm-up and duration. The minimum duration of a workload file is not enforced. */
-    public Workload lasting(final long newWarmUpNs, final long newDurationNs) {
+    public Workload withDurations(final long newWarmUpNs, final long newDurationNs) {
         final Workload copy = new Workload(this);
         copy.warmUpNs = newWarmUpNs;
         copy.durationNs = newDurationNs;
@@ -155,11 +155,11 @@ public final class Workload {
             settings.put("key.size", keyBytes[0] + (keyBytes[0] == keyBytes[1] ? "" : "-" + keyBytes[1]));
         }
         if (isAscending()) {
-            settings.put("key.order", Notation.word(keyOrder));
+            settings.put("key.order", Notation.lowerCaseName(keyOrder));
         }
         settings.put("value.size", valueSizes.toString());
-        settings.put("value.kind", Notation.word(valueKind));
-        settings.put("distribution", Notation.word(distribution));
+        settings.put("value.kind", Notation.lowerCaseName(valueKind));
+        settings.put("distribution", Notation.lowerCaseName(distribution));
         settings.put("mix", mix.toString());
         if (mix.share(Mix.Operation.SCAN) > 0) {
             settings.put("scan.rows", String.valueOf(scanRows));
@@ -178,7 +178,7 @@ public final class Workload {
         settings.put("duration", Notation.duration(durationNs));
         settings.put("warmup", Notation.duration(warmUpNs()));
         if (durability != null) {
-            settings.put("durability", Notation.word(durability));
+            settings.put("durability", Notation.lowerCaseName(durability));
         }
         return settings;
     }

@@ -100,7 +100,7 @@ public final class WorkloadFile {
         final Integer earlier = lineOfKey.put(key, number);
         Notation.require(earlier == null, key + " is already set in line " + earlier + "; remove one of the two");
         final Matcher quoted = QUOTED.matcher(sides[1]);
-        return workload.with(key, quoted.matches() ? quoted.group(1).strip() : sides[1]);
+        return workload.withSetting(key, quoted.matches() ? quoted.group(1).strip() : sides[1]);
     }
 
     /** Returns the canonical key, ignoring case and separators: {@code value.size}, {@code VALUE_SIZE} and {@code valueSize} are the same key. */

@@ -25,7 +25,7 @@ public final class WorkloadLoader {
             for (int number = 0; number < workload.keys(); number++) {
                 final Row row = new Row(data.key(number).clone(), data.value(number));
                 if (rows.size() == BATCH_ROWS_MAX || !rows.isEmpty() && batchBytes + row.value().length > BATCH_BYTES_MAX) {
-                    client.putAll(rows, timeLeft(workload, number));
+                    client.putAll(rows, remainingTtl(workload, number));
                     rows.clear();
                     batchBytes = 0;
                 }
@@ -36,7 +36,7 @@ public final class WorkloadLoader {
         }
     }
 
-    private static Duration timeLeft(final Workload workload, final int loadedKeys) {
+    private static Duration remainingTtl(final Workload workload, final int loadedKeys) {
         final Duration full = workload.timeToLive();
         return full == null ? null : Duration.ofMillis(1 + (long) ((full.toMillis() - 1.0) * loadedKeys / workload.keys()));
     }

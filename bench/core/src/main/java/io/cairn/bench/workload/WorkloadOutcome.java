@@ -97,7 +97,7 @@ public final class WorkloadOutcome {
         return switch (operation) {
             case SCAN -> "scan of " + workload.scanRows();
             case BATCH -> "batch of " + workload.batchPuts();
-            default -> Notation.word(operation);
+            default -> Notation.lowerCaseName(operation);
         };
     }
 
@@ -117,7 +117,8 @@ public final class WorkloadOutcome {
         // Report allocation only for read-only workloads. With puts, the runner's own value arrays would be counted against the store.
         final Double allocated = workload.hasWrites() ? null : Double.valueOf((double) allocatedBytes / Math.max(1, calls()));
         final Long rate = isPaced ? Long.valueOf(Math.round(workload.rate() * shareOfRate)) : null;
-        return new Result(operation, mode, rate, tally.completed * 1e9 / durationNs, tally.completed, Latency.of(tally.latencies), allocated, more);
+        return new Result(
+            operation, mode, rate, tally.completed * 1e9 / durationNs, tally.completed, Latency.fromHistogram(tally.latencies), allocated, more);
     }
 
     private long calls() {

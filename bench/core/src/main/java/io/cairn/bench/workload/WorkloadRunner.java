@@ -58,7 +58,7 @@ public final class WorkloadRunner {
     private final CompilerTime compilers = new CompilerTime();
     private final LongAdder scheduledCalls = new LongAdder();
     private final LongAdder scheduledBytes = new LongAdder();
-    private final CountDownLatch warm = new CountDownLatch(1);
+    private final CountDownLatch warmedUp = new CountDownLatch(1);
     private final CountDownLatch started = new CountDownLatch(1);
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile boolean isStopped;
@@ -80,7 +80,7 @@ public final class WorkloadRunner {
         choosers = KeyChooser.perThread(workload.distribution(), workload.keys());
         ready = new CountDownLatch(threads + workload.writers());
         callers = new Caller[threads + workload.writers()];
-        numbers = KeyNumbers.find(store, workload);
+        numbers = KeyNumbers.fromStore(store, workload);
     }
 
     /**
@@ -119,7 +119,7 @@ public final class WorkloadRunner {
             startNs = clock.nanoTime() + workload.warmUpNs();
             endNs = startNs + workload.durationNs();
             started.countDown();
-            if (!warm.await(workload.warmUpNs() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS), TimeUnit.NANOSECONDS)) {
+            if (!warmedUp.await(workload.warmUpNs() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS), TimeUnit.NANOSECONDS)) {
                 failure.compareAndSet(null, new TimeoutException("a call did not return within " + TIMEOUT_SECONDS + " s"));
             }
         } catch (final InterruptedException | OutOfMemoryError ex) {
@@ -154,7 +154,7 @@ public final class WorkloadRunner {
         }
     }
 
-    private boolean isOver() {
+    private boolean isFinished() {
         return isStopped || failure.get() != null;
     }
 
@@ -172,7 +172,7 @@ public final class WorkloadRunner {
      */
     public WorkloadOutcome finish() throws InterruptedException {
         try {
-            join(isOver() ? 0 : workload.durationNs());
+            join(isFinished() ? 0 : workload.durationNs());
         } catch (final InterruptedException ex) {
             abort(ex);
             throw ex;
@@ -219,7 +219,7 @@ public final class WorkloadRunner {
             return null;
         } finally {
             if (index == 0) {
-                warm.countDown();
+                warmedUp.countDown();
             }
         }
     }
@@ -262,7 +262,7 @@ public final class WorkloadRunner {
             }
             if (index == 0) {
                 sampleProcessor();
-                warm.countDown();
+                warmedUp.countDown();
             }
             final long before = THREADS.getCurrentThreadAllocatedBytes();
             if (isPaced) {
@@ -283,7 +283,7 @@ public final class WorkloadRunner {
                 if (nowNs - startNs >= 0) {
                     record(beforeNs, nowNs);
                 }
-            } while (nowNs - deadlineNs < 0 && !isOver());
+            } while (nowNs - deadlineNs < 0 && !isFinished());
         }
 
         /**
@@ -296,7 +296,7 @@ public final class WorkloadRunner {
                 final long dueNs = originNs + offsetNs(call);
                 prepare();
                 final long delayNs = sleepUntil(dueNs);
-                if (isOver()) {
+                if (isFinished()) {
                     break;
                 }
                 nowNs = execute();
@@ -324,7 +324,7 @@ public final class WorkloadRunner {
             if (earlyNs <= 0) {
                 return -1;
             }
-            while (earlyNs > 0 && !isOver()) {
+            while (earlyNs > 0 && !isFinished()) {
                 sleep.accept(Math.min(earlyNs, SLEEP_NS_MAX));
                 earlyNs = timeNs - clock.nanoTime();
             }
@@ -335,7 +335,7 @@ public final class WorkloadRunner {
         private void recordUnsent(final long firstCall) {
             final long nowNs = clock.nanoTime();
             final long due = (long) Math.ceil((double) workload.durationNs() * workload.rate() / 1e9);
-            final long unsent = isOver() ? 0 : (due - firstCall + threads - 1) / threads;
+            final long unsent = isFinished() ? 0 : (due - firstCall + threads - 1) / threads;
             final long step = 1 + unsent / UNSENT_STEPS_MAX;
             for (long i = 0; i < unsent; i += step) {
                 final long waitNs = Math.max(0, nowNs - startNs - offsetNs(firstCall + i * threads));

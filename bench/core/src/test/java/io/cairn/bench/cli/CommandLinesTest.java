@@ -189,9 +189,9 @@ final class CommandLinesTest {
     void shouldWriteOverItsLineAndWipeItAway() throws IOException {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         final Progress progress = new Progress(new PrintStream(bytes, true, "UTF-8"), true);
-        progress.say("a long line");
-        progress.say("short");
-        progress.done();
+        progress.show("a long line");
+        progress.show("short");
+        progress.clear();
         assertEquals("\ra long line\rshort      \r     \r", bytes.toString("UTF-8"));
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Timeline;
@@ -52,7 +52,7 @@ final class EmbeddedRunTest {
         assertTrue(result.count() > 0, result.label());
         assertTrue(result.achievedRate() > 0, result.label());
         long previous = 0;
-        for (final long figure : result.latency().figures()) {
+        for (final long figure : result.latency().percentiles()) {
             assertTrue(figure >= previous, result.label());
             previous = figure;
         }
@@ -69,15 +69,15 @@ final class EmbeddedRunTest {
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals(200, document.results().get(0).count());
         assertEquals(2, document.runs().size());
-        assertEquals(8, Timeline.of(document).size());
-        assertEquals("put, open 2,000/s, run 1", Timeline.of(document).get(0).label());
-        for (final String floor : List.of(Floor.RING_ROUND_TRIP, Floor.FORCE, Floor.JITTER)) {
-            assertTrue(document.floor(floor).latency().max() > 0, floor);
+        assertEquals(8, Timeline.readAll(document).size());
+        assertEquals("put, open 2,000/s, run 1", Timeline.readAll(document).get(0).label());
+        for (final String floor : List.of(Baseline.RING_ROUND_TRIP, Baseline.FSYNC, Baseline.JITTER)) {
+            assertTrue(document.baseline(floor).latency().max() > 0, floor);
         }
         assertTrue(Files.readString(directory.resolve("out.html")).contains("put, open 2,000/s"));
         assertTrue(Files.readString(directory.resolve("out.hgrm")).contains("TotalCount"));
         assertTrue(out.toString().contains("survives power loss"));
-        assertEquals(200, ((Number) document.floor(Floor.GROUP_COMMIT).more().get("count")).intValue());
+        assertEquals(200, ((Number) document.baseline(Baseline.GROUP_COMMIT).extraFields().get("count")).intValue());
         assertTrue(out.toString().matches("(?s).*p90 is [^\n]* that of a plain group commit.*"), out.toString());
     }
 
@@ -86,7 +86,7 @@ final class EmbeddedRunTest {
         final Document document = run("ycsb-client --profile small --keys 200 --operations 400");
 
         assertEquals(List.of("load", "workload A", "workload B", "workload C", "workload F", "workload D", "workload E"),
-            document.results().stream().map(result -> result.more().get(Result.VARIANT)).distinct().toList());
+            document.results().stream().map(result -> result.extraFields().get(Result.VARIANT)).distinct().toList());
         document.results().forEach(EmbeddedRunTest::assertSound);
     }
 
@@ -97,7 +97,7 @@ final class EmbeddedRunTest {
             "latency --profile small --threading invoker --durability os --keys 200 --rate 2000 --duration 30ms --warm-up 10ms",
             "--runs", "1", "--data-dir", data.toString(), "--no-timeline");
 
-        assertEquals(List.of(), Timeline.of(document));
+        assertEquals(List.of(), Timeline.readAll(document));
         assertEquals("INVOKER", document.configuration().get("threading"));
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertTrue(Files.isDirectory(data.resolve("wal")), "a given directory is left in place");
@@ -107,7 +107,7 @@ final class EmbeddedRunTest {
     void shouldCountCommandsWhenThroughputRuns() throws IOException {
         final Document document = run("throughput --profile small --keys 500 --in-flight 1,50 --duration 50ms --warm-up 20ms --runs 1 --batch 4");
 
-        assertTrue(document.floor(Floor.GROUP_COMMIT + "Closed").latency().max() > 0);
+        assertTrue(document.baseline(Baseline.GROUP_COMMIT + "Closed").latency().max() > 0);
         assertEquals(4, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals("put of 4", document.results().get(0).operation());
@@ -137,7 +137,7 @@ final class EmbeddedRunTest {
         final Document document = run("ycsb --profile small --durability os --keys 500 --duration 40ms --runs 1");
 
         assertEquals(11, document.results().size());
-        document.results().forEach(result -> assertEquals(0L, ((Number) result.more().get("failed")).longValue(), result.label()));
+        document.results().forEach(result -> assertEquals(0L, ((Number) result.extraFields().get("failed")).longValue(), result.label()));
     }
 
     @Test
@@ -160,7 +160,7 @@ final class EmbeddedRunTest {
         assertEquals(6, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals(50, document.results().get(1).count());
-        assertTrue(document.floor(Floor.AERON_ROUND_TRIP).latency().p50() > 0);
+        assertTrue(document.baseline(Baseline.AERON_ROUND_TRIP).latency().p50() > 0);
         assertEquals(members, ((Number) document.configuration().get("members")).intValue());
     }
 

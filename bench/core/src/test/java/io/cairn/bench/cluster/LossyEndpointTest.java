@@ -38,7 +38,7 @@ final class LossyEndpointTest {
     @Test
     @Timeout(120)
     void shouldLetNothingThroughALinkThatIsCutAndEverythingOnceItIsMended() {
-        final int port = LoopbackPorts.free(3 * Links.PORTS);
+        final int port = LoopbackPorts.findFree(3 * Links.PORTS);
         final Links links = new Links(directory.resolve("links"), 3, port);
         final LossyEndpoint endpoint = new LossyEndpoint(0, 3, port, directory.resolve("links"));
         final MediaDriver.Context context = new MediaDriver.Context()
@@ -50,7 +50,7 @@ final class LossyEndpointTest {
             .imageLivenessTimeoutNs(60_000_000_000L)
             .publicationConnectionTimeoutNs(60_000_000_000L)
             .sendChannelEndpointSupplier(endpoint);
-        links.lose(0, 1, Links.CUT);
+        links.setLoss(0, 1, Links.FULL_LOSS);
         try (MediaDriver driver = MediaDriver.launch(context);
             Aeron aeron = Aeron.connect(new Aeron.Context().aeronDirectoryName(driver.aeronDirectoryName()));
             Subscription first = aeron.addSubscription(channel(port, 1), STREAM);
@@ -60,11 +60,11 @@ final class LossyEndpointTest {
             await(() -> toSecond.isConnected() && endpoint.lostCount() > 0);
             assertFalse(toFirst.isConnected());
             assertEquals(0, first.imageCount());
-            links.mend();
+            links.heal();
             await(toFirst::isConnected);
 
             // What is lost of a stream that was there is sent again once the link is whole.
-            links.lose(0, 1, Links.CUT);
+            links.setLoss(0, 1, Links.FULL_LOSS);
             final long before = endpoint.lostCount();
             final UnsafeBuffer message = new UnsafeBuffer(new byte[16]);
             await(() -> toFirst.offer(message) > 0);
@@ -72,7 +72,7 @@ final class LossyEndpointTest {
             final int[] received = new int[1];
             first.poll((buffer, offset, length, header) -> received[0]++, 10);
             assertEquals(0, received[0]);
-            links.mend();
+            links.heal();
             await(() -> first.poll((buffer, offset, length, header) -> received[0]++, 10) > 0);
             assertEquals(1, received[0]);
             assertTrue(second.imageCount() > 0);

@@ -25,7 +25,7 @@ final class ElectionReportTest {
     @Test
     void shouldGiveMedianMeanAndRareValues() {
         final Distribution distribution = distribution(40, 10, 30, 20);
-        assertEquals(List.of(20.0 * MS, 25.0 * MS, 40.0 * MS, 40.0 * MS), distribution.figures());
+        assertEquals(List.of(20.0 * MS, 25.0 * MS, 40.0 * MS, 40.0 * MS), distribution.statistics());
         assertEquals(10 * MS, distribution.percentileNs(0));
         assertEquals(List.of(25.0, 10 * MS), distribution.curve().get(0));
         assertEquals(List.of(100.0, 40 * MS), distribution.curve().get(3));
@@ -34,11 +34,11 @@ final class ElectionReportTest {
     @Test
     void shouldMarkWhatWasCutOffAsALowerBound() {
         final Distribution distribution = distribution(100, 200, 5_000);
-        assertEquals(1, distribution.cutOff());
+        assertEquals(1, distribution.timedOutCount());
         assertEquals(2, distribution.curve().size(), "the curve ends where nobody watched any more");
-        assertEquals("200.0", ElectionTable.figure(distribution.figures().get(0), distribution, false));
-        assertEquals(">433.3", ElectionTable.figure(distribution.figures().get(1), distribution, true));
-        assertEquals(">1,000", ElectionTable.figure(distribution.figures().get(3), distribution, false));
+        assertEquals("200.0", ElectionTable.formatMs(distribution.statistics().get(0), distribution, false));
+        assertEquals(">433.3", ElectionTable.formatMs(distribution.statistics().get(1), distribution, true));
+        assertEquals(">1,000", ElectionTable.formatMs(distribution.statistics().get(3), distribution, false));
     }
 
     @Test
@@ -58,11 +58,11 @@ final class ElectionReportTest {
     @Test
     void shouldKnowTheRangesOfTheFigureOnly() {
         for (final TimeoutRange range : TimeoutRange.values()) {
-            assertEquals(range, TimeoutRange.of(range.label()));
+            assertEquals(range, TimeoutRange.fromLabel(range.label()));
             for (int i = 1; i < TimeoutRange.PERCENTILES.size(); i++) {
                 assertTrue(range.paperNs(i) >= range.paperNs(i - 1), range + " is no cumulative distribution");
             }
         }
-        assertNull(TimeoutRange.of("150-400"));
+        assertNull(TimeoutRange.fromLabel("150-400"));
     }
 }

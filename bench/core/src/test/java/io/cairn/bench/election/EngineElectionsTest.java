@@ -30,9 +30,9 @@ final class EngineElectionsTest {
             final ElectionSeries series = elections.run(TRIALS, told::add);
             assertEquals(List.of(0, 1), told);
             assertEquals(TRIALS, series.leaderless().count());
-            assertEquals(0, series.leaderless().cutOff() + series.silent().cutOff(), series.toJson()::toString);
+            assertEquals(0, series.leaderless().timedOutCount() + series.writeOutage().timedOutCount(), series.toJson()::toString);
             assertTrue(series.leaderless().percentileNs(0) > range.minNs() - range.heartbeatNs(), "nobody stands before its timer is over");
-            assertTrue(series.silent().percentileNs(0) > range.minNs() - range.heartbeatNs(), "nobody takes writes before");
+            assertTrue(series.writeOutage().percentileNs(0) > range.minNs() - range.heartbeatNs(), "nobody takes writes before");
         }
     }
 }

@@ -38,7 +38,7 @@ final class VirtualElectionsTest {
     void shouldElectWithinASecondWithTheRecommendedTimeouts() {
         for (final boolean isPreVote : new boolean[] {true, false}) {
             final Distribution leaderless = run(TimeoutRange.FROM_150_TO_300, isPreVote, Delays.onDisk(BROADCAST_NS));
-            assertEquals(0, leaderless.cutOff());
+            assertEquals(0, leaderless.timedOutCount());
             assertTrue(leaderless.percentileNs(95) < TimeUnit.SECONDS.toNanos(1), "PreVote " + isPreVote + ": " + leaderless.toJson());
         }
     }
@@ -46,13 +46,13 @@ final class VirtualElectionsTest {
     @Test
     void shouldTakeLongerWhereEveryMessageIsLongOnItsWay() {
         final Distribution near = run(TimeoutRange.FROM_150_TO_300, true, Delays.onDisk(BROADCAST_NS));
-        final Distribution far = run(TimeoutRange.FROM_150_TO_300, true, Delays.onTheWay(BROADCAST_NS));
+        final Distribution far = run(TimeoutRange.FROM_150_TO_300, true, Delays.inNetwork(BROADCAST_NS));
         assertTrue(near.meanNs() < far.meanNs());
     }
 
     @Test
     void shouldElectAsFastAsThePapersServersOnDisksAsFastAsTheirs() {
-        final Delays delays = Delays.onThePapersDisks(BROADCAST_NS);
+        final Delays delays = Delays.onPaperDisks(BROADCAST_NS);
         for (final TimeoutRange range : new TimeoutRange[] {TimeoutRange.FROM_12_TO_24, TimeoutRange.FROM_25_TO_50, TimeoutRange.FROM_50_TO_100}) {
             for (final boolean isPreVote : new boolean[] {true, false}) {
                 final double meanNs = new VirtualElections(range, isPreVote, delays, LIMIT_NS).run(10 * TRIALS, 1).meanNs();
@@ -63,8 +63,8 @@ final class VirtualElectionsTest {
 
     @Test
     void shouldNeedRandomnessWithoutPreVoteWhereMessagesTakeLong() {
-        final Distribution none = run(TimeoutRange.FROM_150_TO_150, false, Delays.onTheWay(BROADCAST_NS));
-        final Distribution much = run(TimeoutRange.FROM_150_TO_200, false, Delays.onTheWay(BROADCAST_NS));
+        final Distribution none = run(TimeoutRange.FROM_150_TO_150, false, Delays.inNetwork(BROADCAST_NS));
+        final Distribution much = run(TimeoutRange.FROM_150_TO_200, false, Delays.inNetwork(BROADCAST_NS));
         assertTrue(none.percentileNs(50) > 10 * much.percentileNs(50), "split votes go on as long as all stand at once");
     }
 }

@@ -35,8 +35,8 @@ final class LoadSessionTest {
 
     @Test
     void shouldAllocateNothingPerOperationWhenDriving() {
-        session.closed(OperationMix.only(LoadOperation.PUT), keys, 16, TimeUnit.SECONDS.toNanos(20), 200_000);
-        final PhaseOutcome outcome = session.closed(OperationMix.only(LoadOperation.PUT), keys, 16, TimeUnit.SECONDS.toNanos(20), 200_000);
+        session.closedLoop(OperationMix.only(LoadOperation.PUT), keys, 16, TimeUnit.SECONDS.toNanos(20), 200_000);
+        final PhaseOutcome outcome = session.closedLoop(OperationMix.only(LoadOperation.PUT), keys, 16, TimeUnit.SECONDS.toNanos(20), 200_000);
 
         assertEquals(200_000, outcome.histogram(LoadOperation.PUT).getTotalCount());
         final long own = outcome.allocatedBytes().get(Thread.currentThread().getName());
@@ -45,7 +45,7 @@ final class LoadSessionTest {
 
     @Test
     void shouldReachTheRateWhenTheTargetCanFollow() {
-        final PhaseOutcome outcome = session.open(OperationMix.only(LoadOperation.GET), keys, 20_000, TimeUnit.MILLISECONDS.toNanos(100));
+        final PhaseOutcome outcome = session.openLoop(OperationMix.only(LoadOperation.GET), keys, 20_000, TimeUnit.MILLISECONDS.toNanos(100));
 
         assertEquals(2_000, outcome.histogram(LoadOperation.GET).getTotalCount());
         assertEquals(2_000, outcome.tally().completed());

@@ -77,7 +77,7 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
 
     private static Spread cell(final Map<String, List<Double>> products, final Column column) {
         return products.keySet().stream().filter(product -> product.matches(column.productPattern)).findFirst().map(products::get)
-            .map(values -> Spread.of(values.stream().mapToDouble(Double::doubleValue))).orElse(null);
+            .map(values -> Spread.summarize(values.stream().mapToDouble(Double::doubleValue))).orElse(null);
     }
 
     /** Returns the plain group commit beside a tail, or null if there is none or it has a column. */
@@ -103,7 +103,7 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
         if (peers.stream().anyMatch(peer -> peer.verdict() == Verdict.WORSE)) {
             return "**loss**, " + factor;
         }
-        if (best.isClose()) {
+        if (best.isWithinTolerance()) {
             return "tie";
         }
         if (best.verdict() == Verdict.SINGLE_RUN) {

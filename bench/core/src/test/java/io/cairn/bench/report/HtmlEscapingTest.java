@@ -22,16 +22,16 @@ final class HtmlEscapingTest {
         final List<Result> results = List.of(new Result(name, name, null, 1, 1, latency, null, Map.of(Result.VARIANT, name)));
         final Map<String, Object> facts = Map.of(name, name, "threading", name, "keys", List.of(name), "finishedAt", name, "method", name,
             "transport", name, "threads", name, "rate", name, "durabilityMeaning", name, "findings", List.of(name));
-        final List<Floor> floors = Stream.of(name, Floor.FORCE, Floor.AERON_ROUND_TRIP, Floor.FORCES_TOGETHER, Floor.RING_AT_RATE)
-            .map(floor -> new Floor(floor, latency, facts)).toList();
+        final List<Baseline> floors = Stream.of(name, Baseline.FSYNC, Baseline.AERON_ROUND_TRIP, Baseline.CONCURRENT_FSYNC, Baseline.RING_AT_RATE)
+            .map(floor -> new Baseline(floor, latency, facts)).toList();
         final Timeline timeline = new Timeline(name, 10, List.of(5L), List.of(3L),
             List.of(new Timeline.Lane(name, 1, List.of(new Timeline.Event(1, 2, name)), true)),
             List.of(new Timeline.Spike(name, 1, 5, name, List.of(new Timeline.Overlap(name, 1, 2, name, false)))));
         final Document document = new Document(name, name, name, facts, facts, results, floors, List.of(results, results), facts)
-            .with(Timeline.FIELD, List.of(timeline.toJson())).warned(name)
-            .with(Document.ENGINE_SETTINGS, Map.of(name, Map.of(name, name)))
-            .with(SeriesComparison.FIELD, List.of(new SeriesComparison(name, name, name, name,
-                List.of(MetricComparison.inTurns(name, new Spread(1, 1, 1, 3), new Spread(2, 2, 2, 3)))).toJson()));
+            .withField(Timeline.FIELD, List.of(timeline.toJson())).withCaveat(name)
+            .withField(Document.ENGINE_SETTINGS, Map.of(name, Map.of(name, name)))
+            .withField(SeriesComparison.FIELD, List.of(new SeriesComparison(name, name, name, name,
+                List.of(MetricComparison.ofAlternatingRuns(name, new Spread(1, 1, 1, 3), new Spread(2, 2, 2, 3)))).toJson()));
         return Document.fromJson(Json.read(Json.write(document.toJson())));
     }
 

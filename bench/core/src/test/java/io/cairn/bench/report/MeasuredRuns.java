@@ -141,21 +141,22 @@ final class MeasuredRuns {
 
     private void load(final String benchmark, final String otherwise, final Document document) {
         document.runs().stream().flatMap(List::stream).forEach(result -> {
-            final String product = result.more().getOrDefault(Result.VARIANT, otherwise).toString();
+            final String product = result.extraFields().getOrDefault(Result.VARIANT, otherwise).toString();
             final String series = result.series();
             add(benchmark, series, Summary.RATE, product, result.achievedRate());
             if (result.latency() != null) {
-                Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().figure(key)));
+                Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().percentile(key)));
             }
-            FIELDS.stream().filter(result.more()::containsKey).forEach(key -> add(benchmark, series, key, product, result.more().get(key)));
-            Stream.of("snapshots", "flushes").filter(result.more()::containsKey)
-                .forEach(key -> add(benchmark, series, BACKGROUND, product, result.more().get(key)));
+            FIELDS.stream().filter(result.extraFields()::containsKey).forEach(
+                key -> add(benchmark, series, key, product, result.extraFields().get(key)));
+            Stream.of("snapshots", "flushes").filter(result.extraFields()::containsKey)
+                .forEach(key -> add(benchmark, series, BACKGROUND, product, result.extraFields().get(key)));
         });
         final Set<String> withBaseline = new HashSet<>();
         for (final Result result : document.results()) {
             if (withBaseline.add(result.series())) {
-                Floor.groupCommitRuns(document.floors(), result, document.durability())
-                    .forEach(run -> Latency.KEYS.forEach(key -> add(benchmark, result.series(), key, GROUP_COMMIT, run.figure(key))));
+                Baseline.groupCommitRuns(document.baselines(), result, document.durability())
+                    .forEach(run -> Latency.KEYS.forEach(key -> add(benchmark, result.series(), key, GROUP_COMMIT, run.percentile(key))));
             }
         }
     }

@@ -32,7 +32,7 @@ class PublishedFiguresTest {
     private static final String README = "README.md";
     private static final String BENCHMARKS = "docs/benchmarks.md";
     private static final Pattern TABLE = Pattern.compile("(<!--table:([a-z-]+)-->\n).*?(<!--end-->)", Pattern.DOTALL);
-    private static final Set<String> BASELINES = Set.of(Floor.RING_ROUND_TRIP, Floor.FORCE, Floor.GROUP_COMMIT);
+    private static final Set<String> BASELINES = Set.of(Baseline.RING_ROUND_TRIP, Baseline.FSYNC, Baseline.GROUP_COMMIT);
     private static final String STYLE = """
         <style>text{font-family:system-ui,Helvetica,Arial,sans-serif}.grid{stroke:#dfe4ea}.grid.minor{stroke:#eef1f4}
         .tick,.axis{fill:#5b6877;font-size:12px}.curve{fill:none;stroke:currentColor;stroke-width:2.4;stroke-linejoin:round}
@@ -59,7 +59,7 @@ class PublishedFiguresTest {
         runs.write(RUNS, figure -> tables.stream().flatMap(table -> table.rows().stream()).anyMatch(row -> row.figure().match(figure).isPresent()));
         if (Files.exists(directory.resolve("latency.json"))) {
             final Document all = document(directory.resolve("latency.json"));
-            final List<Floor> baselines = all.floors().stream().filter(floor -> BASELINES.contains(floor.name())).toList();
+            final List<Baseline> baselines = all.baselines().stream().filter(floor -> BASELINES.contains(floor.name())).toList();
             final Document curves =
                 new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, List.of(), Map.of());
             Files.writeString(CURVES, Json.writeCompact(curves.toJson()) + '\n');
@@ -133,8 +133,8 @@ class PublishedFiguresTest {
         final List<PercentileChart.Series> curves = new ArrayList<>();
         document.results().forEach(result ->
             curves.add(new PercentileChart.Series(result.label(), "c" + curves.size(), result.latency(), result.count())));
-        document.floors().forEach(floor ->
-            curves.add(new PercentileChart.Series(floor.label(), "floor", floor.latency(), ((Number) floor.more().get("count")).longValue())));
+        document.baselines().forEach(floor ->
+            curves.add(new PercentileChart.Series(floor.label(), "floor", floor.latency(), ((Number) floor.extraFields().get("count")).longValue())));
         return new PercentileChart(curves).draw().replaceFirst("<svg ", "<svg xmlns=\"http://www.w3.org/2000/svg\" ")
             .replaceFirst("\\R", '\n' + STYLE);
     }

@@ -143,7 +143,7 @@ final class ReportTest {
 
     @Test
     void shouldWarnEverywhereThatTheMachineWasBusy() {
-        final Document busy = document.warned("the machine was busy");
+        final Document busy = document.withCaveat("the machine was busy");
         assertTrue(TextReport.render(busy).contains("\nwarning: the machine was busy\n\nall 3 runs together"));
         final String page = HtmlReport.render(List.of(busy), List.of(""));
         assertTrue(page.substring(0, page.indexOf("class=\"big\"")).contains("<li>the machine was busy</li>"));
@@ -181,12 +181,12 @@ final class ReportTest {
 
     @Test
     void shouldWriteALogThatHdrHistogramReads() {
-        final byte[] log = HistogramFiles.log(HistogramFiles.of(document)).getBytes(StandardCharsets.UTF_8);
+        final byte[] log = HistogramFiles.formatLog(HistogramFiles.byLabel(document)).getBytes(StandardCharsets.UTF_8);
 
         try (HistogramLogReader reader = new HistogramLogReader(new ByteArrayInputStream(log))) {
             final Histogram first = (Histogram) reader.nextIntervalHistogram();
             assertEquals("put-open-20-000-s", first.getTag());
-            assertEquals(document.results().get(0).latency().figures(), Latency.of(first).figures());
+            assertEquals(document.results().get(0).latency().percentiles(), Latency.fromHistogram(first).percentiles());
         }
     }
 
@@ -194,8 +194,9 @@ final class ReportTest {
     void shouldWarnIfTheCompilerWasBusyDuringTheMeasurement() {
         final Result result = Samples.result("put", "open", 20_000L, 100, 0.2, 1);
 
-        assertEquals(List.of(), Caveats.of(with(result.withMore(Map.of(Result.COMPILER_CORES, 0.01)))));
-        assertTrue(Caveats.of(with(result.withMore(Map.of(Result.COMPILER_CORES, 0.4)))).get(0).contains("not settled: it took 40 % of a core"));
+        assertEquals(List.of(), Caveats.collect(with(result.withExtraFields(Map.of(Result.COMPILER_CORES, 0.01)))));
+        assertTrue(
+            Caveats.collect(with(result.withExtraFields(Map.of(Result.COMPILER_CORES, 0.4)))).get(0).contains("not settled: it took 40 % of a core"));
     }
 
     @Test

@@ -32,7 +32,7 @@ final class Samples {
         more.put("failed", 0);
         more.put("allocatedBytesPerOperationByThread", Map.of("generator", 0.0));
         return new Result(operation, mode, rate, rate == null ? 1e9 / medianNs : rate, 200_000,
-            Latency.of(histogram(seed, medianNs, tail)), 0.0, more);
+            Latency.fromHistogram(histogram(seed, medianNs, tail)), 0.0, more);
     }
 
     static List<Result> results(final long seed) {
@@ -59,9 +59,10 @@ final class Samples {
         more.put("findings", List.of("put, closed, one in flight: p50 is 1.08 × the fastest force of the same record."));
         return new Document("latency", "balanced", "group", configuration, machine, results(seed),
             List.of(
-                new Floor(Floor.RING_ROUND_TRIP, Latency.of(histogram(seed + 10, 210, 0.25)), Map.of("count", 200_000)),
-                new Floor(Floor.FORCE, Latency.of(histogram(seed + 11, 112_000, 0.1)), Map.of("method", "pwrite_fdatasync", "count", 200_000)),
-                new Floor(Floor.JITTER, Latency.of(histogram(seed + 12, 25, 0.9)), Map.of("count", 200_000))),
+                new Baseline(Baseline.RING_ROUND_TRIP, Latency.fromHistogram(histogram(seed + 10, 210, 0.25)), Map.of("count", 200_000)),
+                new Baseline(Baseline.FSYNC, Latency.fromHistogram(histogram(seed + 11, 112_000, 0.1)), Map.of(
+                "method", "pwrite_fdatasync", "count", 200_000)),
+                new Baseline(Baseline.JITTER, Latency.fromHistogram(histogram(seed + 12, 25, 0.9)), Map.of("count", 200_000))),
             List.of(results(seed), results(seed + 100), results(seed + 200)),
             more);
     }

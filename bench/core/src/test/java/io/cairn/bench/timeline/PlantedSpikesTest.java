@@ -39,8 +39,8 @@ final class PlantedSpikesTest {
         final String page = HtmlReport.render(List.of(document), List.of(""));
         Files.writeString(Path.of("target", "planted-spikes.html"), page);
         assertEquals(List.of("fsync", "host pause", "GC pause"),
-            Timeline.of(document).stream().map(timeline -> timeline.spikes().get(0).cause()).toList(), text);
-        for (final Timeline timeline : Timeline.of(document)) {
+            Timeline.readAll(document).stream().map(timeline -> timeline.spikes().get(0).cause()).toList(), text);
+        for (final Timeline timeline : Timeline.readAll(document)) {
             assertTrue(page.contains("s: put, " + timeline.label() + " · "), timeline.label());
         }
         assertTrue(page.contains("System.gc()"), text);

@@ -203,7 +203,8 @@ final class TlsHistoryTest {
         try (CairnClient client = CairnClient.connect(context(true).bufferLength(1 << 16).inFlightMax(16))) {
             for (int round = 0; round < 2; round++) {
                 final List<CompletableFuture<AdminReply>> calls = IntStream.range(0, 100)
-                    .mapToObj(i -> client.administer(relayed(leader), AdminRequest.of(AdminRequest.STATUS), Duration.ofSeconds(90))).toList();
+                    .mapToObj(
+                    i -> client.administer(relayed(leader), AdminRequest.withOperation(AdminRequest.STATUS), Duration.ofSeconds(90))).toList();
                 calls.forEach(call -> assertEquals(term, call.join().status().term()));
             }
         }

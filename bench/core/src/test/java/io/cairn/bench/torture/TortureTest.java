@@ -44,10 +44,10 @@ final class TortureTest {
 
         final Torture.Report report = new Torture(plan, text -> { }).run();
 
-        assertEquals(List.of(), report.findings(), () -> "seed " + seed + ", harm " + report.harm() + ", " + report.verdict());
+        assertEquals(List.of(), report.findings(), () -> "seed " + seed + ", harm " + report.faultCounts() + ", " + report.verdict());
         assertNotNull(report.digest());
         assertTrue(report.count(Operation.Outcome.OK) > 0 && report.watchedCount() > 0);
-        assertTrue(report.harm().values().stream().anyMatch(count -> count > 0), "no harm was done");
+        assertTrue(report.faultCounts().values().stream().anyMatch(count -> count > 0), "no harm was done");
         return report;
     }
 
@@ -62,8 +62,8 @@ final class TortureTest {
     void shouldKeepClientsAndAWatchRunningWhileMembersAndCertificatesAreReplaced() {
         final Torture.Report report = torture(3, 1, 12, 1, EnumSet.range(FaultKind.STALL, FaultKind.CERTIFICATES));
 
-        assertEquals(3, report.harm().get("replace member"));
-        assertEquals(1, report.harm().get("rotate CA"));
+        assertEquals(3, report.faultCounts().get("replace member"));
+        assertEquals(1, report.faultCounts().get("rotate CA"));
     }
 
     @Tag("soak")

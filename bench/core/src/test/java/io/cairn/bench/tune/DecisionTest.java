@@ -17,17 +17,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Which value wins; without a clock or a disk. */
 final class DecisionTest {
-    private static final Question IDLE = new Question(ConfigKeys.IDLE_SEQUENCER, List.of("backoff", "yield", "busy-spin"), 100, "");
-    private static final Question HUGE = new Question(ConfigKeys.STATE_HUGE_PAGES, List.of("false", "true"), 100, "");
+    private static final Tunable IDLE = new Tunable(ConfigKeys.IDLE_SEQUENCER, List.of("backoff", "yield", "busy-spin"), 100, "");
+    private static final Tunable HUGE = new Tunable(ConfigKeys.STATE_HUGE_PAGES, List.of("false", "true"), 100, "");
 
     /** Turns with these medians, and ten times as much as the 99th percentile of each. */
-    private static Evidence turns(final String value, final long... mediansNs) {
-        return new Evidence(value, LongStream.of(mediansNs).mapToObj(nanos -> new Sample(nanos, 10 * nanos, 0.5)).toList());
+    private static Measurements turns(final String value, final long... mediansNs) {
+        return new Measurements(value, LongStream.of(mediansNs).mapToObj(nanos -> new Sample(nanos, 10 * nanos, 0.5)).toList());
     }
 
     @Test
     void shouldKeepThePresentValueWhenTheTurnsDifferMoreThanTheMedians() {
-        final Decision decision = Decision.of(IDLE, List.of(turns("backoff", 100, 130, 120), turns("yield", 95, 118, 90)));
+        final Decision decision = Decision.choose(IDLE, List.of(turns("backoff", 100, 130, 120), turns("yield", 95, 118, 90)));
 
         assertEquals("backoff", decision.value());
         assertFalse(decision.isChanged());
@@ -36,7 +36,7 @@ final class DecisionTest {
 
     @Test
     void shouldChangeTheValueWhenTheMediansDifferMoreThanTheTurns() {
-        final Decision decision = Decision.of(IDLE, List.of(turns("backoff", 100, 130, 120), turns("yield", 80, 85, 88)));
+        final Decision decision = Decision.choose(IDLE, List.of(turns("backoff", 100, 130, 120), turns("yield", 80, 85, 88)));
 
         assertEquals("yield", decision.value());
         assertTrue(decision.reason().startsWith("changed from backoff to yield"), decision.reason());
@@ -44,14 +44,14 @@ final class DecisionTest {
 
     @Test
     void shouldKeepThePresentValueWhenTheRangesTouchOrTheMediansAreClose() {
-        assertEquals("backoff", Decision.of(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 80, 90, 100))).value());
-        assertEquals("yield", Decision.of(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 80, 90, 99))).value());
-        assertEquals("backoff", Decision.of(IDLE, List.of(turns("backoff", 100, 100, 100), turns("yield", 98, 98, 98))).value());
+        assertEquals("backoff", Decision.choose(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 80, 90, 100))).value());
+        assertEquals("yield", Decision.choose(IDLE, List.of(turns("backoff", 100, 110, 120), turns("yield", 80, 90, 99))).value());
+        assertEquals("backoff", Decision.choose(IDLE, List.of(turns("backoff", 100, 100, 100), turns("yield", 98, 98, 98))).value());
     }
 
     @Test
     void shouldTakeWhatCostsLessWhenTwoValuesAreAsFast() {
-        final Decision decision = Decision.of(
+        final Decision decision = Decision.choose(
             IDLE, List.of(turns("backoff", 100, 101, 102), turns("yield", 50, 52, 54), turns("busy-spin", 49, 51, 53)));
 
         assertEquals("yield", decision.value());
@@ -59,7 +59,7 @@ final class DecisionTest {
 
     @Test
     void shouldTakeTheFastestWhenEachIsClearlyFasterThanTheOneBefore() {
-        final Decision decision = Decision.of(
+        final Decision decision = Decision.choose(
             IDLE, List.of(turns("backoff", 100, 101, 102), turns("yield", 50, 52, 54), turns("busy-spin", 20, 21, 22)));
 
         assertEquals("busy-spin", decision.value());
@@ -67,23 +67,23 @@ final class DecisionTest {
 
     @Test
     void shouldLookAtTheTailWhenTheMediansAreAlike() {
-        final Evidence present = new Evidence("false", List.of(new Sample(100, 900, 1), new Sample(102, 910, 1), new Sample(104, 920, 1)));
-        final Evidence calm = new Evidence("true", List.of(new Sample(101, 300, 1), new Sample(102, 310, 1), new Sample(103, 320, 1)));
+        final Measurements present = new Measurements("false", List.of(new Sample(100, 900, 1), new Sample(102, 910, 1), new Sample(104, 920, 1)));
+        final Measurements calm = new Measurements("true", List.of(new Sample(101, 300, 1), new Sample(102, 310, 1), new Sample(103, 320, 1)));
 
-        assertEquals("true", Decision.of(HUGE, List.of(present, calm)).value());
+        assertEquals("true", Decision.choose(HUGE, List.of(present, calm)).value());
     }
 
     @Test
     void shouldKeepThePresentValueWhenAShorterMedianIsPaidForWithTheTail() {
-        final Evidence present = new Evidence("false", List.of(new Sample(100, 300, 1), new Sample(102, 310, 1), new Sample(104, 320, 1)));
-        final Evidence jumpy = new Evidence("true", List.of(new Sample(50, 900, 1), new Sample(51, 910, 1), new Sample(52, 920, 1)));
+        final Measurements present = new Measurements("false", List.of(new Sample(100, 300, 1), new Sample(102, 310, 1), new Sample(104, 320, 1)));
+        final Measurements jumpy = new Measurements("true", List.of(new Sample(50, 900, 1), new Sample(51, 910, 1), new Sample(52, 920, 1)));
 
-        assertEquals("false", Decision.of(HUGE, List.of(present, jumpy)).value());
+        assertEquals("false", Decision.choose(HUGE, List.of(present, jumpy)).value());
     }
 
     @Test
     void shouldGiveMedianLowestAndHighestOfEachValue() {
-        assertEquals("p50 120 ns (100 ns to 130 ns), p99 1.20 µs (1.00 µs to 1.30 µs), 0.50 cores", turns("a", 130, 100, 120).figures());
+        assertEquals("p50 120 ns (100 ns to 130 ns), p99 1.20 µs (1.00 µs to 1.30 µs), 0.50 cores", turns("a", 130, 100, 120).formatMetrics());
         assertEquals(110, turns("a", 130, 100, 120, 90).p50().median());
     }
 
@@ -96,8 +96,8 @@ final class DecisionTest {
         });
 
         final List<Decision> decisions = run.decide(List.of(
-            new Question(ConfigKeys.IDLE_SEQUENCER, List.of("backoff", "yield"), 100, ""),
-            new Question(ConfigKeys.WAL_FORCE_METHOD, List.of("auto"), 100, "no reason"),
+            new Tunable(ConfigKeys.IDLE_SEQUENCER, List.of("backoff", "yield"), 100, ""),
+            new Tunable(ConfigKeys.WAL_FORCE_METHOD, List.of("auto"), 100, "no reason"),
             HUGE), () -> true);
 
         assertEquals(List.of(

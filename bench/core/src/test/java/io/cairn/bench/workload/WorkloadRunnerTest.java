@@ -132,7 +132,7 @@ final class WorkloadRunnerTest {
         final Latency latency = document.results().get(0).latency();
         assertEquals(528_490_000, latency.max(), 528_490);
         assertEquals(latency.max(), latency.curve().get(latency.curve().size() - 1).get(1).longValue());
-        final Timeline timeline = Timeline.of(document).get(1);
+        final Timeline timeline = Timeline.readAll(document).get(1);
         assertEquals(latency.max(), Collections.max(timeline.worstNs()));
         assertEquals(latency.max(), timeline.spikes().get(0).latencyNs());
         final String text = TextReport.render(document);
@@ -159,7 +159,7 @@ final class WorkloadRunnerTest {
 
         assertEquals(1_000 * MS + WorkloadRunner.CATCH_UP_NS, nowNs.get());
         assertEquals(100, result.achievedRate(), 1);
-        assertEquals(1_000 - calls.get(), result.more().get(WorkloadOutcome.UNSENT));
+        assertEquals(1_000 - calls.get(), result.extraFields().get(WorkloadOutcome.UNSENT));
         assertTrue(result.latency().p50() > 1_000 * MS, "most calls were never made, and waited for over a second");
     }
 
@@ -182,7 +182,7 @@ final class WorkloadRunnerTest {
             for (final Result result : new WorkloadRunner(store, workload, 1, nowNs::get, nowNs::addAndGet).start(new SplittableRandom(run)).finish()
                 .byOperation("", Map.of())) {
                 counts.merge(result.operation(), result.count(), Long::sum);
-                assertEquals(0L, result.more().get(WorkloadOutcome.MISSED));
+                assertEquals(0L, result.extraFields().get(WorkloadOutcome.MISSED));
             }
         }
 
@@ -193,7 +193,7 @@ final class WorkloadRunnerTest {
 
     @Test
     void shouldGiveEachTransactionOfAQueueItsOwnKeyAwayFromTheDeletes() throws Exception {
-        final KeyNumbers numbers = KeyNumbers.find(store, loaded("key.order = ascending\ndistribution = oldest\nmix = transaction"));
+        final KeyNumbers numbers = KeyNumbers.fromStore(store, loaded("key.order = ascending\ndistribution = oldest\nmix = transaction"));
 
         assertEquals(List.of(299L, 300L, 0L, 301L), Stream.of("TRANSACTION", "TRANSACTION", "DELETE", "TRANSACTION")
             .map(name -> numbers.next(Mix.Operation.valueOf(name), 0)).toList());
@@ -205,7 +205,7 @@ final class WorkloadRunnerTest {
             run("mix = get 50%, delete 50%\nkey.size = 12\nrate = 10k\nduration = 10ms\nwarmup = 5s").byOperation("", Map.of()).get(0);
 
         assertEquals(0, store.rows.size());
-        assertEquals(gets.count(), gets.more().get(WorkloadOutcome.MISSED));
+        assertEquals(gets.count(), gets.extraFields().get(WorkloadOutcome.MISSED));
     }
 
     @Test
@@ -222,7 +222,7 @@ final class WorkloadRunnerTest {
         final Result result = runner.stop().total("", Map.of());
 
         assertEquals(List.of(calls.get(), calls.get(), 120 * calls.get()), List.of(result.count(), runner.calls(), runner.bytesPut()));
-        assertEquals(0L, result.more().get(WorkloadOutcome.UNSENT));
+        assertEquals(0L, result.extraFields().get(WorkloadOutcome.UNSENT));
     }
 
     @Test

@@ -18,7 +18,7 @@ record BlockDevice(Path statistics) {
     private static final int SECTOR_BYTES = 512;
 
     /** Returns the directory's device, or empty if its file system is not on a single block device, as with tmpfs, overlayfs, Btrfs, ZFS and NFS. */
-    static Optional<BlockDevice> of(final Path directory) throws IOException {
+    static Optional<BlockDevice> containing(final Path directory) throws IOException {
         final Path statistics = DEVICES.resolve(name((Long) Files.getAttribute(directory, "unix:dev"))).resolve("stat");
         return Files.isReadable(statistics) ? Optional.of(new BlockDevice(statistics)) : Optional.empty();
     }

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 
 /** Runs the capacity benchmarks ("rows") on each product in turn, each time in a new directory, and collects the results. Not thread-safe. */
 public final class CapacityRun {
-    /** The names of the available benchmarks. {@code large} measures only Cairn. */
+    /** The names of the available benchmarks. {@code measureLarge} measures only Cairn. */
     public static final List<String> ROWS =
         List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "after-load", "memory", "large");
     /** Product name for Cairn with {@code snapshot.fallback=false}. */
@@ -57,16 +57,16 @@ public final class CapacityRun {
     private static final double NS_PER_S = 1e9;
 
     private final CapacityPlan plan;
-    private final Path place;
+    private final Path workDirectory;
     private final Consumer<String> progress;
     private final Consumer<String> results;
-    private final Map<String, Map<String, List<Double>>> figures = new LinkedHashMap<>();
+    private final Map<String, Map<String, List<Double>>> metrics = new LinkedHashMap<>();
     private final List<String> failures = new ArrayList<>();
-    private final Map<String, MemoryLimit> limits = new LinkedHashMap<>();
-    private final List<String> remarks = new ArrayList<>();
+    private final Map<String, MemoryLimit> memoryLimits = new LinkedHashMap<>();
+    private final List<String> notes = new ArrayList<>();
     private String product;
     private String label;
-    private String turn;
+    private String turnName;
     private int keys;
     private boolean isOrdered;
     private boolean isJson;
@@ -74,14 +74,14 @@ public final class CapacityRun {
     /**
      * Prepares the benchmark without running anything.
      *
-     * @param place a directory that is created and deleted for each turn.
+     * @param workDirectory a directory that is created and deleted for each turn.
      * @param progress receives progress messages.
      * @param results receives each result as soon as it is measured.
      */
-    public CapacityRun(final CapacityPlan plan, final Path place, final Consumer<String> progress, final Consumer<String> results) {
+    public CapacityRun(final CapacityPlan plan, final Path workDirectory, final Consumer<String> progress, final Consumer<String> results) {
         this.results = results;
         this.plan = plan;
-        this.place = place;
+        this.workDirectory = workDirectory;
         this.progress = progress;
     }
 
@@ -104,42 +104,42 @@ public final class CapacityRun {
         final List<String> names = isOrdered ? products.stream().filter(CapacityRun::isCairn).toList() : products;
         try {
             if (isLimited && plan.memoryBytes() > 0) {
-                names.forEach(name -> limits.put(name, new MemoryLimit(name, plan.memoryBytes())));
+                names.forEach(name -> memoryLimits.put(name, new MemoryLimit(name, plan.memoryBytes())));
             }
             // Stores can be open at the same time only if each has its own memory limit.
-            final int together = hasTurns && !limits.isEmpty() ? names.size() : 1;
+            final int together = hasTurns && !memoryLimits.isEmpty() ? names.size() : 1;
             for (int run = 1; run <= plan.runs(); run++) {
                 for (int i = 0; i < names.size(); i += together) {
                     takeTurn(row, run, names.subList(i, i + together));
                 }
             }
         } finally {
-            CloseHelper.closeAll(limits.values());
-            limits.clear();
+            CloseHelper.closeAll(memoryLimits.values());
+            memoryLimits.clear();
         }
     }
 
     private void takeTurn(final String row, final int run, final List<String> names) throws IOException {
         product = names.get(0);
-        turn = label + row + ", run " + run + " of " + plan.runs();
-        Files.createDirectories(place);
+        turnName = label + row + ", run " + run + " of " + plan.runs();
+        Files.createDirectories(workDirectory);
         try {
             switch (row) {
                 case "open" -> open(run);
-                case "start" -> firstSeconds();
-                case "after-load" -> afterLoad();
-                case "restart" -> restart();
-                case "compacted" -> compacted();
-                case "space" -> space();
-                case "steady" -> steady();
-                case "speed" -> speed();
-                case "load", "memory" -> memory(row, names);
-                default -> large();
+                case "start" -> measureStartup();
+                case "after-load" -> measureAfterLoad();
+                case "restart" -> measureRestart();
+                case "compacted" -> measureCompacted();
+                case "space" -> measureSpace();
+                case "steady" -> measureSteadyState();
+                case "speed" -> measureSpeed();
+                case "load", "memory" -> measureMemory(row, names);
+                default -> measureLarge();
             }
         } catch (final IOException ex) {
             fail(product, row, ex);
         } finally {
-            FileTrees.delete(place);
+            FileTrees.delete(workDirectory);
         }
     }
 
@@ -150,143 +150,143 @@ public final class CapacityRun {
     /** Measures the time to open a store. Each run kills it after a different delay, to sample different points between two snapshots. */
     private void open(final int run) throws IOException {
         try (StoreProcess store = start()) {
-            note("open an empty directory, ms", ask(store, "create") / NS_PER_MS);
-            ask(store, "load");
-            note("close after the load, ms", ask(store, "close") / NS_PER_MS);
+            recordMetric("open an empty directory, ms", sendRequest(store, "create") / NS_PER_MS);
+            sendRequest(store, "load");
+            recordMetric("close after the load, ms", sendRequest(store, "close") / NS_PER_MS);
         }
         try (StoreProcess store = start()) {
-            note("launch to first get after a clean close, ms", ask(store, "open") / NS_PER_MS);
-            ask(store, "steady " + plan.rate());
+            recordMetric("launch to first get after a clean close, ms", sendRequest(store, "open") / NS_PER_MS);
+            sendRequest(store, "steady " + plan.rate());
             store.await(plan.steadyNs() * (plan.runs() + run) / (2L * plan.runs()));
         }
         try (StoreProcess store = start()) {
-            note("launch to first get after SIGKILL, ms", ask(store, "open") / NS_PER_MS);
+            recordMetric("launch to first get after SIGKILL, ms", sendRequest(store, "open") / NS_PER_MS);
         }
     }
 
     /** Measures the latency of a paced mix in a new JVM, from the moment that the store is open. */
-    private void firstSeconds() throws IOException {
+    private void measureStartup() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            ask(store, "load");
-            ask(store, "close");
+            sendRequest(store, "create");
+            sendRequest(store, "load");
+            sendRequest(store, "close");
             store.evictFiles();
         }
         try (StoreProcess store = start()) {
-            note("start, first get with a cold page cache, ms", ask(store, "open synced") / NS_PER_MS);
+            recordMetric("start, first get with a cold page cache, ms", sendRequest(store, "open synced") / NS_PER_MS);
             for (final String phase : List.of("first", "next")) {
-                ask(store, "paced " + START_CALLS_PER_SECOND + " " + START_THREADS + " " + START_PHASE_NS);
-                note("start, p90 of the " + phase + " 2 s, us", store.ask("steady-latency 90") / NS_PER_US);
+                sendRequest(store, "paced " + START_CALLS_PER_SECOND + " " + START_THREADS + " " + START_PHASE_NS);
+                recordMetric("start, p90 of the " + phase + " 2 s, us", store.sendRequest("steady-latency 90") / NS_PER_US);
             }
         }
     }
 
     /** Measures one reader directly after a load beyond memory, while the store finishes its background work. */
-    private void afterLoad() throws IOException {
+    private void measureAfterLoad() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            note("after a load, the load, puts/s", load(store, Long.MAX_VALUE));
+            sendRequest(store, "create");
+            recordMetric("after a load, the load, puts/s", load(store, Long.MAX_VALUE));
             final long partNs = (plan.sustainNs() > 0 ? plan.sustainNs() : AFTER_LOAD_NS) / AFTER_LOAD_PARTS;
             for (int part = 1; part <= AFTER_LOAD_PARTS; part++) {
-                note("after a load, gets/s, part " + part + " of " + AFTER_LOAD_PARTS, ask(store, "get uniform 1 " + partNs + " 0"));
+                recordMetric("after a load, gets/s, part " + part + " of " + AFTER_LOAD_PARTS, sendRequest(store, "get uniform 1 " + partNs + " 0"));
             }
         }
     }
 
-    private void restart() throws IOException {
+    private void measureRestart() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
+            sendRequest(store, "create");
             final long startNs = System.nanoTime();
-            ask(store, "load");
-            note("restart, random load, puts/s", keys * NS_PER_S / (System.nanoTime() - startNs));
+            sendRequest(store, "load");
+            recordMetric("restart, random load, puts/s", keys * NS_PER_S / (System.nanoTime() - startNs));
         }
         try (StoreProcess store = start()) {
-            note("restart, SIGKILL after the load, first get, ms", ask(store, "open") / NS_PER_MS);
+            recordMetric("restart, SIGKILL after the load, first get, ms", sendRequest(store, "open") / NS_PER_MS);
         }
     }
 
-    private void compacted() throws IOException {
+    private void measureCompacted() throws IOException {
         keys = NEW_STORE_KEYS;
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            store.watch();
-            ask(store, "load");
+            sendRequest(store, "create");
+            store.startSampling();
+            sendRequest(store, "load");
             store.await(Math.min(SETTLE_NS, plan.idleNs()));
-            note("new store with 1,000 keys, peak disk, MiB", store.peakDiskBytes() / MIB);
+            recordMetric("new store with 1,000 keys, peak disk, MiB", store.peakDiskBytes() / MIB);
         }
-        FileTrees.delete(place.resolve(product));
+        FileTrees.delete(workDirectory.resolve(product));
         keys = plan.keys();
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            final long liveBytes = ask(store, "load");
-            ask(store, "compact");
+            sendRequest(store, "create");
+            final long liveBytes = sendRequest(store, "load");
+            sendRequest(store, "compact");
             final long diskBytes = store.diskBytes();
-            note("compacted, keys and values, MiB", liveBytes / MIB);
-            note("compacted, disk, MiB", diskBytes / MIB);
-            note("compacted, disk / live", (double) diskBytes / liveBytes);
+            recordMetric("compacted, keys and values, MiB", liveBytes / MIB);
+            recordMetric("compacted, disk, MiB", diskBytes / MIB);
+            recordMetric("compacted, disk / live", (double) diskBytes / liveBytes);
         }
     }
 
-    private void steady() throws IOException {
+    private void measureSteadyState() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            final long liveBytes = ask(store, "load");
+            sendRequest(store, "create");
+            final long liveBytes = sendRequest(store, "load");
             final String name = product + ": " + label;
             new SteadyPhase(store, device(), liveBytes, line -> results.accept(name + "warm-up, " + line))
                 .run(plan.rate(), plan.warmUpNs(), (figure, value) -> { });
             final SteadyPhase phase = new SteadyPhase(store, device(), liveBytes, line -> results.accept(name + "steady, " + line));
-            phase.run(plan.rate(), plan.sustainNs() > 0 ? plan.sustainNs() : STEADY_NS, (figure, value) -> note("steady, " + figure, value));
+            phase.run(plan.rate(), plan.sustainNs() > 0 ? plan.sustainNs() : STEADY_NS, (figure, value) -> recordMetric("steady, " + figure, value));
             if (isCairn(product)) {
-                note("steady, times that all snapshots were replaced", phase.turnovers());
+                recordMetric("steady, times that all snapshots were replaced", phase.turnovers());
             }
         }
     }
 
     /** Measures load, get and put rates. The stores do not alternate here, because suspending a process would change when its snapshots are due. */
-    private void speed() throws IOException {
+    private void measureSpeed() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            note("speed, random load, puts/s", load(store, Long.MAX_VALUE));
-            ask(store, "close");
+            sendRequest(store, "create");
+            recordMetric("speed, random load, puts/s", load(store, Long.MAX_VALUE));
+            sendRequest(store, "close");
             store.sync();
         }
         try (StoreProcess store = start()) {
-            note("speed, first get after a clean close, ms", ask(store, "open") / NS_PER_MS);
-            ask(store, "read");
+            recordMetric("speed, first get after a clean close, ms", sendRequest(store, "open") / NS_PER_MS);
+            sendRequest(store, "read");
             final String callers = " uniform " + plan.threads() + " ";
             final long putsNs = plan.sustainNs() > 0 ? plan.sustainNs() : SPEED_PUTS_NS;
-            note("speed, uniform gets/s", ask(store, "get" + callers + plan.durationNs()));
-            note("speed, sustained puts/s", ask(store, "put" + callers + putsNs + " " + plan.durationNs() / 2));
+            recordMetric("speed, uniform gets/s", sendRequest(store, "get" + callers + plan.durationNs()));
+            recordMetric("speed, sustained puts/s", sendRequest(store, "put" + callers + putsNs + " " + plan.durationNs() / 2));
         }
     }
 
-    private void space() throws IOException {
+    private void measureSpace() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            store.watchWithMemory();
-            long liveBytes = ask(store, "load");
+            sendRequest(store, "create");
+            store.startSamplingWithMemory();
+            long liveBytes = sendRequest(store, "load");
             final long startNs = System.nanoTime();
             for (int i = 0; i < plan.overwrites(); i++) {
-                liveBytes = ask(store, "load");
+                liveBytes = sendRequest(store, "load");
             }
-            note("overwrites, puts/s", (double) keys * plan.overwrites() * NS_PER_S / (System.nanoTime() - startNs));
-            note("overwrites, keys and values, MiB", liveBytes / MIB);
-            note("overwrites, peak disk, MiB", store.peakDiskBytes() / MIB);
-            note("overwrites, peak anonymous memory, MiB", store.peakMemoryBytes() / MIB);
+            recordMetric("overwrites, puts/s", (double) keys * plan.overwrites() * NS_PER_S / (System.nanoTime() - startNs));
+            recordMetric("overwrites, keys and values, MiB", liveBytes / MIB);
+            recordMetric("overwrites, peak disk, MiB", store.peakDiskBytes() / MIB);
+            recordMetric("overwrites, peak anonymous memory, MiB", store.peakMemoryBytes() / MIB);
             if (isCairn(product)) {
-                note("overwrites, peak state memory, MiB", store.peakStateBytes() / MIB);
+                recordMetric("overwrites, peak state memory, MiB", store.peakStateBytes() / MIB);
             }
-            note("90 % deleted, keys and values, MiB", ask(store, "delete") / MIB);
-            progress.accept(turn + ", " + product + ": idle");
+            recordMetric("90 % deleted, keys and values, MiB", sendRequest(store, "delete") / MIB);
+            progress.accept(turnName + ", " + product + ": idle");
             store.await(plan.idleNs());
-            note("90 % deleted and idle, disk, MiB", store.diskBytes() / MIB);
-            note("90 % deleted and idle, anonymous memory, MiB", store.memoryBytes() / MIB);
-            ask(store, "compact");
-            note("90 % deleted and compacted, disk, MiB", store.diskBytes() / MIB);
+            recordMetric("90 % deleted and idle, disk, MiB", store.diskBytes() / MIB);
+            recordMetric("90 % deleted and idle, anonymous memory, MiB", store.memoryBytes() / MIB);
+            sendRequest(store, "compact");
+            recordMetric("90 % deleted and compacted, disk, MiB", store.diskBytes() / MIB);
         }
     }
 
-    private void memory(final String row, final List<String> names) throws IOException {
+    private void measureMemory(final String row, final List<String> names) throws IOException {
         final StoreTurns turns = new StoreTurns((name, cause) -> fail(name, row, cause));
         final List<StoreProcess> stores = new ArrayList<>();
         try {
@@ -296,7 +296,7 @@ public final class CapacityRun {
                 stores.add(store);
                 if (!tryPrepare(row, store, turns)) {
                     store.close();
-                    FileTrees.delete(place.resolve(name));
+                    FileTrees.delete(workDirectory.resolve(name));
                 }
             }
             final long durationNs = plan.durationNs();
@@ -314,10 +314,10 @@ public final class CapacityRun {
     /** Loads a store and adds it to the alternating turns. Returns false if its load failed or timed out, or if only the load is measured. */
     private boolean tryPrepare(final String row, final StoreProcess store, final StoreTurns turns) {
         try {
-            ask(store, "create");
+            sendRequest(store, "create");
             final boolean hasTurns = loadBeyondMemory(store) && ("memory".equals(row) || plan.hasGets());
             if (hasTurns) {
-                ask(store, "finish");
+                sendRequest(store, "finish");
                 turns.add(product, store);
             }
             return hasTurns;
@@ -332,68 +332,68 @@ public final class CapacityRun {
         final Optional<BlockDevice> device = device();
         store.sync();
         final long writtenBeforeBytes = device.isPresent() ? device.get().writtenBytes() : 0;
-        store.watch();
+        store.startSampling();
         final long startNs = System.nanoTime();
-        final long liveBytes = ask(store, "load " + (isCairn(product) ? Long.MAX_VALUE : plan.loadLimitNs()));
+        final long liveBytes = sendRequest(store, "load " + (isCairn(product) ? Long.MAX_VALUE : plan.loadLimitNs()));
         final long durationNs = System.nanoTime() - startNs;
         final long peakBytes = store.peakDiskBytes();
-        store.unwatch();
-        final long loaded = store.ask("loaded");
-        note("memory limit, random load, puts/s", loaded * NS_PER_S / durationNs);
-        note("memory limit, random load, % of the keys", 100 * loaded / keys);
-        note("memory limit, load, peak disk, MiB", peakBytes / MIB);
-        note("memory limit, load, peak disk / live", (double) peakBytes / liveBytes);
+        store.stopSampling();
+        final long loaded = store.sendRequest("loaded");
+        recordMetric("memory limit, random load, puts/s", loaded * NS_PER_S / durationNs);
+        recordMetric("memory limit, random load, % of the keys", 100 * loaded / keys);
+        recordMetric("memory limit, load, peak disk, MiB", peakBytes / MIB);
+        recordMetric("memory limit, load, peak disk / live", (double) peakBytes / liveBytes);
         if (device.isPresent()) {
             store.sync();
-            note("memory limit, load, bytes written / bytes put", (double) (device.get().writtenBytes() - writtenBeforeBytes) / liveBytes);
+            recordMetric("memory limit, load, bytes written / bytes put", (double) (device.get().writtenBytes() - writtenBeforeBytes) / liveBytes);
         }
         return loaded == keys;
     }
 
     private Optional<BlockDevice> device() throws IOException {
-        final Optional<BlockDevice> device = BlockDevice.of(place);
+        final Optional<BlockDevice> device = BlockDevice.containing(workDirectory);
         final String remark =
-            "bytes written are not measured: " + place.getParent() + " has no device in /sys/dev/block; give a --data-dir on ext4 or XFS";
-        if (device.isEmpty() && !remarks.contains(remark)) {
-            remarks.add(remark);
+            "bytes written are not measured: " + workDirectory.getParent() + " has no device in /sys/dev/block; give a --data-dir on ext4 or XFS";
+        if (device.isEmpty() && !notes.contains(remark)) {
+            notes.add(remark);
             results.accept(remark);
         }
         return device;
     }
 
     private void measure(final StoreTurns turns, final String figure, final String command, final long warmUpNs, final long durationNs) {
-        progress.accept(turn + ": " + command);
+        progress.accept(turnName + ": " + command);
         final String workload = command + " " + plan.threads();
         if (warmUpNs > 0) {
             turns.measure(workload, warmUpNs);
         }
         turns.measure(workload, durationNs).forEach((name, rate) -> {
             product = name;
-            note(figure, rate);
+            recordMetric(figure, rate);
         });
     }
 
-    private void large() throws IOException {
+    private void measureLarge() throws IOException {
         try (StoreProcess store = start()) {
-            ask(store, "create");
-            store.watch();
-            note("large, load in key order, puts/s", load(store, Long.MAX_VALUE));
-            note("large, peak disk, MiB", store.peakDiskBytes() / MIB);
-            ask(store, "close");
+            sendRequest(store, "create");
+            store.startSampling();
+            recordMetric("large, load in key order, puts/s", load(store, Long.MAX_VALUE));
+            recordMetric("large, peak disk, MiB", store.peakDiskBytes() / MIB);
+            sendRequest(store, "close");
         }
         try (StoreProcess store = start()) {
-            note("large, launch to first get, ms", ask(store, "open") / NS_PER_MS);
-            note("large, verify files and rows, s", ask(store, "verify") / NS_PER_S);
-            note("large, backup, s", ask(store, "backup") / NS_PER_S);
-            note("large, backup, MiB", Footprint.diskBytes(place.resolve("backup")) / MIB);
+            recordMetric("large, launch to first get, ms", sendRequest(store, "open") / NS_PER_MS);
+            recordMetric("large, verify files and rows, s", sendRequest(store, "verify") / NS_PER_S);
+            recordMetric("large, backup, s", sendRequest(store, "backup") / NS_PER_S);
+            recordMetric("large, backup, MiB", Footprint.diskBytes(workDirectory.resolve("backup")) / MIB);
         }
     }
 
     private double load(final StoreProcess store, final long limitNs) throws IOException {
         final long startNs = System.nanoTime();
-        ask(store, "load " + limitNs);
+        sendRequest(store, "load " + limitNs);
         final long durationNs = System.nanoTime() - startNs;
-        return store.ask("loaded") * NS_PER_S / durationNs;
+        return store.sendRequest("loaded") * NS_PER_S / durationNs;
     }
 
     /** Returns true if the product is a build or configuration of Cairn. */
@@ -401,21 +401,21 @@ public final class CapacityRun {
         return "cairn".equals(name) || NO_FALLBACK.equals(name) || BASELINE.equals(name);
     }
 
-    private long ask(final StoreProcess store, final String command) throws IOException {
-        progress.accept(turn + ", " + product + ": " + command.split(" ")[0]);
-        return store.ask(command);
+    private long sendRequest(final StoreProcess store, final String command) throws IOException {
+        progress.accept(turnName + ", " + product + ": " + command.split(" ")[0]);
+        return store.sendRequest(command);
     }
 
     private StoreProcess start() throws IOException {
-        final Path directory = Files.createDirectories(place.resolve(product));
-        final MemoryLimit limit = limits.get(product);
+        final Path directory = Files.createDirectories(workDirectory.resolve(product));
+        final MemoryLimit limit = memoryLimits.get(product);
         final long memoryBytes = limit != null ? plan.memoryBytes() :
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
         final List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         command.addAll(JVM_FLAGS);
         // Cairn keeps its page tables on the heap, so the heap grows with the data. Every product gets the same heap.
         command.add("-Xmx" + heapMib() + "m");
-        final String classPath = BASELINE.equals(product) ? Baseline.workerClassPath(plan.baseline()) : System.getProperty("java.class.path");
+        final String classPath = BASELINE.equals(product) ? BaselineBuild.workerClassPath(plan.baseline()) : System.getProperty("java.class.path");
         command.addAll(List.of("-cp", classPath, StoreWorker.class.getName()));
         command.addAll(List.of(isCairn(product) ? "cairn" : product, directory.toString(), Integer.toString(keys), Long.toString(memoryBytes)));
         plan.cairnSettings().forEach((key, value) -> command.add(key + "=" + value));
@@ -424,7 +424,7 @@ public final class CapacityRun {
         }
         final StoreProcess store = new StoreProcess(limit == null ? command : limit.wrap(command), directory.toRealPath());
         try {
-            store.ask("data " + (isOrdered ? "ordered" : "scattered") + (isJson ? " json" : " random"));
+            store.sendRequest("data " + (isOrdered ? "ordered" : "scattered") + (isJson ? " json" : " random"));
             return store;
         } catch (final IOException ex) {
             store.close();
@@ -441,8 +441,8 @@ public final class CapacityRun {
         return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * StoreWorker.ENTRY_BYTES >> 30));
     }
 
-    private void note(final String figure, final double value) {
-        figures.computeIfAbsent(label + figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>()).add(value);
+    private void recordMetric(final String figure, final double value) {
+        metrics.computeIfAbsent(label + figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>()).add(value);
         results.accept(product + ": " + label + figure + ": " + format(figure, value));
     }
 
@@ -452,13 +452,13 @@ public final class CapacityRun {
     }
 
     /** Returns notes about metrics that could not be measured on this machine. */
-    public List<String> remarks() {
-        return remarks;
+    public List<String> notes() {
+        return notes;
     }
 
     /** Returns the value from each run, by metric and then by product. */
-    public Map<String, Map<String, List<Double>>> figures() {
-        return figures;
+    public Map<String, Map<String, List<Double>>> metrics() {
+        return metrics;
     }
 
     /** Returns one line per failed turn, starting with the product's name. */

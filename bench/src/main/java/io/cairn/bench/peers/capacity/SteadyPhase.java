@@ -37,9 +37,9 @@ final class SteadyPhase {
     void run(final long rate, final long durationNs, final ObjDoubleConsumer<String> figures) throws IOException {
         store.sync();
         writtenBeforeBytes = device.isPresent() ? device.get().writtenBytes() : 0;
-        store.watch();
+        store.startSampling();
         turnover.poll();
-        store.ask("steady " + rate);
+        store.sendRequest("steady " + rate);
         final long startNs = System.nanoTime();
         long reportNs = REPORT_NS;
         for (long elapsedNs = 0; elapsedNs < durationNs; elapsedNs = System.nanoTime() - startNs) {
@@ -50,18 +50,18 @@ final class SteadyPhase {
             store.await(Math.min(POLL_NS, durationNs - elapsedNs));
             turnover.poll();
         }
-        final long writingNs = store.ask("steady-stop");
+        final long writingNs = store.sendRequest("steady-stop");
         store.sync();
         if (device.isPresent()) {
             figures.accept("bytes written / bytes put", writtenPerBytePut());
         }
         final long peakBytes = store.peakDiskBytes();
-        figures.accept("puts/s", store.ask("steady-puts") * NS_PER_S / writingNs);
+        figures.accept("puts/s", store.sendRequest("steady-puts") * NS_PER_S / writingNs);
         figures.accept("keys and values, MiB", liveBytes / MIB);
         figures.accept("peak disk, MiB", peakBytes / MIB);
         figures.accept("peak disk / live", (double) peakBytes / liveBytes);
-        figures.accept("put p50, us", store.ask("steady-latency 50") / NS_PER_US);
-        figures.accept("put p99, us", store.ask("steady-latency 99") / NS_PER_US);
+        figures.accept("put p50, us", store.sendRequest("steady-latency 50") / NS_PER_US);
+        figures.accept("put p99, us", store.sendRequest("steady-latency 99") / NS_PER_US);
     }
 
     /** Returns how many times the entire set of snapshots was replaced during {@link #run}. */
@@ -70,13 +70,14 @@ final class SteadyPhase {
     }
 
     private double writtenPerBytePut() throws IOException {
-        return (double) (device.orElseThrow().writtenBytes() - writtenBeforeBytes) / Math.max(1, store.ask("steady-bytes"));
+        return (double) (device.orElseThrow().writtenBytes() - writtenBeforeBytes) / Math.max(1, store.sendRequest("steady-bytes"));
     }
 
     private void report(final long elapsedNs, final long durationNs) throws IOException {
         progress.accept(String.format(
             Locale.ROOT, "%.0f of %.0f s: %,.0f puts/s, disk / live %.2f (peak %.2f)%s", elapsedNs / NS_PER_S, durationNs / NS_PER_S,
-            store.ask("steady-puts") * NS_PER_S / elapsedNs, (double) store.diskBytes() / liveBytes, (double) store.peakDiskBytes() / liveBytes,
+            store.sendRequest("steady-puts") * NS_PER_S / elapsedNs, (double) store.diskBytes() / liveBytes, (
+            double) store.peakDiskBytes() / liveBytes,
             device.isPresent() ? String.format(Locale.ROOT, ", written / put %.2f before a sync", writtenPerBytePut()) : ""));
     }
 }

@@ -30,9 +30,9 @@ final class StoreProcess implements AutoCloseable {
     private final Process process;
     private final Path directory;
     private final PrintWriter commands;
-    private final BufferedReader answers;
+    private final BufferedReader replies;
     /** Shutdown hook that kills the child. A suspended child would not notice that its standard input was closed. */
-    private final Thread killer;
+    private final Thread killHook;
     private boolean isSampling;
     private boolean isSamplingMemory;
     private long sampledNs;
@@ -47,22 +47,22 @@ final class StoreProcess implements AutoCloseable {
         // Use one malloc arena. With glibc's per-thread arenas, freed memory is not reused and RocksDB's block cache takes twice its size.
         builder.environment().put("MALLOC_ARENA_MAX", "1");
         process = builder.start();
-        killer = new Thread(process::destroyForcibly, "store-cleanup");
-        Runtime.getRuntime().addShutdownHook(killer);
+        killHook = new Thread(process::destroyForcibly, "store-cleanup");
+        Runtime.getRuntime().addShutdownHook(killHook);
         commands = new PrintWriter(process.getOutputStream(), true, StandardCharsets.US_ASCII);
-        answers = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+        replies = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
     /** Sends a command to the worker and returns its numeric reply. */
-    long ask(final String command) throws IOException {
+    long sendRequest(final String command) throws IOException {
         commands.println(command);
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < TimeUnit.HOURS.toNanos(TIMEOUT_HOURS)) {
             final boolean wasAlive = process.isAlive();
-            if (answers.ready()) {
-                final String line = answers.readLine();
-                if (line.startsWith(StoreWorker.ANSWER)) {
-                    return Long.parseLong(line.substring(StoreWorker.ANSWER.length()));
+            if (replies.ready()) {
+                final String line = replies.readLine();
+                if (line.startsWith(StoreWorker.REPLY_PREFIX)) {
+                    return Long.parseLong(line.substring(StoreWorker.REPLY_PREFIX.length()));
                 }
                 lastOutput = line;
             } else if (!wasAlive) {
@@ -84,7 +84,7 @@ final class StoreProcess implements AutoCloseable {
             LockSupport.parkNanos(Math.min(SAMPLE_NS / 4, durationNs));
         }
         if (!process.isAlive()) {
-            ask("wait");
+            sendRequest("wait");
         }
     }
 
@@ -134,19 +134,19 @@ final class StoreProcess implements AutoCloseable {
     }
 
     /** Resets the peak disk use and starts sampling it during commands and waits. */
-    void watch() {
+    void startSampling() {
         peakDiskBytes = 0;
         isSampling = true;
         sampledNs = System.nanoTime();
     }
 
-    /** Like {@link #watch}, and also samples peak memory use. */
-    void watchWithMemory() {
+    /** Like {@link #startSampling}, and also samples peak memory use. */
+    void startSamplingWithMemory() {
         isSamplingMemory = true;
-        watch();
+        startSampling();
     }
 
-    void unwatch() {
+    void stopSampling() {
         isSampling = false;
     }
 
@@ -211,7 +211,7 @@ final class StoreProcess implements AutoCloseable {
     public void close() {
         process.destroyForcibly().onExit().join();
         try {
-            Runtime.getRuntime().removeShutdownHook(killer);
+            Runtime.getRuntime().removeShutdownHook(killHook);
         } catch (final IllegalStateException ignore) {
             // The JVM is already shutting down.
         }

@@ -49,7 +49,7 @@ final class StoreTurns {
                 final StoreProcess store = stores.get(product);
                 try {
                     store.resume();
-                    final double rate = store.ask(workload + " " + turnNs + " " + LEAD_IN_NS);
+                    final double rate = store.sendRequest(workload + " " + turnNs + " " + LEAD_IN_NS);
                     rates.merge(product, rate * turnNs / (turnNs + store.suspend()) / rounds, Double::sum);
                 } catch (final IOException ex) {
                     stores.remove(product).close();

@@ -7,7 +7,7 @@ import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.cli.Failures;
 import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.cli.Progress;
-import io.cairn.bench.peers.capacity.Baseline;
+import io.cairn.bench.peers.capacity.BaselineBuild;
 import io.cairn.bench.peers.capacity.CapacityPlan;
 import io.cairn.bench.peers.capacity.CapacityRun;
 import io.cairn.bench.peers.service.StoreWorker;
@@ -151,8 +151,8 @@ final class CapacityCommand implements Callable<Integer> {
         OutputOptions.check("--json", json);
         final Progress progress = new Progress();
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            final CapacityRun run = new CapacityRun(plan, Files.createTempDirectory(directory.path(), "capacity-bench"), progress::say, line -> {
-                progress.done();
+            final CapacityRun run = new CapacityRun(plan, Files.createTempDirectory(directory.path(), "capacity-bench"), progress::show, line -> {
+                progress.clear();
                 spec.commandLine().getErr().println(line);
                 spec.commandLine().getErr().flush();
             });
@@ -164,7 +164,7 @@ final class CapacityCommand implements Callable<Integer> {
                     }
                 }
             } finally {
-                progress.done();
+                progress.clear();
                 report(run, directory);
             }
             run.failures().stream().filter(failure -> CapacityRun.isCairn(failure.split(" ")[0])).findFirst().ifPresent(failure -> {
@@ -184,8 +184,10 @@ final class CapacityCommand implements Callable<Integer> {
         values.forEach(kind -> require(VALUES.contains(kind), "--values " + kind + ": there are " + String.join(", ", VALUES)));
         require(baseline != null || !products.contains(CapacityRun.BASELINE), "--only baseline: give its class path with --baseline");
         if (baseline != null) {
-            require(!Baseline.isHidden(), "--baseline cannot work from one jar that also holds the engine: run bench/bin/cairn-bench of a build");
-            Baseline.missingClasses(baseline).forEach(name -> require(false, "--baseline has no " + name + ": give the full class path of a build"));
+            require(!BaselineBuild.isHidden(),
+                "--baseline cannot work from one jar that also holds the engine: run bench/bin/cairn-bench of a build");
+            BaselineBuild.missingClasses(baseline).forEach(
+                name -> require(false, "--baseline has no " + name + ": give the full class path of a build"));
         }
         require(!rows.contains("large") || columns().stream().anyMatch(CapacityRun::isCairn), "--rows large measures only Cairn: add it to --only");
         require(keys <= KEYS_MAX, "--keys " + keys + " is more than 1,000,000,000");
@@ -218,17 +220,17 @@ final class CapacityCommand implements Callable<Integer> {
         final String head = values.size() == 1 ? "%-48s" : "%-56s";
         final List<String> columns = columns();
         final boolean hasRatios = baseline != null && columns.contains("cairn");
-        if (!run.figures().isEmpty()) {
+        if (!run.metrics().isEmpty()) {
             out.printf(head, "");
             columns.forEach(product -> out.printf(cell, product));
             out.println(hasRatios ? "  cairn / baseline" : "");
         }
-        run.figures().forEach((figure, byProduct) -> {
+        run.metrics().forEach((figure, byProduct) -> {
             out.printf(head, figure);
             columns.forEach(product -> out.printf(cell, summary(figure, byProduct.get(product))));
             out.println(hasRatios ? String.format("%18s", ratio(byProduct.get("cairn"), byProduct.get(CapacityRun.BASELINE))) : "");
         });
-        run.remarks().forEach(out::println);
+        run.notes().forEach(out::println);
         run.failures().forEach(failure -> out.println("failed: " + failure));
         if (directory.isInMemory()) {
             out.println("the data directory is in memory: its files count against the memory limit");
@@ -237,9 +239,9 @@ final class CapacityCommand implements Callable<Integer> {
             final Map<String, Object> document = new LinkedHashMap<>();
             document.put("command", "capacity");
             document.put("arguments", spec.root().commandLine().getParseResult().originalArgs());
-            document.put("machine", MachineFacts.of(directory.path()));
-            document.put("figures", run.figures());
-            document.put("remarks", run.remarks());
+            document.put("machine", MachineFacts.collect(directory.path()));
+            document.put("figures", run.metrics());
+            document.put("remarks", run.notes());
             document.put("failures", run.failures());
             Files.writeString(json, Json.write(document));
             out.println("written: " + json);
@@ -263,6 +265,6 @@ final class CapacityCommand implements Callable<Integer> {
     }
 
     private static Spread spread(final List<Double> runs) {
-        return Spread.of(runs.stream().mapToDouble(Double::doubleValue));
+        return Spread.summarize(runs.stream().mapToDouble(Double::doubleValue));
     }
 }

@@ -1,11 +1,11 @@
 package io.cairn.bench.peers.cli;
 
+import io.cairn.bench.cli.Baselines;
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Converters;
 import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.cli.Failures;
-import io.cairn.bench.cli.Floors;
 import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.cli.Progress;
 import io.cairn.bench.peers.BackgroundWork;
@@ -16,8 +16,8 @@ import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.SnapshotPause;
 import io.cairn.bench.peers.Suite;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
@@ -79,7 +79,7 @@ final class PeersCommand implements Callable<Integer> {
 
     @Option(names = "--forced-rate", paramLabel = "N", defaultValue = "1k", converter = Converters.Count.class,
         description = "Operations per second in the open loop with fsync (default: ${DEFAULT-VALUE}).")
-    private long forcedRate;
+    private long syncedRate;
 
     @Option(names = "--duration", paramLabel = "TIME", converter = Converters.DurationNs.class,
         description = "Time of each recorded phase (default: 1s; 300ms with --quick).")
@@ -144,30 +144,30 @@ final class PeersCommand implements Callable<Integer> {
         DataOptions.require(spec.commandLine(), keyCount <= 100_000_000, "--keys " + keyCount + " is more than 100,000,000");
         DataOptions.require(spec.commandLine(), runs <= 100, "--runs " + runs + " is more than 100");
         DataOptions.require(spec.commandLine(), rate <= 10_000_000, "--rate " + rate + " is more than 10,000,000");
-        DataOptions.require(spec.commandLine(), forcedRate <= rate, "--forced-rate " + forcedRate + " is more than --rate " + rate);
+        DataOptions.require(spec.commandLine(), syncedRate <= rate, "--forced-rate " + syncedRate + " is more than --rate " + rate);
         final long stateBytes = snapshotBytes != null ? snapshotBytes : (isQuick ? 16L : 256L) << 20;
         DataOptions.require(spec.commandLine(), stateBytes <= SNAPSHOT_BYTES_MAX, "--snapshot-size " + stateBytes + " is more than 1g");
-        return new PeersPlan((int) keyCount, 16, 100, 64, 64, rate, forcedRate, IN_FLIGHT, (int) runs, phaseNs, Math.max(1, phaseNs / 2),
+        return new PeersPlan((int) keyCount, 16, 100, 64, 64, rate, syncedRate, IN_FLIGHT, (int) runs, phaseNs, Math.max(1, phaseNs / 2),
             compileNs != null ? compileNs : isQuick ? COMPILE_NS / 10 : COMPILE_NS, isQuick ? 500_000 : 2_000_000, stateBytes, 1);
     }
 
     private Integer measure(
         final DataDirectory directory, final Path place, final Suite suite, final List<Peer> peers, final PeersPlan plan) throws IOException {
         final PeersRun run;
-        final List<Floor> floors;
-        try (Floors meter = new Floors(directory.path(), plan.recordBytes())) {
-            run = new PeersRun(plan, place, progress::say, meter::measureSlice);
-            run.afterRound(results -> meter.groupCommits().measureBeside(results, null, plan.durationNs()));
+        final List<Baseline> floors;
+        try (Baselines meter = new Baselines(directory.path(), plan.recordBytes())) {
+            run = new PeersRun(plan, place, progress::show, meter::measureSlice);
+            run.afterRound(results -> meter.groupCommits().measureAtRatesOf(results, null, plan.durationNs()));
             run.run(peers, selection.durabilities());
             floors = new ArrayList<>(meter.results());
         }
         if (run.jitter().histogram().getTotalCount() > 0) {
-            floors.add(Floors.jitter(Floor.JITTER_UNDER_LOAD, run.jitter()));
+            floors.add(Baselines.jitter(Baseline.JITTER_UNDER_LOAD, run.jitter()));
         }
         final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), floors);
         final List<Result> results = comparison.merged();
         if (results.isEmpty()) {
-            throw new BenchException("no product could be measured: " + run.passedOver());
+            throw new BenchException("no product could be measured: " + run.skipped());
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("suite", suite.name() + " (" + suite.description() + ')');
@@ -178,15 +178,15 @@ final class PeersCommand implements Callable<Integer> {
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("findings", findings(run, results, directory));
         more.put(SeriesComparison.FIELD, comparison.toJson());
-        more.put("sizes", run.facts());
-        more.put("passedOver", run.passedOver());
+        more.put("sizes", run.metrics());
+        more.put("passedOver", run.skipped());
         final Document document = new Document(
-            "peers", null, null, configuration, MachineFacts.of(directory.path()), results, floors, run.runs(), more);
-        progress.done();
+            "peers", null, null, configuration, MachineFacts.collect(directory.path()), results, floors, run.runs(), more);
+        progress.clear();
         output.write(spec.commandLine().getOut(), document);
         for (final Peer peer : peers) {
-            if (peer.isCairn() && run.passedOver().containsKey(peer.name())) {
-                throw new BenchException(peer.name() + " failed: " + run.passedOver().get(peer.name()));
+            if (peer.isCairn() && run.skipped().containsKey(peer.name())) {
+                throw new BenchException(peer.name() + " failed: " + run.skipped().get(peer.name()));
             }
         }
         return 0;
@@ -197,8 +197,8 @@ final class PeersCommand implements Callable<Integer> {
         findings.add("durability group, or forced: every product acknowledges a write after an fsync; os: none does");
         findings.addAll(SnapshotPause.findings(results));
         findings.addAll(BackgroundWork.findings(run.runs()));
-        run.facts().forEach((peer, facts) -> findings.addAll(Footprint.findings(peer, facts)));
-        run.passedOver().forEach((peer, reason) -> findings.add(peer + " was skipped: " + reason));
+        run.metrics().forEach((peer, facts) -> findings.addAll(Footprint.findings(peer, facts)));
+        run.skipped().forEach((peer, reason) -> findings.add(peer + " was skipped: " + reason));
         if (directory.isInMemory()) {
             findings.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, and the forced series mean nothing here");
         }

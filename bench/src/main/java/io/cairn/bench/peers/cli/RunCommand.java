@@ -1,11 +1,11 @@
 package io.cairn.bench.peers.cli;
 
+import io.cairn.bench.cli.Baselines;
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Converters;
 import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.cli.Failures;
-import io.cairn.bench.cli.Floors;
 import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.cli.Progress;
 import io.cairn.bench.peers.Peer;
@@ -66,7 +66,7 @@ import java.util.stream.Stream;
     })
 final class RunCommand implements Callable<Integer> {
     private static final int RUNS_MAX = 100;
-    private static final int FLOOR_RECORD_BYTES_MAX = 4_096;
+    private static final int BASELINE_RECORD_BYTES_MAX = 4_096;
     private static final long SEED = 1;
     /** The workload keys that can be overridden by a command-line option of the same name. */
     private static final List<String> OVERRIDES = List.of("keys", "threads", "rate", "duration", "warmup", "durability");
@@ -153,7 +153,7 @@ final class RunCommand implements Callable<Integer> {
         Workload workload = read;
         for (int i = 0; i < OVERRIDES.size(); i++) {
             try {
-                workload = workload.with(OVERRIDES.get(i), values.get(i));
+                workload = workload.withSetting(OVERRIDES.get(i), values.get(i));
             } catch (final IllegalArgumentException ex) {
                 throw new CommandLine.ParameterException(spec.commandLine(), "--" + OVERRIDES.get(i) + ' ' + values.get(i) + ": " + ex.getMessage());
             }
@@ -163,29 +163,29 @@ final class RunCommand implements Callable<Integer> {
 
     private Integer measure(final Workload workload, final Map<String, SharedStore> stores, final DataDirectory directory) throws IOException {
         final Path place = directory.scratch("run-bench");
-        try (Floors floors = new Floors(directory.path(), Math.min(workload.valueSizes().meanBytes(), FLOOR_RECORD_BYTES_MAX));
+        try (Baselines floors = new Baselines(directory.path(), Math.min(workload.valueSizes().meanBytes(), BASELINE_RECORD_BYTES_MAX));
             TimelineRecorder timelines = isWithoutTimeline ? TimelineRecorder.off() : TimelineRecorder.start()) {
             final List<WorkloadPeer> turns = new ArrayList<>();
             stores.forEach((name, store) -> turns.add(
                 new WorkloadPeer(name, store, workload,
                     (label, outcome) -> timelines.add(label, workload.isSynced(), store instanceof SharedCairn, outcome.traces()))));
             final List<Peer> peers = List.copyOf(turns);
-            final PeersRun run = new PeersRun(PeersPlan.of(workload.keys(), (int) runs, SEED), place, progress::say, floors::measureSlice);
+            final PeersRun run = new PeersRun(PeersPlan.forWorkload(workload.keys(), (int) runs, SEED), place, progress::show, floors::measureSlice);
             if (workload.isSynced() && workload.hasWrites()) {
                 run.afterRound(results -> results.stream().filter(result -> result.waitsForFsync(null))
                     .map(result -> result.rate() == null || workload.writeRate() == 0 ? null : Long.valueOf(workload.writeRate())).distinct()
                     .forEach(perSecond -> floors.groupCommits().measure(perSecond, workload.durationNs())));
             }
             run.run(peers, List.of(workload.isSynced()));
-            progress.done();
+            progress.clear();
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
                 final Document document = new RunReport(workload, peers, run, selection).document(directory, floors.results());
                 final List<String> findings =
                     Stream.concat(document.findings().stream(), turns.stream().flatMap(peer -> peer.findings().stream())).toList();
-                output.write(spec.commandLine().getOut(), timelines.addTo(document.with("findings", findings)));
+                output.write(spec.commandLine().getOut(), timelines.addTo(document.withField("findings", findings)));
             }
-            if (!run.passedOver().isEmpty()) {
-                throw new BenchException(run.passedOver().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())
+            if (!run.skipped().isEmpty()) {
+                throw new BenchException(run.skipped().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())
                     .collect(Collectors.joining("; ")));
             }
             return 0;

@@ -7,9 +7,9 @@ import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.service.WorkloadPeer;
+import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Floor;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
@@ -28,8 +28,8 @@ import java.util.Map;
 
 /** Builds the report of {@code cairn-bench run} from its measurements. */
 record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores stores) {
-    Document document(final DataDirectory directory, final List<Floor> floors) {
-        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), floors);
+    Document document(final DataDirectory directory, final List<Baseline> baselines) {
+        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), baselines);
         final List<Result> results = comparison.merged();
         final EffectiveConfiguration embedded = stores.configurations().values().stream().findFirst().orElse(null);
         final Map<String, Object> configuration = configuration(embedded);
@@ -38,16 +38,16 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         final List<String> findings = new ArrayList<>(stores.warnings());
         final List<String> caveats = new ArrayList<>();
         addLoadFindings(results, findings, caveats);
-        findings.addAll(againstBaseline());
+        findings.addAll(compareWithBaseline());
         for (final Result result : results) {
-            if (result.more().get(WorkloadOutcome.MISSED) instanceof final Long missed && missed > 0 && !"all".equals(result.operation())) {
+            if (result.extraFields().get(WorkloadOutcome.MISSED) instanceof final Long missed && missed > 0 && !"all".equals(result.operation())) {
                 findings.add(result.label() + ": " + Figures.count(missed) + " of " + Figures.count(result.count())
                     + " calls did not find their key");
             }
         }
         if (workload.hasWrites()) {
             findings.addAll(BackgroundWork.findings(run.runs()));
-            final List<String> idle = BackgroundWork.tooRare(run.runs());
+            final List<String> idle = BackgroundWork.storesWithTooFewRuns(run.runs());
             if (!idle.isEmpty()) {
                 caveats.add("a run had fewer than two snapshots or flushes of " + String.join(", ", idle)
                     + ", so the tails leave out background work; lengthen --duration");
@@ -58,10 +58,10 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         } else if (directory.isInMemory()) {
             caveats.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, so give one on a disk to --data-dir");
         }
-        run.passedOver().forEach((peer, reason) -> caveats.add(peer + " failed: " + reason));
+        run.skipped().forEach((peer, reason) -> caveats.add(peer + " failed: " + reason));
         stores.skipped().forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
         final Map<String, String> passedOver = new LinkedHashMap<>(stores.skipped());
-        passedOver.putAll(run.passedOver());
+        passedOver.putAll(run.skipped());
         final Map<String, Object> engineSettings = new LinkedHashMap<>();
         stores.configurations().forEach((name, values) -> engineSettings.put(name, EngineSettings.valuesInEffect(values)));
 
@@ -73,9 +73,9 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
             more.put(Document.ENGINE_SETTINGS, engineSettings);
         }
         Document document = new Document("run", embedded == null ? null : embedded.profileName(), embedded == null ? null : durability.toString(),
-            configuration, MachineFacts.of(directory.path()), results, floors, run.runs(), more);
+            configuration, MachineFacts.collect(directory.path()), results, baselines, run.runs(), more);
         for (int i = caveats.size() - 1; i >= 0; i--) {
-            document = document.warned(caveats.get(i));
+            document = document.withCaveat(caveats.get(i));
         }
         return document;
     }
@@ -97,25 +97,26 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
     private void addLoadFindings(final List<Result> results, final List<String> findings, final List<String> caveats) {
         final List<Result> totals = results.stream().filter(result -> Long.valueOf(workload.rate()).equals(result.rate())).toList();
         for (final Result total : totals) {
-            caveats.addAll(total.shortfall());
-            if (total.more().get(WorkloadOutcome.UNSENT) instanceof final Long unsent && unsent > 0) {
+            caveats.addAll(total.rateWarnings());
+            if (total.extraFields().get(WorkloadOutcome.UNSENT) instanceof final Long unsent && unsent > 0) {
                 findings.add(total.label() + ": " + Figures.count(unsent) + " calls were never made, and count with the time they had waited");
             }
         }
         if (!totals.isEmpty()) {
-            final Spread delay = Spread.of(totals, WorkloadOutcome.TIMER_DELAY);
+            final Spread delay = Spread.summarize(totals, WorkloadOutcome.TIMER_DELAY);
             findings.add("latency counts from when a call was due, so it includes waking the calling thread: typically "
                 + Figures.nanos(delay.median()));
         }
     }
 
     /** Returns Cairn's ratios to the bare loop, which gets no verdict. */
-    private List<String> againstBaseline() {
-        final List<Summary> summaries = Summary.of(run.runs());
+    private List<String> compareWithBaseline() {
+        final List<Summary> summaries = Summary.summarize(run.runs());
         final List<String> findings = new ArrayList<>();
-        for (final Summary bare : summaries.stream().filter(one -> WorkloadPeer.BARE.equals(one.sample().more().get(Result.VARIANT))).toList()) {
+        for (final Summary bare : summaries.stream().filter(
+            one -> WorkloadPeer.BARE.equals(one.sample().extraFields().get(Result.VARIANT))).toList()) {
             summaries.stream().filter(one -> one.sample().series().equals(bare.sample().series())
-                && stores.configurations().containsKey(one.sample().more().get(Result.VARIANT)))
+                && stores.configurations().containsKey(one.sample().extraFields().get(Result.VARIANT)))
                 .forEach(one -> findings.add(one.sample().label() + ": " + ratio(one, bare, Summary.RATE) + " the rate of the bare loop, and "
                     + ratio(one, bare, "p99") + " its p99 (medians of the runs)"));
         }

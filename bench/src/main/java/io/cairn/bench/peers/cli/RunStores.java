@@ -85,7 +85,8 @@ final class RunStores {
                 option + " is for an embedded Cairn: a cluster has its own settings");
         }
         DataOptions.require(commandLine, isRemote() || secretFile == null, "--secret-file is for a cluster: name it with --cluster");
-        DataOptions.require(commandLine, isRemote() || tls.firstGiven() == null, tls.firstGiven() + " is for a cluster: name it with --cluster");
+        DataOptions.require(
+            commandLine, isRemote() || tls.firstGivenOption() == null, tls.firstGivenOption() + " is for a cluster: name it with --cluster");
         tls.check(commandLine);
         for (final String variant : variants) {
             DataOptions.require(commandLine, VARIANT.matcher(variant).matches(), "--variant " + variant + ": write it like threading.mode=shared");
@@ -104,7 +105,7 @@ final class RunStores {
 
     /** Returns the workload with its durability filled in from Cairn's configuration, unless it specifies its own. */
     Workload withDurability(final Workload workload) {
-        return workload.with("durability", configuration(settings(workload, Map.of())).text(ConfigKeys.DURABILITY));
+        return workload.withSetting("durability", configuration(settings(workload, Map.of())).text(ConfigKeys.DURABILITY));
     }
 
     /** Returns the configuration of each embedded Cairn among the {@link #stores}, by name. It is empty for a remote cluster. */

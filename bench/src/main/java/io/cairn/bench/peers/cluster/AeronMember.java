@@ -32,14 +32,14 @@ final class AeronMember implements AeronNode {
     private final DriverDirectory driverDirectory;
     private final OrderedState state = new OrderedState();
     /** Yields instead of using Aeron's default backoff, whose sleeps of up to 1 ms make a command that crosses four threads several times slower. */
-    private final YieldUnlessResting idle = new YieldUnlessResting();
+    private final PausableIdleStrategy idle = new PausableIdleStrategy();
     private MediaDriver driver;
     private Archive archive;
     private ConsensusModule consensus;
     private ClusteredServiceContainer container;
 
     AeronMember(final int id, final int basePort, final MemberSettings settings, final AeronErrors errors) {
-        driverDirectory = DriverDirectory.temporary("benchmark of Aeron Cluster", DriverDirectory.MEMBER_ROOM_BYTES);
+        driverDirectory = DriverDirectory.temporary("benchmark of Aeron Cluster", DriverDirectory.MEMBER_FREE_BYTES);
         try {
             launch(id, basePort, settings, errors);
         } catch (final RuntimeException ex) {
@@ -49,7 +49,7 @@ final class AeronMember implements AeronNode {
     }
 
     private void launch(final int id, final int basePort, final MemberSettings settings, final AeronErrors errors) {
-        final int syncLevel = settings.isForced() ? 1 : 0;
+        final int syncLevel = settings.isSynced() ? 1 : 0;
         final Path directory = settings.memberDirectory(id);
         final String aeronDirectory = driverDirectory.get().toString();
         driver = MediaDriver.launch(new MediaDriver.Context()
@@ -150,8 +150,8 @@ final class AeronMember implements AeronNode {
     }
 
     @Override
-    public void resting(final boolean isResting) {
-        idle.resting(isResting);
+    public void setPaused(final boolean isPaused) {
+        idle.setPaused(isPaused);
     }
 
     @Override

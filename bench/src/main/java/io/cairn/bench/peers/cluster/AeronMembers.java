@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 
 /** A three-member Aeron Cluster and a client whose media driver runs on the client's thread. Not thread-safe. */
 final class AeronMembers implements Members {
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final List<AeronNode> members = new ArrayList<>();
@@ -32,7 +32,7 @@ final class AeronMembers implements Members {
     }
 
     static String configuration() {
-        return "Aeron Cluster " + LibraryVersion.of(AeronCluster.class) + " with Cairn's state machine, "
+        return "Aeron Cluster " + LibraryVersion.fromJarName(AeronCluster.class) + " with Cairn's state machine, "
             + "each member with four threads: media driver (SHARED), "
             + "archive (SHARED), consensus module and service, yielding while they are idle, UDP, socket buffers and window of 2 MiB, datagrams of "
             + "8 KiB; the client's thread runs its media driver as well; forced: fileSyncLevel=1 and catalogFileSyncLevel=1";
@@ -49,7 +49,7 @@ final class AeronMembers implements Members {
     private static AeronMembers launch(final MemberSettings settings, final boolean isProcesses) {
         final AeronMembers cluster = new AeronMembers();
         try {
-            final int basePort = LoopbackPorts.free(AeronMember.ports());
+            final int basePort = LoopbackPorts.findFree(AeronMember.ports());
             for (int id = 0; id < MemberSettings.COUNT; id++) {
                 cluster.members.add(isProcesses ?
                     new AeronProcess(id, basePort, settings, cluster.errors) : new AeronMember(id, basePort, settings, cluster.errors));
@@ -72,7 +72,7 @@ final class AeronMembers implements Members {
             .useConductorAgentInvoker(true)
             .clientLock(NoOpLock.INSTANCE)
             .errorHandler(errors));
-        final AeronAnswers answers = new AeronAnswers();
+        final AeronReplies answers = new AeronReplies();
         client = AeronCluster.connect(new AeronCluster.Context()
             .aeron(aeron)
             .agentInvoker(driver.invoker())
@@ -80,7 +80,7 @@ final class AeronMembers implements Members {
             .ingressEndpoints(AeronMember.ingressEndpoints(basePort))
             .egressChannel("aeron:udp?endpoint=127.0.0.1:0")
             .egressListener(answers)
-            .messageTimeoutNs(PATIENCE_NS));
+            .messageTimeoutNs(TIMEOUT_NS));
         target = new AeronTarget(driver.invoker(), aeron.conductorAgentInvoker(), client, answers, errors, settings.bytes());
     }
 
@@ -95,8 +95,8 @@ final class AeronMembers implements Members {
     }
 
     @Override
-    public void resting(final boolean isResting) {
-        members.forEach(member -> member.resting(isResting));
+    public void setPaused(final boolean isPaused) {
+        members.forEach(member -> member.setPaused(isPaused));
     }
 
     @Override

@@ -12,7 +12,7 @@ interface AeronNode extends AutoCloseable {
     void takeSnapshots();
 
     /** Makes the member's idle threads sleep (true) or yield (false). */
-    void resting(boolean isResting);
+    void setPaused(boolean isResting);
 
     @Override
     void close();

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  */
 final class AeronProcess implements AeronNode {
     private static final String SNAPSHOTS = "snapshots ";
-    private static final int SNAPSHOT = 's';
-    private static final int REST = 'r';
-    private static final int WAKE = 'w';
+    private static final int SNAPSHOT_REQUEST = 's';
+    private static final int PAUSE_REQUEST = 'r';
+    private static final int RESUME_REQUEST = 'w';
     private static final long POLL_MS = 20;
     private static final long TIMEOUT_SECONDS = 60;
 
@@ -28,7 +28,7 @@ final class AeronProcess implements AeronNode {
 
     AeronProcess(final int id, final int basePort, final MemberSettings settings, final AeronErrors errors) {
         final List<String> command = MemberProcess.javaCommand(MemberProcess.NODE_FLAGS, AeronProcess.class.getName());
-        Stream.of(id, basePort, settings.directory(), settings.isForced(), settings.keys(), settings.keyBytes(), settings.valueBytes())
+        Stream.of(id, basePort, settings.directory(), settings.isSynced(), settings.keys(), settings.keyBytes(), settings.valueBytes())
             .forEach(argument -> command.add(argument.toString()));
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -62,12 +62,12 @@ final class AeronProcess implements AeronNode {
 
     @Override
     public void takeSnapshots() {
-        request(SNAPSHOT);
+        request(SNAPSHOT_REQUEST);
     }
 
     @Override
-    public void resting(final boolean isResting) {
-        request(isResting ? REST : WAKE);
+    public void setPaused(final boolean isPaused) {
+        request(isPaused ? PAUSE_REQUEST : RESUME_REQUEST);
     }
 
     private void request(final int request) {
@@ -113,10 +113,10 @@ final class AeronProcess implements AeronNode {
     private static void serveRequests(final AeronMember member) {
         try {
             for (int request = System.in.read(); request >= 0; request = System.in.read()) {
-                if (request == SNAPSHOT) {
+                if (request == SNAPSHOT_REQUEST) {
                     member.takeSnapshots();
                 } else {
-                    member.resting(request == REST);
+                    member.setPaused(request == PAUSE_REQUEST);
                 }
             }
         } catch (final IOException ex) {

@@ -17,7 +17,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * reply echoes that number. Owned by the service thread.
  */
 final class AeronService implements ClusteredService {
-    private static final int SNAPSHOT_PIECE_BYTES = 1 << 20;
+    private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
 
     private final OrderedState state;
     private Cluster cluster;
@@ -43,19 +43,19 @@ final class AeronService implements ClusteredService {
         final int length,
         final Header header) {
         state.apply(timestamp, buffer, offset + Long.BYTES, length - Long.BYTES);
-        while (isToBeOfferedAgain(session.offer(buffer, offset, Long.BYTES))) {
+        while (mustRetryOffer(session.offer(buffer, offset, Long.BYTES))) {
             cluster.idleStrategy().idle();
         }
     }
 
     /** Returns true if an offer failed only temporarily. Other failures, such as a disconnected client, are not retried. */
-    private static boolean isToBeOfferedAgain(final long position) {
+    private static boolean mustRetryOffer(final long position) {
         return position == Publication.BACK_PRESSURED || position == Publication.ADMIN_ACTION;
     }
 
     @Override
     public void onTakeSnapshot(final ExclusivePublication publication) {
-        final UnsafeBuffer piece = new UnsafeBuffer(new byte[Math.min(SNAPSHOT_PIECE_BYTES, publication.maxMessageLength())]);
+        final UnsafeBuffer piece = new UnsafeBuffer(new byte[Math.min(SNAPSHOT_CHUNK_BYTES, publication.maxMessageLength())]);
         final BTreeCursor rows = state.cursor();
         int length = 0;
         for (boolean isRow = rows.seekFirst(); isRow; isRow = rows.next()) {
@@ -74,7 +74,7 @@ final class AeronService implements ClusteredService {
     private void write(final ExclusivePublication publication, final DirectBuffer piece, final int length) {
         cluster.idleStrategy().reset();
         for (long position = publication.offer(piece, 0, length); position < 0; position = publication.offer(piece, 0, length)) {
-            if (!isToBeOfferedAgain(position)) {
+            if (!mustRetryOffer(position)) {
                 throw new IllegalStateException("a snapshot cannot be written: " + Publication.errorString(position));
             }
             cluster.idleStrategy().idle();

@@ -22,25 +22,25 @@ final class AeronTarget implements Target {
     private final AgentInvoker driver;
     private final AgentInvoker conductor;
     private final AeronCluster client;
-    private final AeronAnswers answers;
+    private final AeronReplies replies;
     private final AeronErrors errors;
     private final KeyBytes bytes;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final int commandLength;
     private final BufferClaim claim = new BufferClaim();
-    private long stamp;
+    private long valueVersion;
 
     AeronTarget(
         final AgentInvoker driver,
         final AgentInvoker conductor,
         final AeronCluster client,
-        final AeronAnswers answers,
+        final AeronReplies replies,
         final AeronErrors errors,
         final KeyBytes bytes) {
         this.driver = driver;
         this.conductor = conductor;
         this.client = client;
-        this.answers = answers;
+        this.replies = replies;
         this.errors = errors;
         this.bytes = bytes;
         commandLength = encodePut(new ExpandableArrayBuffer(), 0, 0);
@@ -48,7 +48,8 @@ final class AeronTarget implements Target {
 
     private int encodePut(final MutableDirectBuffer buffer, final int offset, final int key) {
         return commands.encodePut(
-            buffer, offset, AsyncKeyValue.DEFAULT_TABLE, bytes.key(key), 0, bytes.keyBytes(), bytes.value(key, ++stamp), 0, bytes.valueBytes(), 0);
+            buffer, offset, AsyncKeyValue.DEFAULT_TABLE, bytes.key(key), 0, bytes.keyBytes(), bytes.value(
+            key, ++valueVersion), 0, bytes.valueBytes(), 0);
     }
 
     @Override
@@ -73,7 +74,7 @@ final class AeronTarget implements Target {
     @Override
     public int poll(final Completions completions, final int limit) {
         errors.check();
-        answers.to(completions);
+        replies.forwardTo(completions);
         conductor.invoke();
         driver.invoke();
         int polled = 0;

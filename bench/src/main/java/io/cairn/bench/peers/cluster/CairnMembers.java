@@ -26,10 +26,10 @@ final class CairnMembers implements Members {
     static final String CLIENT =
         "snapshots on request alone, as with the others; the client's thread runs its media driver as well; forced: durability=group, otherwise os";
     private static final int PORTS = 10;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final List<StorageEngine> engines = new ArrayList<>();
-    private final int basePort = LoopbackPorts.free(PORTS * MemberSettings.COUNT);
+    private final int basePort = LoopbackPorts.findFree(PORTS * MemberSettings.COUNT);
     private CairnClient client;
     private EmbeddedTarget target;
 
@@ -65,7 +65,7 @@ final class CairnMembers implements Members {
 
     /** Returns the context of a client in invoker mode, which has no thread of its own. */
     static CairnClientContext clientContext(final String endpoints, final MemberSettings settings) {
-        return new CairnClientContext().cluster(endpoints).invoker(true).inFlightMax(settings.inFlightMax()).timeout(PATIENCE);
+        return new CairnClientContext().cluster(endpoints).invoker(true).inFlightMax(settings.inFlightMax()).timeout(TIMEOUT);
     }
 
     private String endpoints() {

@@ -31,8 +31,8 @@ final class ClusterPeer implements Peer {
     /** Maximum number of commands in flight in any phase. In an open loop, further commands wait, and the wait counts as latency. */
     static final int IN_FLIGHT_MAX = 1_024;
     /** Number of commands in flight when measuring throughput. */
-    static final int MANY = 1_000;
-    private static final int BUSY = 5;
+    static final int THROUGHPUT_WINDOW = 1_000;
+    private static final int BUSY_RATE_FACTOR = 5;
     private static final String PUT = "put";
     private static final long CLIENT_SLEEP_NS = 100_000;
     private static final long KEEP_ALIVE_MS = 20;
@@ -45,8 +45,8 @@ final class ClusterPeer implements Peer {
     private final Function<MemberSettings, Members> launcher;
     private Members members;
     /** The thread that keeps the client connected between turns, or null while the members are not resting. */
-    private Thread keeper;
-    private volatile boolean isResting;
+    private Thread keepAliveThread;
+    private volatile boolean isPaused;
 
     /**
      * Creates the peer without starting any member.
@@ -74,7 +74,7 @@ final class ClusterPeer implements Peer {
 
     @Override
     public String configuration() {
-        return shape() + "; " + configuration.get();
+        return deployment() + "; " + configuration.get();
     }
 
     @Override
@@ -83,23 +83,23 @@ final class ClusterPeer implements Peer {
     }
 
     @Override
-    public String shape() {
-        return isProcesses ? "three processes" : Peer.super.shape();
+    public String deployment() {
+        return isProcesses ? "three processes" : Peer.super.deployment();
     }
 
     /** Member processes skip the warm-up round, because they warm up during their first recorded turn. */
     @Override
-    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
+    public boolean takesTurn(final boolean isSynced, final boolean isWarmUp) {
         if (isWarmUp && isProcesses) {
             return false;
         }
-        return !isForced || rows.contains(ClusterSuite.PUT);
+        return !isSynced || rows.contains(ClusterSuite.PUT);
     }
 
     @Override
     public void open(final Turn turn) {
         if (turn.isWarmUp() || rows.contains(ClusterSuite.PUT)) {
-            members = launcher.apply(MemberSettings.of(turn));
+            members = launcher.apply(MemberSettings.forTurn(turn));
         }
     }
 
@@ -110,88 +110,88 @@ final class ClusterPeer implements Peer {
             try {
                 results.addAll(phases(turn));
             } catch (final IllegalStateException ex) {
-                throw explained(ex, members);
+                throw withLastFailure(ex, members);
             }
         }
-        if (!turn.isWarmUp() && !turn.isForced() && rows.contains(ClusterSuite.SNAPSHOT)) {
+        if (!turn.isWarmUp() && !turn.isSynced() && rows.contains(ClusterSuite.SNAPSHOT)) {
             close();
             IoUtil.delete(turn.directory().toFile(), true);
             Files.createDirectories(turn.directory());
             try {
                 results.add(new SnapshotPhase(turn.plan(), turn.directory()).measure(launcher));
             } catch (final RuntimeException ex) {
-                turn.passOver(SnapshotPhase.NAME, ex);
+                turn.skip(SnapshotPhase.NAME, ex);
             }
         }
         return results;
     }
 
     /** Adds the reason for the last failed command to the exception's message, if a command has failed. */
-    static IllegalStateException explained(final IllegalStateException thrown, final Members members) {
+    static IllegalStateException withLastFailure(final IllegalStateException thrown, final Members members) {
         final String reason = members.lastFailure();
         return reason.isEmpty() ? thrown : new IllegalStateException(thrown.getMessage() + "; the last one: " + reason, thrown);
     }
 
     private List<Result> phases(final Turn turn) {
         final LoadSession session = turn.session(members.target(), IN_FLIGHT_MAX, YieldingIdleStrategy.INSTANCE);
-        if (keeper != null) {
-            wake();
+        if (keepAliveThread != null) {
+            resume();
         } else if (turn.isWarmUp() || isProcesses) {
             final PeersPlan plan = turn.plan();
             final OperationMix puts = OperationMix.only(LoadOperation.PUT);
             final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, plan.keys(), plan.seed());
             // Warm up with all three load patterns, because a saturating load never reaches the idle paths, which need JIT compilation too.
-            session.closed(puts, keys, MANY, 1 + plan.compileNs() / 2, Long.MAX_VALUE);
-            session.open(puts, keys, plan.rate(), 1 + plan.compileNs() / 4);
-            session.closed(puts, keys, 1, 1 + plan.compileNs() / 4, Long.MAX_VALUE);
+            session.closedLoop(puts, keys, THROUGHPUT_WINDOW, 1 + plan.compileNs() / 2, Long.MAX_VALUE);
+            session.openLoop(puts, keys, plan.rate(), 1 + plan.compileNs() / 4);
+            session.closedLoop(puts, keys, 1, 1 + plan.compileNs() / 4, Long.MAX_VALUE);
         }
         final long rate = turn.plan().rate();
         // Also measure with a sleeping client, because a yielding one can take an entire core from the members. Which is faster depends on the
         // product.
         final LoadSession sleeping = turn.session(members.target(), IN_FLIGHT_MAX, new SleepingIdleStrategy(CLIENT_SLEEP_NS));
         return List.of(
-            turn.closed(session, PUT, LoadOperation.PUT, 1),
-            turn.open(session, PUT, LoadOperation.PUT, rate),
-            turn.open(session, "busy put", LoadOperation.PUT, BUSY * rate),
-            turn.closed(session, PUT, LoadOperation.PUT, MANY),
-            turn.closed(sleeping, "put, client sleeps", LoadOperation.PUT, MANY));
+            turn.closedLoop(session, PUT, LoadOperation.PUT, 1),
+            turn.openLoop(session, PUT, LoadOperation.PUT, rate),
+            turn.openLoop(session, "busy put", LoadOperation.PUT, BUSY_RATE_FACTOR * rate),
+            turn.closedLoop(session, PUT, LoadOperation.PUT, THROUGHPUT_WINDOW),
+            turn.closedLoop(sleeping, "put, client sleeps", LoadOperation.PUT, THROUGHPUT_WINDOW));
     }
 
     @Override
-    public boolean rest() {
+    public boolean pause() {
         if (!isProcesses || members == null) {
             return false;
         }
-        members.resting(true);
-        isResting = true;
-        keeper = new Thread(() -> {
-            while (isResting) {
+        members.setPaused(true);
+        isPaused = true;
+        keepAliveThread = new Thread(() -> {
+            while (isPaused) {
                 members.keepAlive();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MS));
             }
         }, "client-at-rest");
-        keeper.setDaemon(true);
-        keeper.start();
+        keepAliveThread.setDaemon(true);
+        keepAliveThread.start();
         return true;
     }
 
-    private void wake() {
-        isResting = false;
+    private void resume() {
+        isPaused = false;
         try {
-            keeper.join();
+            keepAliveThread.join();
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while " + name + " was woken", ex);
         }
-        keeper = null;
-        members.resting(false);
+        keepAliveThread = null;
+        members.setPaused(false);
     }
 
     @Override
     public void close() {
         try (Members closed = members) {
-            if (closed != null && keeper != null) {
-                wake();
+            if (closed != null && keepAliveThread != null) {
+                resume();
             }
         } finally {
             members = null;

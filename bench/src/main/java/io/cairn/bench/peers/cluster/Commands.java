@@ -15,7 +15,7 @@ final class Commands {
     static final int KEY_OFFSET = Long.BYTES;
 
     private final KeyBytes bytes;
-    private long stamp;
+    private long valueVersion;
 
     Commands(final KeyBytes bytes) {
         this.bytes = bytes;
@@ -29,6 +29,6 @@ final class Commands {
     void encode(final MutableDirectBuffer buffer, final int offset, final int key, final long number) {
         buffer.putLong(offset, number, ByteOrder.LITTLE_ENDIAN);
         buffer.putBytes(offset + KEY_OFFSET, bytes.key(key), 0, bytes.keyBytes());
-        buffer.putBytes(offset + KEY_OFFSET + bytes.keyBytes(), bytes.value(key, ++stamp), 0, bytes.valueBytes());
+        buffer.putBytes(offset + KEY_OFFSET + bytes.keyBytes(), bytes.value(key, ++valueVersion), 0, bytes.valueBytes());
     }
 }

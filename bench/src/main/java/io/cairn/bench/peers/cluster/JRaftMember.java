@@ -41,7 +41,7 @@ final class JRaftMember implements AutoCloseable {
 
     private static NodeOptions options(final int id, final List<PeerId> peers, final MemberSettings settings) {
         final RaftOptions raft = new RaftOptions();
-        raft.setSync(settings.isForced());
+        raft.setSync(settings.isSynced());
         raft.setOpenStatistics(false);
         final Path directory = settings.memberDirectory(id);
         try {

@@ -22,8 +22,8 @@ import java.util.logging.Logger;
 final class JRaftMembers implements Members {
     private static final Logger SERIALIZER_LOG = Logger.getLogger("com.caucho.hessian");
     private static final String HOST = "127.0.0.1";
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(30);
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final List<JRaftMember> members = new ArrayList<>();
     private JRaftTarget target;
@@ -32,7 +32,8 @@ final class JRaftMembers implements Members {
     }
 
     static String configuration() {
-        return "SOFAJRaft " + LibraryVersion.of(Node.class) + ", each member in this process with its default threads, default options without "
+        return "SOFAJRaft " + LibraryVersion.fromJarName(
+            Node.class) + ", each member in this process with its default threads, default options without "
             + "statistics, log in RocksDB, RPC over TCP; tasks are applied in the leader's process, without a client's way over the network; "
             + "copy-on-write snapshots; forced: sync=true, otherwise false";
     }
@@ -72,16 +73,16 @@ final class JRaftMembers implements Members {
     }
 
     private Node awaitLeader() {
-        final long deadlineNs = System.nanoTime() + PATIENCE_NS;
+        final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (System.nanoTime() - deadlineNs < 0) {
             for (final JRaftMember member : members) {
                 if (member.node().isLeader()) {
                     return member.node();
                 }
             }
-            LockSupport.parkNanos(LOOK_NS);
+            LockSupport.parkNanos(POLL_NS);
         }
-        throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NS) + " s");
+        throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NS) + " s");
     }
 
     @Override

@@ -14,18 +14,18 @@ import java.util.Map;
  * The settings that the members of every product share.
  *
  * @param directory parent of the members' data directories.
- * @param isForced true if a majority must fsync a command before it is acknowledged.
+ * @param isSynced true if a majority must fsync a command before it is acknowledged.
  * @param keys the maximum number of keys in the state.
  * @param inFlightMax the maximum number of commands that the client has in flight.
  */
-record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, int valueBytes, int inFlightMax) {
+record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, int valueBytes, int inFlightMax) {
     /** Number of members in every benchmarked cluster. */
     static final int COUNT = 3;
 
-    static MemberSettings of(final Turn turn) {
+    static MemberSettings forTurn(final Turn turn) {
         final PeersPlan plan = turn.plan();
         return new MemberSettings(
-            turn.directory(), turn.isForced(), plan.keys(), plan.keyBytes(), plan.valueBytes(), ClusterPeer.IN_FLIGHT_MAX);
+            turn.directory(), turn.isSynced(), plan.keys(), plan.keyBytes(), plan.valueBytes(), ClusterPeer.IN_FLIGHT_MAX);
     }
 
     /** Creates a generator for the keys and values of commands. */
@@ -35,7 +35,7 @@ record MemberSettings(Path directory, boolean isForced, int keys, int keyBytes, 
 
     /** Returns Cairn's settings. Automatic snapshots are disabled, because the other products here take snapshots only on request. */
     EngineSettings cairn() {
-        return new EngineSettings(null, isForced ? Durability.GROUP : Durability.OS, null, Map.of(
+        return new EngineSettings(null, isSynced ? Durability.GROUP : Durability.OS, null, Map.of(
             ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES.name(), "0",
             ConfigKeys.SNAPSHOT_TRIGGER_BYTES.name(), "0",
             ConfigKeys.SNAPSHOT_TRIGGER_RATIO.name(), "0",

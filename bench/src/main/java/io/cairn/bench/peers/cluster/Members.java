@@ -25,7 +25,7 @@ interface Members extends AutoCloseable {
     }
 
     /** Tells member processes to minimize their CPU use while another product is measured (true), or to return to normal (false). */
-    default void resting(final boolean isResting) {
+    default void setPaused(final boolean isResting) {
     }
 
     /**

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 
 /** A three-member Cairn cluster of {@code cairn node} processes, started as an operator would start them. Not thread-safe. */
 final class ProcessMembers implements Members {
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private final ProcessCluster cluster;
     private final EmbeddedTarget target;
@@ -30,7 +30,7 @@ final class ProcessMembers implements Members {
         final ProcessCluster cluster =
             ProcessCluster.launch(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null, new TlsOptions());
         try {
-            cluster.wake();
+            cluster.resume();
             return new ProcessMembers(
                 cluster, new EmbeddedTarget(cluster.client().newClient(), settings.bytes(), settings.keys(), settings.inFlightMax(), 1));
         } catch (final RuntimeException ex) {
@@ -62,7 +62,7 @@ final class ProcessMembers implements Members {
     @Override
     public BooleanSupplier takeSnapshots() {
         return CairnMembers.whenAll(cluster.processes().addresses().stream()
-            .map(address -> cluster.client().administer(address, AdminRequest.of(AdminRequest.SNAPSHOT), PATIENCE)).toList());
+            .map(address -> cluster.client().administer(address, AdminRequest.withOperation(AdminRequest.SNAPSHOT), TIMEOUT)).toList());
     }
 
     @Override

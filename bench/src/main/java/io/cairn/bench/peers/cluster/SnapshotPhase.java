@@ -1,6 +1,6 @@
 package io.cairn.bench.peers.cluster;
 
-import io.cairn.bench.floor.JitterMeter;
+import io.cairn.bench.baseline.JitterMeter;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
@@ -40,7 +40,7 @@ final class SnapshotPhase {
     private final long rate;
     private final MemberSettings settings;
     private final long stateBytes;
-    private final long patienceNs;
+    private final long timeoutNs;
     private final JitterMeter jitter = new JitterMeter(SystemNanoClock.INSTANCE);
 
     SnapshotPhase(final PeersPlan plan, final Path directory) {
@@ -50,17 +50,17 @@ final class SnapshotPhase {
         final int keys = Math.toIntExact((plan.snapshotBytes() + entryBytes - 1) / entryBytes);
         settings = new MemberSettings(directory, false, keys, plan.keyBytes(), VALUE_BYTES, ClusterPeer.IN_FLIGHT_MAX);
         stateBytes = (long) keys * entryBytes;
-        patienceNs = TimeUnit.MINUTES.toNanos(1 + (stateBytes - 1) / BYTES_PER_MINUTE);
+        timeoutNs = TimeUnit.MINUTES.toNanos(1 + (stateBytes - 1) / BYTES_PER_MINUTE);
     }
 
     /** Starts the members, loads them, and returns the put latencies during the snapshot. Throws if a put or a snapshot fails or times out. */
     Result measure(final Function<MemberSettings, Members> launcher) {
-        SnapshotRoom.of(settings.directory()).check(stateBytes);
+        SnapshotResources.measure(settings.directory()).check(stateBytes);
         try (Members members = launcher.apply(settings)) {
             try {
                 return measure(members);
             } catch (final IllegalStateException ex) {
-                throw ClusterPeer.explained(ex, members);
+                throw ClusterPeer.withLastFailure(ex, members);
             }
         }
     }
@@ -71,32 +71,32 @@ final class SnapshotPhase {
         fill(session);
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, settings.keys(), plan.seed());
         final long compileNs = members.isNewJvm() ? plan.compileNs() - (System.nanoTime() - startNs) : 0;
-        session.open(PUTS, keys, rate, Math.max(plan.warmUpNs(), compileNs)).requireSuccess("before the snapshots");
+        session.openLoop(PUTS, keys, rate, Math.max(plan.warmUpNs(), compileNs)).requireSuccess("before the snapshots");
         final SnapshotWatch watch = new SnapshotWatch(members);
         jitter.reset();
-        final PhaseOutcome outcome = session.openWhile(PUTS, keys, rate, patienceNs, watch);
+        final PhaseOutcome outcome = session.openLoopWhile(PUTS, keys, rate, timeoutNs, watch);
         outcome.requireSuccess("during the snapshots");
         if (!watch.isWritten()) {
-            throw new IllegalStateException("not every member had written its snapshot of " + Figures.bytes(stateBytes) + " after " + patience());
+            throw new IllegalStateException("not every member had written its snapshot of " + Figures.bytes(stateBytes) + " after " + timeoutText());
         }
         return new Result(NAME, "open", rate, outcome.tally().achievedRate(), outcome.tally().completed(),
-            Latency.of(outcome.histogram(LoadOperation.PUT)), null,
+            Latency.fromHistogram(outcome.histogram(LoadOperation.PUT)), null,
             SnapshotPause.fields(stateBytes, watch.durationNs(), jitter.histogram().getMaxValue()));
     }
 
     /** Puts every key once. */
     private void fill(final LoadSession session) {
         final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, settings.keys(), plan.seed());
-        final PhaseOutcome outcome = session.closed(PUTS, keys, ClusterPeer.MANY, patienceNs, settings.keys());
+        final PhaseOutcome outcome = session.closedLoop(PUTS, keys, ClusterPeer.THROUGHPUT_WINDOW, timeoutNs, settings.keys());
         outcome.requireSuccess("before the state had its size");
         final long completed = outcome.tally().completed();
         if (completed < settings.keys()) {
             throw new IllegalStateException("the state had " + Figures.bytes((double) completed * (settings.keyBytes() + settings.valueBytes()))
-                + " after " + patience() + ", not " + Figures.bytes(stateBytes) + ", and no snapshot was taken");
+                + " after " + timeoutText() + ", not " + Figures.bytes(stateBytes) + ", and no snapshot was taken");
         }
     }
 
-    private String patience() {
-        return TimeUnit.NANOSECONDS.toSeconds(patienceNs) + " s";
+    private String timeoutText() {
+        return TimeUnit.NANOSECONDS.toSeconds(timeoutNs) + " s";
     }
 }

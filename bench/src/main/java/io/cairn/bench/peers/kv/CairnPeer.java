@@ -74,12 +74,12 @@ final class CairnPeer implements Peer {
         final long before = isLoaded ? 0 : Footprint.memoryBytes();
         engine = StorageEngine.launch(new EngineContext()
             .dataDirectory(turn.directory())
-            .set(ConfigKeys.DURABILITY, turn.isForced() ? "group" : "os"));
+            .set(ConfigKeys.DURABILITY, turn.isSynced() ? "group" : "os"));
         inFlightMax = (int) engine.configuration().integer(ConfigKeys.CLIENT_INFLIGHT_MAX);
         if (!isLoaded) {
             load();
             isLoaded = true;
-            Footprint.note(turn, before);
+            Footprint.record(turn, before);
         }
     }
 
@@ -89,7 +89,7 @@ final class CairnPeer implements Peer {
 
     private void load() {
         try (EmbeddedTarget target = newTarget(1)) {
-            final PhaseOutcome outcome = new LoadSession(target, inFlightMax).closed(OperationMix.only(LoadOperation.PUT),
+            final PhaseOutcome outcome = new LoadSession(target, inFlightMax).closedLoop(OperationMix.only(LoadOperation.PUT),
                 KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, plan.keys(), plan.seed()), LOAD_WINDOW, LOAD_TIMEOUT_NS, plan.keys());
             final long loaded = outcome.tally().completed() - outcome.failed();
             if (loaded != plan.keys()) {
@@ -104,7 +104,7 @@ final class CairnPeer implements Peer {
         try (EmbeddedTarget single = newTarget(1); EmbeddedTarget batches = newTarget(plan.batch())) {
             results = KvPhases.measure(turn, turn.session(single, inFlightMax), turn.session(batches, inFlightMax));
         }
-        if (!turn.isForced()) {
+        if (!turn.isSynced()) {
             try (ReadView view = engine.readView()) {
                 results.addAll(KvPhases.measureView(turn, turn.session(new CallTarget((operation, key) -> read(view, operation, key)), 1)));
             }

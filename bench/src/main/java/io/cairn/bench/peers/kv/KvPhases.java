@@ -24,21 +24,21 @@ final class KvPhases {
      */
     static List<Result> measure(final Turn turn, final LoadSession single, final LoadSession batches) {
         final List<Result> results = new ArrayList<>();
-        results.add(turn.closed(single, "put", LoadOperation.PUT, 1));
-        results.add(turn.open(single, "put", LoadOperation.PUT));
-        if (!turn.isForced()) {
-            results.add(turn.closed(single, "get", LoadOperation.GET, 1));
-            results.add(turn.open(single, "get", LoadOperation.GET));
-            results.add(turn.closed(single, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
+        results.add(turn.closedLoop(single, "put", LoadOperation.PUT, 1));
+        results.add(turn.openLoop(single, "put", LoadOperation.PUT));
+        if (!turn.isSynced()) {
+            results.add(turn.closedLoop(single, "get", LoadOperation.GET, 1));
+            results.add(turn.openLoop(single, "get", LoadOperation.GET));
+            results.add(turn.closedLoop(single, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
         }
-        results.add(turn.closed(batches, "batch of " + turn.plan().batch() + " puts", LoadOperation.PUT, 1));
+        results.add(turn.closedLoop(batches, "batch of " + turn.plan().batch() + " puts", LoadOperation.PUT, 1));
         return results;
     }
 
     /** Measures gets and scans on a previously pinned snapshot. Every product runs them on the calling thread. */
     static List<Result> measureView(final Turn turn, final LoadSession view) {
         return List.of(
-            turn.closed(view, "get from a pinned view", LoadOperation.GET, 1),
-            turn.closed(view, "scan of " + SCAN_ROWS + " from a pinned view", LoadOperation.SCAN, 1));
+            turn.closedLoop(view, "get from a pinned view", LoadOperation.GET, 1),
+            turn.closedLoop(view, "scan of " + SCAN_ROWS + " from a pinned view", LoadOperation.SCAN, 1));
     }
 }

@@ -29,7 +29,7 @@ final class StorePeer implements Peer {
     private final List<Row> rows;
     private PeerStore.PeerClient client;
     private boolean isLoaded;
-    private long stamp;
+    private long valueVersion;
     private long mixed;
 
     StorePeer(final String name, final PeersPlan plan, final PeerStore store) {
@@ -59,12 +59,12 @@ final class StorePeer implements Peer {
     @Override
     public void open(final Turn turn) throws Exception {
         final long before = isLoaded ? 0 : Footprint.memoryBytes();
-        store.open(turn.directory(), turn.isForced());
+        store.open(turn.directory(), turn.isSynced());
         client = store.newClient();
         if (!isLoaded) {
             load();
             isLoaded = true;
-            Footprint.note(turn, before);
+            Footprint.record(turn, before);
             store.finishLoad();
         }
         store.prepareWrites();
@@ -82,7 +82,7 @@ final class StorePeer implements Peer {
     public List<Result> measure(final Turn turn) throws Exception {
         final LoadSession single = turn.session(new CallTarget(this::single), 1);
         final List<Result> results = KvPhases.measure(turn, single, turn.session(new CallTarget(this::batch), 1));
-        if (!turn.isForced()) {
+        if (!turn.isSynced()) {
             client.pin();
             results.addAll(KvPhases.measureView(turn, single));
         }
@@ -124,7 +124,7 @@ final class StorePeer implements Peer {
     }
 
     private byte[] value(final int number) {
-        return bytes.value(number, ++stamp).byteArray();
+        return bytes.value(number, ++valueVersion).byteArray();
     }
 
     /** Returns a sum over the scanned rows, which is kept so that the JIT cannot eliminate the scans. */

@@ -36,13 +36,14 @@ final class ArchiveLog implements RecordLog {
 
     @Override
     public String configuration() {
-        return "Aeron Archive " + LibraryVersion.of(Archive.class) + ", recorded publication over ipc, driver, archive and client invoked by one "
+        return "Aeron Archive " + LibraryVersion.fromJarName(
+            Archive.class) + ", recorded publication over ipc, driver, archive and client invoked by one "
             + "thread, forced: fileSyncLevel=1";
     }
 
     @Override
-    public void open(final Path directory, final boolean isForced) {
-        final int syncLevel = isForced ? 1 : 0;
+    public void open(final Path directory, final boolean isSynced) {
+        final int syncLevel = isSynced ? 1 : 0;
         driver = new InvokedDriver();
         final String driverDirectory = driver.directory().toString();
         archive = Archive.launch(new Archive.Context()
@@ -71,13 +72,13 @@ final class ArchiveLog implements RecordLog {
         counters = client.context().aeron().countersReader();
         final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         do {
-            turn(deadlineNs);
+            doWork(deadlineNs);
             recordedCounter = RecordingPos.findCounterIdBySession(counters, publication.sessionId(), client.archiveId());
         } while (recordedCounter == CountersReader.NULL_COUNTER_ID);
     }
 
     /** Runs one duty cycle of the client conductor, the archive and the media driver. Throws if the deadline has passed. */
-    private void turn(final long deadlineNs) {
+    private void doWork(final long deadlineNs) {
         client.context().aeron().conductorAgentInvoker().invoke();
         invoker.invoke();
         if (System.nanoTime() - deadlineNs > 0) {
@@ -96,7 +97,7 @@ final class ArchiveLog implements RecordLog {
         if (position < 0) {
             final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
             while (position < 0) {
-                turn(deadlineNs);
+                doWork(deadlineNs);
                 position = publication.offer(record, 0, record.capacity());
             }
         }
@@ -116,7 +117,7 @@ final class ArchiveLog implements RecordLog {
         if (counters.getCounterValue(recordedCounter) < published) {
             final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
             while (counters.getCounterValue(recordedCounter) < published) {
-                turn(deadlineNs);
+                doWork(deadlineNs);
             }
         }
     }

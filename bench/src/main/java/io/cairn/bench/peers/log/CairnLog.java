@@ -24,7 +24,7 @@ final class CairnLog implements RecordLog {
 
     private final int segments;
     private WriteAheadLog log;
-    private boolean isForced;
+    private boolean isSynced;
     private long index;
 
     CairnLog(final PeersPlan plan) {
@@ -42,13 +42,13 @@ final class CairnLog implements RecordLog {
 
     @Override
     public void open(final Path directory, final boolean isForcedNow) {
-        isForced = isForcedNow;
-        final int ahead = isForced ? 1 : segments;
+        isSynced = isForcedNow;
+        final int ahead = isSynced ? 1 : segments;
         log = new WriteAheadLog(new WalContext()
             .dir(directory)
             .storageIo(new MappedStorageIo())
             .segmentBytes(SEGMENT_BYTES)
-            .forceMethod(isForced ? ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE)
+            .forceMethod(isSynced ? ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE)
             .segmentsAhead(ahead)
             .recycledMax(ahead)
             .prepareInline(true)
@@ -64,7 +64,7 @@ final class CairnLog implements RecordLog {
     @Override
     public void append(final DirectBuffer record) {
         appendGroup(record, 1);
-        if (isForced) {
+        if (isSynced) {
             log.force();
         }
     }

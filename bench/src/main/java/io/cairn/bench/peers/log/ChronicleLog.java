@@ -17,7 +17,7 @@ final class ChronicleLog implements RecordLog {
     private ChronicleQueue queue;
     private ExcerptAppender appender;
     private Bytes<?> bytes;
-    private boolean isForced;
+    private boolean isSynced;
 
     ChronicleLog(final int recordBytes) {
         this.recordBytes = recordBytes;
@@ -25,7 +25,8 @@ final class ChronicleLog implements RecordLog {
 
     @Override
     public String configuration() {
-        return "Chronicle Queue " + LibraryVersion.of(ChronicleQueue.class) + ", FAST_DAILY, raw bytes, forced: syncMode SYNC and sync() after "
+        return "Chronicle Queue " + LibraryVersion.fromJarName(
+            ChronicleQueue.class) + ", FAST_DAILY, raw bytes, forced: syncMode SYNC and sync() after "
             + "each record; analytics off";
     }
 
@@ -33,9 +34,9 @@ final class ChronicleLog implements RecordLog {
     public void open(final Path directory, final boolean isForcedNow) {
         System.setProperty("chronicle.analytics.disable", "true");
         System.setProperty("chronicle.announcer.disable", "true");
-        isForced = isForcedNow;
+        isSynced = isForcedNow;
         queue = SingleChronicleQueueBuilder.binary(directory).rollCycle(RollCycles.FAST_DAILY)
-            .syncMode(isForced ? SyncMode.SYNC : SyncMode.ASYNC).build();
+            .syncMode(isSynced ? SyncMode.SYNC : SyncMode.ASYNC).build();
         appender = queue.createAppender();
         bytes = Bytes.allocateDirect(recordBytes);
     }
@@ -43,7 +44,7 @@ final class ChronicleLog implements RecordLog {
     @Override
     public void append(final DirectBuffer record) {
         write(record);
-        if (isForced) {
+        if (isSynced) {
             appender.sync();
         }
     }

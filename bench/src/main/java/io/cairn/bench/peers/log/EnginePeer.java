@@ -50,7 +50,7 @@ final class EnginePeer implements Peer {
 
     @Override
     public void open(final Turn turn) {
-        engine = EmbeddedEngine.open(turn.directory(), new EngineSettings(null, turn.isForced() ? Durability.GROUP : Durability.OS, null, Map.of()));
+        engine = EmbeddedEngine.open(turn.directory(), new EngineSettings(null, turn.isSynced() ? Durability.GROUP : Durability.OS, null, Map.of()));
     }
 
     @Override
@@ -59,9 +59,9 @@ final class EnginePeer implements Peer {
             final Target few = new FewKeys(puts);
             final LoadSession session = turn.session(few, engine.inFlightMax());
             final List<Result> results = new ArrayList<>();
-            results.add(turn.closed(session, LogSuite.APPEND, LoadOperation.PUT, 1));
-            results.add(turn.open(session, LogSuite.APPEND, LoadOperation.PUT));
-            if (!turn.isForced()) {
+            results.add(turn.closedLoop(session, LogSuite.APPEND, LoadOperation.PUT, 1));
+            results.add(turn.openLoop(session, LogSuite.APPEND, LoadOperation.PUT));
+            if (!turn.isSynced()) {
                 results.add(turn.throughput(LogSuite.APPEND, new Stream(few, Math.min(plan.inFlight(), engine.inFlightMax()))));
             }
             return results;

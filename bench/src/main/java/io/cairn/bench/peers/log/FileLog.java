@@ -17,13 +17,13 @@ import java.util.zip.CRC32C;
 final class FileLog implements RecordLog {
     private static final int HEADER_BYTES = 8;
     private static final int PAGE_BYTES = 4_096;
-    private static final int AHEAD_BYTES = 16 << 20;
+    private static final int PREALLOCATED_BYTES = 16 << 20;
 
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer entries;
     private final UnsafeBuffer entriesView;
     private FileChannel channel;
-    private boolean isForced;
+    private boolean isSynced;
     private long position;
 
     FileLog(final int recordBytes, final int group) {
@@ -33,17 +33,17 @@ final class FileLog implements RecordLog {
 
     @Override
     public String configuration() {
-        return "FileChannel of the JDK, length and CRC32C before each record, " + (AHEAD_BYTES >> 20)
+        return "FileChannel of the JDK, length and CRC32C before each record, " + (PREALLOCATED_BYTES >> 20)
             + " MiB of zeros written ahead, one write for each record or group, forced: force(false), which is fdatasync";
     }
 
     @Override
     public void open(final Path directory, final boolean isForcedNow) throws IOException {
-        isForced = isForcedNow;
+        isSynced = isForcedNow;
         position = 0;
         channel = FileChannel.open(directory.resolve("records.log"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         final ByteBuffer page = ByteBuffer.allocateDirect(PAGE_BYTES);
-        for (int written = 0; written < AHEAD_BYTES; written += PAGE_BYTES) {
+        for (int written = 0; written < PREALLOCATED_BYTES; written += PAGE_BYTES) {
             page.clear();
             write(page, written);
         }
@@ -53,7 +53,7 @@ final class FileLog implements RecordLog {
     @Override
     public void append(final DirectBuffer record) throws IOException {
         appendGroup(record, 1);
-        if (isForced) {
+        if (isSynced) {
             channel.force(false);
         }
     }

@@ -47,27 +47,27 @@ final class LogPeer implements Peer {
 
     @Override
     public void open(final Turn turn) throws Exception {
-        log.open(turn.directory(), turn.isForced());
+        log.open(turn.directory(), turn.isSynced());
     }
 
     @Override
     public List<Result> measure(final Turn turn) throws Exception {
         final LoadSession session = turn.session(new CallTarget(this::append), 1);
         final List<Result> results = new ArrayList<>();
-        results.add(turn.closed(session, LogSuite.APPEND, LoadOperation.PUT, 1));
-        results.add(turn.open(session, LogSuite.APPEND, LoadOperation.PUT));
-        if (!turn.isForced()) {
+        results.add(turn.closedLoop(session, LogSuite.APPEND, LoadOperation.PUT, 1));
+        results.add(turn.openLoop(session, LogSuite.APPEND, LoadOperation.PUT));
+        if (!turn.isSynced()) {
             results.add(turn.throughput(LogSuite.APPEND, new Groups()));
         }
         return results;
     }
 
     private boolean append(final int operation, final int key) throws Exception {
-        log.append(stamped());
+        log.append(nextRecord());
         return true;
     }
 
-    private UnsafeBuffer stamped() {
+    private UnsafeBuffer nextRecord() {
         record.putLong(0, ++appended);
         return record;
     }
@@ -77,7 +77,7 @@ final class LogPeer implements Peer {
         @Override
         public void run(final int operations) throws Exception {
             for (int left = operations; left > 0; left -= plan.batch()) {
-                log.appendGroup(stamped(), Math.min(left, plan.batch()));
+                log.appendGroup(nextRecord(), Math.min(left, plan.batch()));
             }
         }
 

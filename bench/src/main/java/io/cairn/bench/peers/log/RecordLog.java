@@ -15,9 +15,9 @@ interface RecordLog {
      * Creates a new log.
      *
      * @param directory an empty directory for the log's exclusive use.
-     * @param isForced true if {@link #append} must fsync before it returns.
+     * @param isSynced true if {@link #append} must fsync before it returns.
      */
-    void open(Path directory, boolean isForced) throws Exception;
+    void open(Path directory, boolean isSynced) throws Exception;
 
     /** Appends one record. On return it survives a process crash, and also a power loss if the log was opened with fsync. */
     void append(DirectBuffer record) throws Exception;

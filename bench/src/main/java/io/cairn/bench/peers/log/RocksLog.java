@@ -24,17 +24,17 @@ final class RocksLog implements RecordLog {
 
     @Override
     public String configuration() {
-        return "RocksDB " + LibraryVersion.of(RocksDB.class) + ", 8-byte index as key, groups in one WriteBatch, direct buffers, "
+        return "RocksDB " + LibraryVersion.fromJarName(RocksDB.class) + ", 8-byte index as key, groups in one WriteBatch, direct buffers, "
             + RocksDatabase.WRITE_SETTINGS;
     }
 
     @Override
-    public void open(final Path directory, final boolean isForced) throws RocksDBException, IOException {
-        rocks = new RocksDatabase(directory, isForced, 0);
+    public void open(final Path directory, final boolean isSynced) throws RocksDBException, IOException {
+        rocks = new RocksDatabase(directory, isSynced, 0);
         writeOptions = rocks.writeOptions();
         batch = new WriteBatch();
         database = rocks.db();
-        if (isForced) {
+        if (isSynced) {
             rocks.recycleLog();
         }
     }

@@ -79,10 +79,10 @@ final class BareLoop implements SharedStore {
         index = log.lastIndex();
         isRunning = true;
         start("bare-allocator", log.allocator()::doWork);
-        start("bare-release", this::releaseFullSegments);
+        start("bare-release", this::syncAndCompact);
     }
 
-    private int releaseFullSegments() {
+    private int syncAndCompact() {
         final int entries = log.forceFull();
         if (entries > 0) {
             log.releasePrefix(WriteAheadLog.index(log.durablePosition()) + 1);
@@ -135,23 +135,23 @@ final class BareLoop implements SharedStore {
         private final ExpandableArrayBuffer command = new ExpandableArrayBuffer();
         private final UnsafeBuffer keyView = new UnsafeBuffer(0, 0);
         private final UnsafeBuffer valueView = new UnsafeBuffer(0, 0);
-        private final ValueView found = new ValueView();
+        private final ValueView foundValue = new ValueView();
 
         @Override
         public byte[] get(final byte[] key) {
             keyView.wrap(key);
             lock.lock();
             try {
-                return tree.find(keyView, 0, key.length, found) ? copyFound() : null;
+                return tree.find(keyView, 0, key.length, foundValue) ? copyFoundValue() : null;
             } finally {
                 lock.unlock();
             }
         }
 
-        private byte[] copyFound() {
-            final byte[] value = new byte[found.length()];
+        private byte[] copyFoundValue() {
+            final byte[] value = new byte[foundValue.length()];
             valueView.wrap(value);
-            found.copyTo(0, valueView, 0, value.length);
+            foundValue.copyTo(0, valueView, 0, value.length);
             return value;
         }
 
@@ -220,8 +220,8 @@ final class BareLoop implements SharedStore {
                 for (boolean hasRow = cursor.seek(keyView, 0, from.length); hasRow; hasRow = rows.size() < rowsMax && cursor.next()) {
                     final byte[] key = new byte[cursor.keyLength()];
                     cursor.key().getBytes(0, key);
-                    cursor.value(found);
-                    rows.add(new Row(key, copyFound()));
+                    cursor.value(foundValue);
+                    rows.add(new Row(key, copyFoundValue()));
                 }
             } finally {
                 lock.unlock();

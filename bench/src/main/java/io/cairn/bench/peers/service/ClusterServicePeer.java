@@ -41,7 +41,7 @@ public final class ClusterServicePeer implements Peer {
 
     @Override
     public String configuration() {
-        return shape() + "; " + store.configuration();
+        return deployment() + "; " + store.configuration();
     }
 
     @Override
@@ -50,13 +50,13 @@ public final class ClusterServicePeer implements Peer {
     }
 
     @Override
-    public String shape() {
+    public String deployment() {
         return "three processes";
     }
 
     @Override
-    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
-        return isForced && !isWarmUp;
+    public boolean takesTurn(final boolean isSynced, final boolean isWarmUp) {
+        return isSynced && !isWarmUp;
     }
 
     @Override
@@ -76,28 +76,28 @@ public final class ClusterServicePeer implements Peer {
         }
         final List<Result> results = new ArrayList<>();
         for (final String single : List.of("put-fsync", "get")) {
-            results.addAll(ServiceSuite.measure(store, row(single, plan).lasting(plan.warmUpNs(), plan.durationNs()), 1, seeds));
+            results.addAll(ServiceSuite.measure(store, row(single, plan).withDurations(plan.warmUpNs(), plan.durationNs()), 1, seeds));
         }
         results.addAll(runMixes(plan, plan.warmUpNs(), plan.durationNs(), seeds));
         return results;
     }
 
     private static Workload row(final String row, final PeersPlan plan) {
-        return WorkloadFile.builtIn(row).with("keys", plan.keys()).with("durability", Durability.GROUP);
+        return WorkloadFile.builtIn(row).withSetting("keys", plan.keys()).withSetting("durability", Durability.GROUP);
     }
 
     private List<Result> runMixes(final PeersPlan plan, final long warmUpNs, final long durationNs, final SplittableRandom seeds)
         throws InterruptedException {
         final List<Result> results = new ArrayList<>();
         for (final String mix : List.of("mix", "mix-fsync")) {
-            final Workload workload = row(mix, plan).lasting(warmUpNs, durationNs);
+            final Workload workload = row(mix, plan).withDurations(warmUpNs, durationNs);
             results.addAll(ServiceSuite.measure(store, workload, workload.threads().get(0), seeds));
         }
         return results;
     }
 
     @Override
-    public boolean rest() {
+    public boolean pause() {
         return true;
     }
 

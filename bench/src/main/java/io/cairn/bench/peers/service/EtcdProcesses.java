@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Three etcd member processes on the loopback interface, with default settings. Not thread-safe. */
 final class EtcdProcesses implements AutoCloseable {
     private static final int MEMBERS = 3;
-    private static final long END_SECONDS = 60;
+    private static final long EXIT_TIMEOUT_SECONDS = 60;
 
     private final List<Process> processes = new ArrayList<>();
     private final List<String> urls;
@@ -110,6 +110,6 @@ final class EtcdProcesses implements AutoCloseable {
     @Override
     public void close() {
         processes.forEach(Process::destroyForcibly);
-        processes.forEach(process -> process.onExit().orTimeout(END_SECONDS, TimeUnit.SECONDS).join());
+        processes.forEach(process -> process.onExit().orTimeout(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS).join());
     }
 }

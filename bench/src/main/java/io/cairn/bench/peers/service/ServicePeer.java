@@ -34,7 +34,7 @@ final class ServicePeer implements Peer {
     private final SharedStore store;
     private final ServiceSuite suite;
     private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
-    private boolean isCompiled;
+    private boolean isWarmedUp;
     /** The disk use after this turn's load, and the background work that the load caused. */
     private Map<String, Long> afterLoad;
 
@@ -60,8 +60,8 @@ final class ServicePeer implements Peer {
     }
 
     @Override
-    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
-        return !isForced;
+    public boolean takesTurn(final boolean isSynced, final boolean isWarmUp) {
+        return !isSynced;
     }
 
     /** Returns the number of keys for a turn. The warm-up round only triggers JIT compilation, so it needs few keys. */
@@ -71,7 +71,7 @@ final class ServicePeer implements Peer {
 
     /** Returns the workload that defines the data set. Any row will do, because all rows have the same keys and values. */
     private Workload data(final Turn turn) {
-        return suite.workloads().get(0).with("keys", keys(turn));
+        return suite.workloads().get(0).withSetting("keys", keys(turn));
     }
 
     @Override
@@ -98,7 +98,7 @@ final class ServicePeer implements Peer {
         final Result restart = restart(turn, isSynced);
         final List<Result> results = new ArrayList<>();
         for (final Workload row : suite.workloads()) {
-            final Workload workload = row.with("keys", keys(turn)).lasting(warmUpNs, durationNs);
+            final Workload workload = row.withSetting("keys", keys(turn)).withDurations(warmUpNs, durationNs);
             if (workload.isSynced() != isSynced) {
                 isSynced = workload.isSynced();
                 isPrepared = false;
@@ -111,14 +111,14 @@ final class ServicePeer implements Peer {
                 WorkloadLoader.readAll(store, data(turn));
             }
             for (final int threads : suite.threads().isEmpty() ? workload.threads() : suite.threads()) {
-                if (!turn.isWarmUp() && !isCompiled) {
+                if (!turn.isWarmUp() && !isWarmedUp) {
                     // Only now has every store been called, which makes the JVM compile the shared code again.
-                    WarmUp.untilCompiled(warmUpNs, () -> WorkloadRunner.run(store, workload.lasting(0, 1 + warmUpNs), threads, warmUpSeeds));
+                    WarmUp.untilCompiled(warmUpNs, () -> WorkloadRunner.run(store, workload.withDurations(0, 1 + warmUpNs), threads, warmUpSeeds));
                 }
                 results.addAll(ServiceSuite.measure(store, workload, threads, seeds));
             }
         }
-        isCompiled = !turn.isWarmUp();
+        isWarmedUp = !turn.isWarmUp();
         results.add(restart);
         return results;
     }
@@ -139,7 +139,7 @@ final class ServicePeer implements Peer {
         final Map<String, Object> more = new LinkedHashMap<>(Footprint.sizes(turn.directory(), memoryBefore));
         more.putAll(afterLoad);
         more.put(Comparison.DURABILITY, Turn.durability(isSynced));
-        return new Result("restart", "after the load", null, 1e9 / time.getMaxValue(), 1, Latency.of(time), null, more);
+        return new Result("restart", "after the load", null, 1e9 / time.getMaxValue(), 1, Latency.fromHistogram(time), null, more);
     }
 
     @Override

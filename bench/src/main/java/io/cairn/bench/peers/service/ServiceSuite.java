@@ -54,7 +54,7 @@ public record ServiceSuite(
 
     List<Workload> workloads() {
         return rows().stream().filter(row -> selectedRows.isEmpty() || selectedRows.contains(row))
-            .map(row -> WorkloadFile.builtIn(row).with("distribution", distribution)).toList();
+            .map(row -> WorkloadFile.builtIn(row).withSetting("distribution", distribution)).toList();
     }
 
     /** Runs one row of the suite and returns one result for each of its operation types. */

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /** Three {@code cairn node} processes, accessed by all threads through one shared store of a {@link CairnClient}. */
 final class SharedCairnCluster implements SharedStore {
     private static final int MEMBERS = 3;
-    private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long READY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
 
     private MemberProcesses processes;
     private CairnClient client;
@@ -30,7 +30,7 @@ final class SharedCairnCluster implements SharedStore {
     @Override
     public void open(final Path directory, final boolean isSynced) {
         processes = MemberProcesses.start(
-            MEMBERS, directory, List.of("--set", "durability=" + Turn.durability(isSynced)), List.of(), READY_NS);
+            MEMBERS, directory, List.of("--set", "durability=" + Turn.durability(isSynced)), List.of(), READY_TIMEOUT_NS);
         client = CairnClient.connect(new CairnClientContext().cluster(processes.endpoints()));
         store = client.keyValueStore();
     }

@@ -27,7 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 final class SharedEtcd implements SharedStore {
     /** etcd's default for {@code --max-txn-ops}. */
     private static final int BATCH_ROWS_MAX = 128;
-    private static final long READY_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long READY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Path program;
@@ -41,7 +41,7 @@ final class SharedEtcd implements SharedStore {
     @Override
     public String configuration() {
         return "etcd " + EtcdProcesses.version(program) + " with default settings; one shared client of jetcd "
-            + LibraryVersion.of(KV.class) + ", connected to the leader, linearizable reads";
+            + LibraryVersion.fromJarName(KV.class) + ", connected to the leader, linearizable reads";
     }
 
     @Override
@@ -67,8 +67,8 @@ final class SharedEtcd implements SharedStore {
                 }
             }
             LockSupport.parkNanos(RETRY_NS);
-        } while (System.nanoTime() - startNs < READY_NS);
-        throw new IllegalStateException("etcd elected no leader within " + TimeUnit.NANOSECONDS.toSeconds(READY_NS) + " s");
+        } while (System.nanoTime() - startNs < READY_TIMEOUT_NS);
+        throw new IllegalStateException("etcd elected no leader within " + TimeUnit.NANOSECONDS.toSeconds(READY_TIMEOUT_NS) + " s");
     }
 
     private static boolean isLeader(final String url) throws InterruptedException {

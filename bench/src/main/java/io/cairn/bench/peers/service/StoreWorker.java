@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The child process of a capacity benchmark. It runs one store on the data of the service workload, without fsync unless it is opened with "open
- * synced". It reads one command per line from standard input, replies to each with {@link #ANSWER} and a number, and exits at the end of input.
+ * synced". It reads one command per line from standard input, replies to each with {@link #REPLY_PREFIX} and a number, and exits at the end of input.
  *
  * <p>Arguments: the product, the directory, the number of keys, the memory limit in bytes, and Cairn's settings as KEY=VALUE.
  *
@@ -38,14 +38,14 @@ import java.util.concurrent.TimeUnit;
  */
 public final class StoreWorker {
     /** Prefix of every reply line, which distinguishes replies from other output that libraries may print. */
-    public static final String ANSWER = "answer ";
+    public static final String REPLY_PREFIX = "answer ";
     /** Mean combined length of a key and its value. */
     public static final int ENTRY_BYTES = ServiceData.ENTRY_BYTES;
 
     private static final int BATCH_ROWS = 200;
     private static final long STEADY_NS_MAX = TimeUnit.DAYS.toNanos(365);
     /** The delete command keeps one key in this many. */
-    private static final int KEPT_ONE_OF = 10;
+    private static final int KEPT_ONE_IN = 10;
 
     private final SharedStore store;
     private final Path directory;
@@ -88,7 +88,7 @@ public final class StoreWorker {
         final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         try {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(ANSWER + worker.execute(line.split(" ")));
+                System.out.println(REPLY_PREFIX + worker.execute(line.split(" ")));
             }
         } catch (final Exception | LinkageError | OutOfMemoryError ex) {
             System.out.println(ex);
@@ -133,9 +133,9 @@ public final class StoreWorker {
             }
             case "read" -> read(keys);
             case "steady" -> writer = WorkloadRunner.start(
-                store, workload("put").with("rate", words[1]).lasting(0, STEADY_NS_MAX), 1, new SplittableRandom(++seed));
+                store, workload("put").withSetting("rate", words[1]).withDurations(0, STEADY_NS_MAX), 1, new SplittableRandom(++seed));
             case "paced" -> written = WorkloadRunner.run(
-                store, workload("mix-fsync").with("rate", words[1]).lasting(0, Long.parseLong(words[3])), Integer.parseInt(words[2]),
+                store, workload("mix-fsync").withSetting("rate", words[1]).withDurations(0, Long.parseLong(words[3])), Integer.parseInt(words[2]),
                 new SplittableRandom(++seed));
             case "steady-stop" -> {
                 written = writer.stop();
@@ -148,7 +148,7 @@ public final class StoreWorker {
                 return writer.bytesPut();
             }
             case "steady-latency" -> {
-                return written.total("", Map.of()).latency().figure("p" + words[1]);
+                return written.total("", Map.of()).latency().percentile("p" + words[1]);
             }
             case "finish" -> {
                 store.compact();
@@ -203,7 +203,7 @@ public final class StoreWorker {
         long bytes = 0;
         for (int number = 0; number < keys; number++) {
             final byte[] key = key(data, number);
-            if (number % KEPT_ONE_OF == 0) {
+            if (number % KEPT_ONE_IN == 0) {
                 final byte[] value = client.get(key);
                 data.check(number, value);
                 bytes += key.length + value.length;
@@ -226,14 +226,14 @@ public final class StoreWorker {
         final long durationNs = Long.parseLong(words[3]);
         final long warmUpNs = words.length > 4 ? Long.parseLong(words[4]) : durationNs / 2;
         final Workload workload =
-            workload("mix".equals(words[0]) ? "mix-fsync" : words[0]).with("distribution", words[1]).lasting(warmUpNs, durationNs);
+            workload("mix".equals(words[0]) ? "mix-fsync" : words[0]).withSetting("distribution", words[1]).withDurations(warmUpNs, durationNs);
         final WorkloadOutcome outcome = WorkloadRunner.run(store, workload, Integer.parseInt(words[2]), new SplittableRandom(++seed));
         return Math.round(outcome.total("", Map.of()).achievedRate());
     }
 
     /** Returns a built-in workload on this store's data. Its durability is ignored, because the store is already open. */
     private Workload workload(final String name) {
-        return WorkloadFile.builtIn(name).with("keys", keys).with("value.kind", isJson ? "json" : "random");
+        return WorkloadFile.builtIn(name).withSetting("keys", keys).withSetting("value.kind", isJson ? "json" : "random");
     }
 
     /** Takes a snapshot, verifies it and every snapshot that it depends on, and then reads every row. Supported only for Cairn. */

@@ -82,13 +82,13 @@ public final class WorkloadPeer implements Peer {
     }
 
     @Override
-    public String shape() {
-        return isRemote ? "remote" : store.isBaseline() ? "baseline" : Peer.super.shape();
+    public String deployment() {
+        return isRemote ? "remote" : store.isBaseline() ? "baseline" : Peer.super.deployment();
     }
 
     private Workload workload(final Turn turn) {
-        final Workload sized = isRemote ? workload : workload.with("keys", ServicePeer.keys(turn));
-        return turn.isWarmUp() ? sized.lasting(0, Math.max(1, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX))) : sized;
+        final Workload sized = isRemote ? workload : workload.withSetting("keys", ServicePeer.keys(turn));
+        return turn.isWarmUp() ? sized.withDurations(0, Math.max(1, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX))) : sized;
     }
 
     @Override
@@ -99,7 +99,7 @@ public final class WorkloadPeer implements Peer {
         store.finishLoad();
         if (!isRemote && !store.isBaseline()) {
             store.close();
-            store.open(turn.directory(), turn.isForced());
+            store.open(turn.directory(), turn.isSynced());
         }
         if (workload.hasWrites()) {
             store.prepareWrites();
@@ -120,7 +120,7 @@ public final class WorkloadPeer implements Peer {
             final String label = name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs;
             if (runs == 1 && workload.warmUpNs() > 0) {
                 // Only now has every store been called, which makes the JVM compile the shared code again.
-                final Workload round = workload.lasting(0, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX));
+                final Workload round = workload.withDurations(0, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX));
                 WarmUp.untilCompiled(round.durationNs(), () -> WorkloadRunner.run(store, round, threads, warmUpSeeds));
             }
             final Map<String, Object> fields = new LinkedHashMap<>();
@@ -159,7 +159,7 @@ public final class WorkloadPeer implements Peer {
     }
 
     @Override
-    public boolean rest() {
+    public boolean pause() {
         return isRemote;
     }
 

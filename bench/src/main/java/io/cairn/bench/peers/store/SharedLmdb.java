@@ -76,7 +76,7 @@ public final class SharedLmdb implements PeerStore {
         private final UnsafeBuffer memory = new UnsafeBuffer(0, 0);
         private final UnsafeBuffer view = new UnsafeBuffer(0, 0);
 
-        DirectBuffer of(final byte[] bytes) {
+        DirectBuffer wrapCopy(final byte[] bytes) {
             if (memory.capacity() < bytes.length) {
                 memory.wrap(BufferUtil.allocateDirectAligned(2 * bytes.length, BitUtil.CACHE_LINE_LENGTH));
             }
@@ -89,34 +89,34 @@ public final class SharedLmdb implements PeerStore {
     private final class LmdbCalls implements PeerClient {
         private final NativeArgument nativeKey = new NativeArgument();
         private final NativeArgument nativeValue = new NativeArgument();
-        private final Txn<DirectBuffer> reading = environment.txnRead();
-        private final Cursor<DirectBuffer> cursor = database.openCursor(reading);
+        private final Txn<DirectBuffer> readTransaction = environment.txnRead();
+        private final Cursor<DirectBuffer> cursor = database.openCursor(readTransaction);
         private boolean isPinned;
 
         LmdbCalls() {
-            reading.reset();
+            readTransaction.reset();
         }
 
         @Override
         public byte[] get(final byte[] key) {
-            reading.renew();
+            readTransaction.renew();
             try {
-                final DirectBuffer value = database.get(reading, nativeKey.of(key));
+                final DirectBuffer value = database.get(readTransaction, nativeKey.wrapCopy(key));
                 return value == null ? null : copy(value);
             } finally {
-                reading.reset();
+                readTransaction.reset();
             }
         }
 
         @Override
         public void put(final byte[] key, final byte[] value) {
-            database.put(nativeKey.of(key), nativeValue.of(value));
+            database.put(nativeKey.wrapCopy(key), nativeValue.wrapCopy(value));
         }
 
         @Override
         public void putAll(final List<Row> rows) {
             try (Txn<DirectBuffer> writing = environment.txnWrite()) {
-                rows.forEach(row -> database.put(writing, nativeKey.of(row.key()), nativeValue.of(row.value())));
+                rows.forEach(row -> database.put(writing, nativeKey.wrapCopy(row.key()), nativeValue.wrapCopy(row.value())));
                 writing.commit();
             }
         }
@@ -124,10 +124,10 @@ public final class SharedLmdb implements PeerStore {
         @Override
         public byte[] replace(final byte[] key, final byte[] value, final Duration ignored) {
             try (Txn<DirectBuffer> writing = environment.txnWrite()) {
-                final DirectBuffer found = database.get(writing, nativeKey.of(key));
+                final DirectBuffer found = database.get(writing, nativeKey.wrapCopy(key));
                 final byte[] old = found == null ? null : copy(found);
                 if (old != null) {
-                    database.put(writing, nativeKey.of(key), nativeValue.of(value));
+                    database.put(writing, nativeKey.wrapCopy(key), nativeValue.wrapCopy(value));
                     writing.commit();
                 }
                 return old;
@@ -137,7 +137,7 @@ public final class SharedLmdb implements PeerStore {
         @Override
         public void deleteAll(final List<byte[]> keys) {
             try (Txn<DirectBuffer> writing = environment.txnWrite()) {
-                keys.forEach(key -> database.delete(writing, nativeKey.of(key)));
+                keys.forEach(key -> database.delete(writing, nativeKey.wrapCopy(key)));
                 writing.commit();
             }
         }
@@ -145,16 +145,16 @@ public final class SharedLmdb implements PeerStore {
         @Override
         public List<Row> scan(final byte[] from, final int rowsMax) {
             final List<Row> rows = new ArrayList<>(rowsMax);
-            reading.renew();
+            readTransaction.renew();
             try {
-                cursor.renew(reading);
-                boolean hasRow = cursor.get(nativeKey.of(from), GetOp.MDB_SET_RANGE);
+                cursor.renew(readTransaction);
+                boolean hasRow = cursor.get(nativeKey.wrapCopy(from), GetOp.MDB_SET_RANGE);
                 while (hasRow) {
                     rows.add(new Row(copy(cursor.key()), copy(cursor.val())));
                     hasRow = rows.size() < rowsMax && cursor.next();
                 }
             } finally {
-                reading.reset();
+                readTransaction.reset();
             }
             return rows;
         }
@@ -163,7 +163,7 @@ public final class SharedLmdb implements PeerStore {
         public long firstLong(final byte[] key, final int valueBytes) {
             beginRead();
             try {
-                final DirectBuffer found = database.get(reading, nativeKey.of(key));
+                final DirectBuffer found = database.get(readTransaction, nativeKey.wrapCopy(key));
                 return found != null && found.capacity() == valueBytes ? found.getLong(0, ByteOrder.LITTLE_ENDIAN) : ABSENT;
             } finally {
                 endRead();
@@ -175,8 +175,8 @@ public final class SharedLmdb implements PeerStore {
             long sum = ABSENT;
             beginRead();
             try {
-                cursor.renew(reading);
-                boolean hasRow = cursor.get(nativeKey.of(from), GetOp.MDB_SET_RANGE);
+                cursor.renew(readTransaction);
+                boolean hasRow = cursor.get(nativeKey.wrapCopy(from), GetOp.MDB_SET_RANGE);
                 for (int row = 0; row < rowsMax && hasRow; row++, hasRow = cursor.next()) {
                     sum = Math.abs(sum + cursor.key().capacity() + cursor.val().getLong(0, ByteOrder.LITTLE_ENDIAN));
                 }
@@ -188,25 +188,25 @@ public final class SharedLmdb implements PeerStore {
 
         @Override
         public void pin() {
-            reading.renew();
+            readTransaction.renew();
             isPinned = true;
         }
 
         private void beginRead() {
             if (!isPinned) {
-                reading.renew();
+                readTransaction.renew();
             }
         }
 
         private void endRead() {
             if (!isPinned) {
-                reading.reset();
+                readTransaction.reset();
             }
         }
 
         @Override
         public void close() {
-            CloseHelper.closeAll(cursor, reading);
+            CloseHelper.closeAll(cursor, readTransaction);
         }
     }
 }

@@ -20,19 +20,20 @@ import java.util.List;
 public final class SharedMvStore implements PeerStore {
     private static final int CACHE_MIB = 512;
 
-    private boolean isForced;
+    private boolean isSynced;
     private MVStore store;
     private MVMap<byte[], byte[]> map;
 
     @Override
     public String configuration() {
-        return "H2 MVStore " + LibraryVersion.of(MVStore.class) + ", commit() after each put or batch, forced: and sync(); cache " + CACHE_MIB
+        return "H2 MVStore " + LibraryVersion.fromJarName(
+            MVStore.class) + ", commit() after each put or batch, forced: and sync(); cache " + CACHE_MIB
             + " MiB, single writer, byte arrays";
     }
 
     @Override
     public void open(final Path directory, final boolean isForcedNow) {
-        isForced = isForcedNow;
+        isSynced = isForcedNow;
         store = new MVStore.Builder().fileName(directory.resolve("kv.mv").toString()).cacheSize(CACHE_MIB).open();
         map = store.openMap("kv", new MVMap.Builder<byte[], byte[]>()
             .keyType(ByteArrayDataType.INSTANCE).valueType(ByteArrayDataType.INSTANCE).singleWriter());
@@ -80,7 +81,7 @@ public final class SharedMvStore implements PeerStore {
 
         private void commit() {
             store.commit();
-            if (isForced) {
+            if (isSynced) {
                 store.sync();
             }
         }

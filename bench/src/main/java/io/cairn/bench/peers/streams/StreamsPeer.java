@@ -42,10 +42,10 @@ final class StreamsPeer implements Peer {
     /**
      * Lengths of the sustained phases, as multiples of a normal phase. By default the long one includes a commit and the snapshot that follows it.
      */
-    private static final int LONG = 45;
-    private static final int SHORT = 5;
+    private static final int LONG_PHASE_FACTOR = 45;
+    private static final int SHORT_PHASE_FACTOR = 5;
     /** Number of puts between checks of the commit timer, because a real task checks it only between batches of records. */
-    private static final int PUTS_PER_LOOK = 64;
+    private static final int PUTS_PER_TIMER_CHECK = 64;
 
     private final String name;
     private final PeersPlan plan;
@@ -55,7 +55,7 @@ final class StreamsPeer implements Peer {
     private StoreTask task;
     private KeyValueStore<Bytes, byte[]> store;
     private boolean isLoaded;
-    private long stamp;
+    private long valueVersion;
     private long committedNs;
     private long intervalNs;
     private long memoryBytesBefore;
@@ -76,7 +76,7 @@ final class StreamsPeer implements Peer {
 
     @Override
     public String configuration() {
-        return configuration + ", Kafka Streams " + LibraryVersion.of(KafkaStreams.class);
+        return configuration + ", Kafka Streams " + LibraryVersion.fromJarName(KafkaStreams.class);
     }
 
     @Override
@@ -91,8 +91,8 @@ final class StreamsPeer implements Peer {
 
     /** Skips turns with fsync. Kafka Streams stores rely on the changelog for durability and do not fsync their commits. */
     @Override
-    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
-        return !isForced;
+    public boolean takesTurn(final boolean isSynced, final boolean isWarmUp) {
+        return !isSynced;
     }
 
     @Override
@@ -105,10 +105,10 @@ final class StreamsPeer implements Peer {
             }
             isLoaded = true;
             // Commit and close as a task does on shutdown, so that the footprint is measured on a reopened store.
-            store.commit(Map.of(CHANGELOG, stamp));
+            store.commit(Map.of(CHANGELOG, valueVersion));
             store.close();
             open(turn, false);
-            Footprint.note(turn, memoryBytesBefore);
+            Footprint.record(turn, memoryBytesBefore);
         }
     }
 
@@ -123,20 +123,20 @@ final class StreamsPeer implements Peer {
     public List<Result> measure(final Turn turn) throws Exception {
         final List<Result> results = new ArrayList<>();
         final LoadSession session = turn.session(new CallTarget(this::run), 1);
-        results.add(turn.closed(session, "put", LoadOperation.PUT, 1));
-        results.add(turn.open(session, "put", LoadOperation.PUT));
-        results.add(turn.closed(session, "get", LoadOperation.GET, 1));
-        results.add(turn.closed(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
+        results.add(turn.closedLoop(session, "put", LoadOperation.PUT, 1));
+        results.add(turn.openLoop(session, "put", LoadOperation.PUT));
+        results.add(turn.closedLoop(session, "get", LoadOperation.GET, 1));
+        results.add(turn.closedLoop(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
         results.add(turn.throughput("restore", this::restore));
-        results.add(sustained(turn, "get", LoadOperation.GET, SHORT));
-        results.add(sustained(turn, "put", LoadOperation.PUT, LONG));
-        Footprint.noteSustained(turn, memoryBytesBefore);
-        store.commit(Map.of(CHANGELOG, stamp));
+        results.add(sustained(turn, "get", LoadOperation.GET, SHORT_PHASE_FACTOR));
+        results.add(sustained(turn, "put", LoadOperation.PUT, LONG_PHASE_FACTOR));
+        Footprint.recordSustained(turn, memoryBytesBefore);
+        store.commit(Map.of(CHANGELOG, valueVersion));
         store.close();
         open(turn, true);
-        results.add(turn.closed(session, "put, transactional", LoadOperation.PUT, 1));
-        results.add(turn.open(session, "put, transactional", LoadOperation.PUT));
-        results.add(sustained(turn, "put, transactional", LoadOperation.PUT, 2 * SHORT));
+        results.add(turn.closedLoop(session, "put, transactional", LoadOperation.PUT, 1));
+        results.add(turn.openLoop(session, "put, transactional", LoadOperation.PUT));
+        results.add(sustained(turn, "put, transactional", LoadOperation.PUT, 2 * SHORT_PHASE_FACTOR));
         return results;
     }
 
@@ -182,10 +182,10 @@ final class StreamsPeer implements Peer {
     }
 
     private void put(final int number) {
-        task.input(++stamp);
-        store.put(key(number), copy(bytes.value(number, stamp)));
-        if (stamp % PUTS_PER_LOOK == 0 && System.nanoTime() - committedNs >= intervalNs) {
-            store.commit(Map.of(CHANGELOG, stamp));
+        task.input(++valueVersion);
+        store.put(key(number), copy(bytes.value(number, valueVersion)));
+        if (valueVersion % PUTS_PER_TIMER_CHECK == 0 && System.nanoTime() - committedNs >= intervalNs) {
+            store.commit(Map.of(CHANGELOG, valueVersion));
             committedNs = System.nanoTime();
         }
     }
@@ -193,10 +193,10 @@ final class StreamsPeer implements Peer {
     private void restore(final int records) {
         final List<KeyValue<byte[], byte[]>> batch = new ArrayList<>(records);
         for (int i = 0; i < records; i++) {
-            final int number = (int) (KeyBytes.mix(++stamp) >>> 1) % plan.keys();
-            batch.add(KeyValue.pair(copy(bytes.key(Math.abs(number))), copy(bytes.value(Math.abs(number), stamp))));
+            final int number = (int) (KeyBytes.mix(++valueVersion) >>> 1) % plan.keys();
+            batch.add(KeyValue.pair(copy(bytes.key(Math.abs(number))), copy(bytes.value(Math.abs(number), valueVersion))));
         }
-        task.restore(batch, stamp);
+        task.restore(batch, valueVersion);
     }
 
     private Bytes key(final int number) {

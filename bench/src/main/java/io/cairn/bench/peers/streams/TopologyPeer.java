@@ -43,7 +43,7 @@ final class TopologyPeer implements Peer {
     private final String name;
     private final Class<? extends DslStoreSuppliers> suppliers;
     private final BrokerProcess broker;
-    private int turns;
+    private int turnCount;
     private int keys;
 
     TopologyPeer(final String name, final Class<? extends DslStoreSuppliers> suppliers, final BrokerProcess broker) {
@@ -60,7 +60,7 @@ final class TopologyPeer implements Peer {
     @Override
     public String configuration() {
         return StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG + "=" + suppliers.getSimpleName() + ", else the defaults of Kafka Streams "
-            + LibraryVersion.of(KafkaStreams.class);
+            + LibraryVersion.fromJarName(KafkaStreams.class);
     }
 
     @Override
@@ -69,13 +69,13 @@ final class TopologyPeer implements Peer {
     }
 
     @Override
-    public boolean takesTurn(final boolean isForced, final boolean isWarmUp) {
-        return !isForced;
+    public boolean takesTurn(final boolean isSynced, final boolean isWarmUp) {
+        return !isSynced;
     }
 
     @Override
     public void open(final Turn turn) throws Exception {
-        turns++;
+        turnCount++;
         keys = turn.isWarmUp() ? Math.min(WARM_UP_KEYS, turn.plan().keys()) : turn.plan().keys();
         broker.start(turn.directory().resolveSibling("broker"));
         if (broker.createTopic(input())) {
@@ -118,7 +118,7 @@ final class TopologyPeer implements Peer {
             .groupByKey()
             .aggregate(() -> new byte[turn.plan().valueBytes()], count, Materialized.with(Serdes.ByteArray(), Serdes.ByteArray()));
         return new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
-            StreamsConfig.APPLICATION_ID_CONFIG, name + "-" + turns,
+            StreamsConfig.APPLICATION_ID_CONFIG, name + "-" + turnCount,
             StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, broker.address(),
             StreamsConfig.STATE_DIR_CONFIG, turn.directory().resolve(directory).toString(),
             StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, suppliers,
@@ -151,10 +151,10 @@ final class TopologyPeer implements Peer {
     private static final class Count implements Aggregator<byte[], byte[], byte[]> {
         private final CompletableFuture<Result> result = new CompletableFuture<>();
         private SustainedLoad load;
-        private long left;
+        private long remainingRecords;
 
         Count(final long records) {
-            left = records;
+            remainingRecords = records;
         }
 
         @Override
@@ -166,7 +166,7 @@ final class TopologyPeer implements Peer {
                 load = new SustainedLoad();
             }
             load.onDone();
-            if (--left == 0) {
+            if (--remainingRecords == 0) {
                 result.complete(load.result("aggregate"));
             }
             final byte[] next = aggregate.clone();

@@ -48,7 +48,7 @@ final class DiskMeasuresTest {
     void shouldNameDevicesAndFindNoneForAVirtualFileSystem() throws IOException {
         assertEquals("254:0", BlockDevice.name(0xfe00));
         assertEquals("259:300", BlockDevice.name(0x11032c));
-        assertEquals(Optional.empty(), BlockDevice.of(Path.of("/proc")));
+        assertEquals(Optional.empty(), BlockDevice.containing(Path.of("/proc")));
     }
 
     @Test

@@ -59,8 +59,8 @@ final class StoreTurnsTest {
     }
 
     private void load(final String product, final StoreProcess store) throws IOException {
-        store.ask("create");
-        store.ask("load");
+        store.sendRequest("create");
+        store.sendRequest("load");
         turns.add(product, store);
     }
 

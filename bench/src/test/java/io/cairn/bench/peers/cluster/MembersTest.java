@@ -56,15 +56,15 @@ class MembersTest {
             final OperationMix puts = OperationMix.only(LoadOperation.PUT);
             final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, KEYS, 1);
             final long startNs = System.nanoTime();
-            PhaseOutcome outcome = session.closed(puts, keys, IN_FLIGHT, PATIENCE_NS, PUTS);
+            PhaseOutcome outcome = session.closedLoop(puts, keys, IN_FLIGHT, PATIENCE_NS, PUTS);
             // Another leader within the first moments leaves the outcome of some commands unknown.
             while (outcome.failed() > 0 && System.nanoTime() - startNs < PATIENCE_NS) {
-                outcome = session.closed(puts, keys, IN_FLIGHT, PATIENCE_NS, PUTS);
+                outcome = session.closedLoop(puts, keys, IN_FLIGHT, PATIENCE_NS, PUTS);
             }
             assertEquals(PUTS, outcome.histogram(LoadOperation.PUT).getTotalCount(), members.lastFailure());
 
             final SnapshotWatch watch = new SnapshotWatch(members);
-            session.openWhile(puts, keys, RATE, PATIENCE_NS, watch);
+            session.openLoopWhile(puts, keys, RATE, PATIENCE_NS, watch);
             assertTrue(watch.isWritten(), "no snapshot");
         }
     }

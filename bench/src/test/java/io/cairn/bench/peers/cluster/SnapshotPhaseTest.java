@@ -109,9 +109,9 @@ class SnapshotPhaseTest {
         assertEquals(KEYS, members.keysInSnapshot);
         assertTrue(result.latency().max() >= 95 * MILLISECOND, result.latency()::toString);
         assertTrue(result.count() >= 100, () -> result.count() + " puts were due");
-        assertTrue((long) result.more().get("snapshotNs") >= 100 * MILLISECOND, result.more()::toString);
-        assertEquals((long) KEYS * ENTRY_BYTES, result.more().get("stateBytes"));
-        final Map<String, Object> more = new HashMap<>(result.more());
+        assertTrue((long) result.extraFields().get("snapshotNs") >= 100 * MILLISECOND, result.extraFields()::toString);
+        assertEquals((long) KEYS * ENTRY_BYTES, result.extraFields().get("stateBytes"));
+        final Map<String, Object> more = new HashMap<>(result.extraFields());
         more.put(Result.VARIANT, "somebody");
         final String finding = SnapshotPause.findings(List.of(new Result("put", "open", 1L, 1, 1, result.latency(), null, more))).get(0);
         assertTrue(finding.matches("somebody: puts waited for at most .* while every member wrote a snapshot of 2.00 MiB, for .*"), finding);
@@ -133,16 +133,16 @@ class SnapshotPhaseTest {
     void shouldSayWhatHasNoRoom() {
         final long plenty = Long.MAX_VALUE;
         final long free = 5L << 30;
-        new SnapshotRoom(free, free, free, false).check(256 << 20);
+        new SnapshotResources(free, free, free, false).check(256 << 20);
         assertNoRoom("three members need 6.00 GiB of direct memory for their snapshots, and there are 5.00 GiB: ",
-            new SnapshotRoom(plenty, free, plenty, false));
+            new SnapshotResources(plenty, free, plenty, false));
         assertNoRoom("three members need 7.00 GiB of memory for their snapshots, and there are 5.00 GiB: ",
-            new SnapshotRoom(free, plenty, plenty, false));
-        assertNoRoom("three members need 17.0 GiB of memory", new SnapshotRoom(3 * free, plenty, plenty, true));
-        assertNoRoom("three members need 10.0 GiB on the disk", new SnapshotRoom(plenty, plenty, free, false));
+            new SnapshotResources(free, plenty, plenty, false));
+        assertNoRoom("three members need 17.0 GiB of memory", new SnapshotResources(3 * free, plenty, plenty, true));
+        assertNoRoom("three members need 10.0 GiB on the disk", new SnapshotResources(plenty, plenty, free, false));
     }
 
-    private static void assertNoRoom(final String words, final SnapshotRoom room) {
+    private static void assertNoRoom(final String words, final SnapshotResources room) {
         final String message = assertThrows(IllegalStateException.class, () -> room.check(1L << 30)).getMessage();
         assertTrue(message.startsWith(words), message);
     }

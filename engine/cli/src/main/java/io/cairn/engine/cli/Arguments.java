@@ -19,31 +19,31 @@ import java.util.Arrays;
  * instead.
  *
  * <p>Arguments are decoded as UTF-8. An invalid byte becomes a lone low surrogate from U+DC80 to U+DCFF, which valid text never contains, so
- * {@link #bytes} can restore the original bytes. If the locale has another charset, such as ISO-8859-1, the JVM's decoding is kept.
+ * {@link #encode} can restore the original bytes. If the locale has another charset, such as ISO-8859-1, the JVM's decoding is kept.
  */
 final class Arguments {
     private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
-    private static final String NAMES_CHARSET = "sun.jnu.encoding";
-    private static final char FOREIGN = 0xDC00;
+    private static final String FILE_NAME_CHARSET_PROPERTY = "sun.jnu.encoding";
+    private static final char RAW_BYTE_ESCAPE = 0xDC00;
 
     private Arguments() {
     }
 
     /** Returns the arguments decoded losslessly from their raw bytes, or the JVM's own decoding if the raw bytes are unavailable. */
-    static String[] asTyped(final String[] decoded) {
+    static String[] decodeLosslessly(final String[] decoded) {
         final Charset charset = charset();
         if (!StandardCharsets.UTF_8.equals(charset) && !StandardCharsets.US_ASCII.equals(charset)) {
             return decoded;
         }
         try {
-            return last(Files.readAllBytes(COMMAND_LINE), decoded, charset);
+            return extractArguments(Files.readAllBytes(COMMAND_LINE), decoded, charset);
         } catch (final IOException ex) {
             return decoded;
         }
     }
 
     private static Charset charset() {
-        final String name = System.getProperty(NAMES_CHARSET, "");
+        final String name = System.getProperty(FILE_NAME_CHARSET_PROPERTY, "");
         try {
             return Charset.forName(name);
         } catch (final IllegalArgumentException ex) {
@@ -58,7 +58,7 @@ final class Arguments {
      * @param decoded the arguments as the JVM decoded them with {@code charset}.
      * @return the losslessly decoded arguments, or {@code decoded} if the raw bytes do not match it.
      */
-    static String[] last(final byte[] commandLine, final String[] decoded, final Charset charset) {
+    static String[] extractArguments(final byte[] commandLine, final String[] decoded, final Charset charset) {
         final String[] words = new String[decoded.length];
         int end = commandLine.length - 1;
         for (int i = decoded.length - 1; i >= 0; i--) {
@@ -69,34 +69,34 @@ final class Arguments {
             if (end < 0 || commandLine[end] != 0 || !new String(commandLine, start, end - start, charset).equals(decoded[i])) {
                 return decoded;
             }
-            words[i] = text(Arrays.copyOfRange(commandLine, start, end));
+            words[i] = decode(Arrays.copyOfRange(commandLine, start, end));
             end = start - 1;
         }
         return words;
     }
 
-    /** Decodes bytes as UTF-8, escaping invalid bytes so that {@link #bytes} can reverse the conversion. */
-    static String text(final byte[] bytes) {
+    /** Decodes bytes as UTF-8, escaping invalid bytes so that {@link #encode} can reverse the conversion. */
+    static String decode(final byte[] bytes) {
         final CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         final ByteBuffer source = ByteBuffer.wrap(bytes);
         final CharBuffer target = CharBuffer.allocate(bytes.length);
         CoderResult result = decoder.decode(source, target, true);
         while (result.isError()) {
-            target.put((char)(FOREIGN | source.get() & 0xFF));
+            target.put((char)(RAW_BYTE_ESCAPE | source.get() & 0xFF));
             result = decoder.reset().decode(source, target, true);
         }
         return target.flip().toString();
     }
 
     /** Returns the original bytes of an argument, or of a substring of one. */
-    static byte[] bytes(final String word) {
+    static byte[] encode(final String word) {
         if (isText(word)) {
             return word.getBytes(StandardCharsets.UTF_8);
         }
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream(word.length() * 2);
         int done = 0;
         for (int i = 0; i < word.length(); i++) {
-            if (isForeign(word, i)) {
+            if (isRawByte(word, i)) {
                 bytes.writeBytes(word.substring(done, i).getBytes(StandardCharsets.UTF_8));
                 bytes.write(word.charAt(i));
                 done = i + 1;
@@ -109,28 +109,28 @@ final class Arguments {
     /** Returns true if the argument was valid UTF-8. */
     static boolean isText(final String word) {
         for (int i = 0; i < word.length(); i++) {
-            if (isForeign(word, i)) {
+            if (isRawByte(word, i)) {
                 return false;
             }
         }
         return true;
     }
 
-    private static boolean isForeign(final String word, final int i) {
+    private static boolean isRawByte(final String word, final int i) {
         final char c = word.charAt(i);
-        final boolean isInEscapeRange = c >= (FOREIGN | 0x80) && c <= (FOREIGN | 0xFF);
+        final boolean isInEscapeRange = c >= (RAW_BYTE_ESCAPE | 0x80) && c <= (RAW_BYTE_ESCAPE | 0xFF);
         final boolean endsSurrogatePair = i > 0 && Character.isHighSurrogate(word.charAt(i - 1));
         return isInEscapeRange && !endsSurrogatePair;
     }
 
     /** Formats an argument for a message, showing bytes that are not valid UTF-8 as {@code \xNN}. */
-    static String shown(final String word) {
+    static String formatForMessage(final String word) {
         if (isText(word)) {
             return word;
         }
         final StringBuilder shown = new StringBuilder(word.length() + 16);
         for (int i = 0; i < word.length(); i++) {
-            shown.append(isForeign(word, i) ? String.format("\\x%02x", word.charAt(i) & 0xFF) : word.substring(i, i + 1));
+            shown.append(isRawByte(word, i) ? String.format("\\x%02x", word.charAt(i) & 0xFF) : word.substring(i, i + 1));
         }
         return shown.toString();
     }
@@ -144,16 +144,16 @@ final class Arguments {
         try {
             return Path.of(word);
         } catch (final InvalidPathException ex) {
-            throw new CliFailure(unnamed(ex), ex);
+            throw new CliFailure(explainInvalidPath(ex), ex);
         }
     }
 
     /** Returns a message that explains why the file name is invalid and how to fix it. */
-    static String unnamed(final InvalidPathException ex) {
+    static String explainInvalidPath(final InvalidPathException ex) {
         final String name = ex.getInput();
         final String reason = name.indexOf(0) >= 0 ? "a file name cannot contain a NUL character; use another name" :
             !isText(name) ? "the name is not valid UTF-8; rename the file, or link to it under another name" :
             "this JVM supports only " + charset() + " file names; set LC_ALL=C.UTF-8, or another installed UTF-8 locale";
-        return shown(name) + ": " + reason;
+        return formatForMessage(name) + ": " + reason;
     }
 }

@@ -44,7 +44,7 @@ final class BackupCommand implements Runnable {
     private CommandSpec spec;
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or its snapshot directory.")
-    private List<String> words;
+    private List<String> positionals;
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
     private Path dataDir;
@@ -75,12 +75,12 @@ final class BackupCommand implements Runnable {
 
     @Override
     public void run() {
-        final boolean hasDirectory = dataDir != null || words != null || snapshotDir != null;
+        final boolean hasDirectory = dataDir != null || positionals != null || snapshotDir != null;
         if (cluster != null && hasDirectory) {
             throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
         }
         if (cluster == null) {
-            connection.refuseIfGiven(spec.commandLine());
+            connection.rejectIfGiven(spec.commandLine());
         }
         final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
             .includeLog(includesLog).allowStale(isStaleAllowed);
@@ -108,21 +108,21 @@ final class BackupCommand implements Runnable {
             final Json json = new Json().object().put("name", manifest.name()).put("index", report.index()).put("createdMs", manifest.createdMs())
                 .put("copiedBytes", result.copiedBytes()).put("current", report.isCurrent()).put("damaged", report.warnings().size()).array("gaps");
             report.gaps().forEach(gap -> json.object().put("firstIndex", gap.firstIndex()).put("lastIndex", gap.lastIndex()).endObject());
-            root.console().answer(json.endArray().endObject().toString());
+            root.console().printLine(json.endArray().endObject().toString());
         } else {
-            root.console().answer("OK " + manifest.name() + " index=" + report.index() + " taken=" + Instant.ofEpochMilli(manifest.createdMs()) +
+            root.console().printLine("OK " + manifest.name() + " index=" + report.index() + " taken=" + Instant.ofEpochMilli(manifest.createdMs()) +
                 " copied=" + result.copiedBytes() +
                 report.gaps().stream().map(gap -> " gap=" + gap.firstIndex() + "-" + gap.lastIndex()).collect(Collectors.joining()));
         }
     }
 
     private void warn(final String line) {
-        root.console().err().println("cairn: warning: " + Explanation.oneLine(line));
+        root.console().err().println("cairn: warning: " + ErrorMessages.oneLine(line));
     }
 
     private SnapshotCopy.Result takeFromDirectory(final Backup backup) {
-        final DirectoryArgument argument = DirectoryArgument.of(spec, dataDir, words);
-        final Path snapshots = argument.room(NodeStorage.SNAPSHOT_DIRECTORY);
+        final DirectoryArgument argument = DirectoryArgument.parse(spec, dataDir, positionals);
+        final Path snapshots = argument.subdirectoryOrSelf(NodeStorage.SNAPSHOT_DIRECTORY);
         if (!isStaleAllowed) {
             checkFollowsLeader(snapshots.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) ? snapshots.toAbsolutePath().getParent() : snapshots);
         }

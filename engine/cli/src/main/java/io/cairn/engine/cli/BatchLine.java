@@ -26,12 +26,12 @@ final class BatchLine {
     enum Verb {
         PUT(true, 2, 2), GET(false, 1, 1), DEL(true, 1, 1), CAS(true, 3, 3), INCR(true, 1, 2), SCAN(false, 1, 2), NONE(false, 0, 0);
 
-        private final boolean writes;
+        private final boolean isWrite;
         private final int argumentsMin;
         private final int argumentsMax;
 
-        Verb(final boolean writes, final int argumentsMin, final int argumentsMax) {
-            this.writes = writes;
+        Verb(final boolean isWrite, final int argumentsMin, final int argumentsMax) {
+            this.isWrite = isWrite;
             this.argumentsMin = argumentsMin;
             this.argumentsMax = argumentsMax;
         }
@@ -46,16 +46,16 @@ final class BatchLine {
 
     private final Verb verb;
     private final ExpandableArrayBuffer request = new ExpandableArrayBuffer(128);
-    private final ByteArrayOutputStream answer = new ByteArrayOutputStream(64);
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream(64);
     private int requestLength;
     private byte[] prefix;
-    private long rowsLeft;
+    private long remainingRows;
     private long rows;
     private ByteArrayOutputStream rowFields;
     private State state = State.QUEUED;
-    private boolean takesSerialOnly;
-    private boolean isWrongByItself;
-    private long serial;
+    private boolean isSequenceOnly;
+    private boolean isInvalid;
+    private long sequenceNumber;
     private long sentNs;
 
     private BatchLine(final Verb verb) {
@@ -71,7 +71,7 @@ final class BatchLine {
         final String word = new String(line, 0, verbEnd, StandardCharsets.UTF_8);
         final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE));
         if (parsed.verb == Verb.NONE) {
-            final String shown = Escapes.start(line, 0, verbEnd);
+            final String shown = Escapes.abbreviate(line, 0, verbEnd);
             parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, del, cas, incr or scan");
             return parsed;
         }
@@ -91,12 +91,12 @@ final class BatchLine {
         }
         if (verb == Verb.SCAN) {
             prefix = fields.get(1);
-            rowsLeft = arguments < 2 ? Long.MAX_VALUE : number(fields.get(2));
+            remainingRows = arguments < 2 ? Long.MAX_VALUE : parseNumber(fields.get(2));
             encodeScan(new byte[0]);
             return;
         }
         final UnsafeBuffer key = new UnsafeBuffer(fields.get(1));
-        int problem = KvLimits.ofKey(key.capacity());
+        int problem = KvLimits.checkKeyLength(key.capacity());
         if (problem == ApplyStatus.OK && (verb == Verb.PUT || verb == Verb.CAS)) {
             for (int i = 2; i < fields.size(); i++) {
                 problem = fields.get(i).length > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : problem;
@@ -111,7 +111,7 @@ final class BatchLine {
             case PUT -> ENCODER.encodePut(request, 0, TABLE, key, 0, key.capacity(), value, 0, value.capacity(), 0);
             case GET -> ENCODER.encodeGet(request, 0, TABLE, key, 0, key.capacity());
             case DEL -> ENCODER.encodeDelete(request, 0, TABLE, key, 0, key.capacity());
-            case INCR -> ENCODER.encodeIncrement(request, 0, TABLE, key, 0, key.capacity(), arguments > 1 ? number(fields.get(2)) : 1);
+            case INCR -> ENCODER.encodeIncrement(request, 0, TABLE, key, 0, key.capacity(), arguments > 1 ? parseNumber(fields.get(2)) : 1);
             default -> ENCODER.encodeCompareAndSet(
                 request, 0, TABLE, bytes(key), bytes(value), bytes(new UnsafeBuffer(fields.get(3))), 0);
         };
@@ -121,23 +121,23 @@ final class BatchLine {
         return new Bytes().wrap(buffer, 0, buffer.capacity());
     }
 
-    private static long number(final byte[] field) {
+    private static long parseNumber(final byte[] field) {
         try {
             return Long.parseLong(new String(field, StandardCharsets.UTF_8));
         } catch (final NumberFormatException ex) {
-            throw new IllegalArgumentException("'" + Escapes.text(field) + "' is not a decimal 64-bit integer", ex);
+            throw new IllegalArgumentException("'" + Escapes.toEscapedString(field) + "' is not a decimal 64-bit integer", ex);
         }
     }
 
     private void encodeScan(final byte[] startAfter) {
-        if (rowsLeft < 1) {
+        if (remainingRows < 1) {
             throw new IllegalArgumentException("the scan limit must be at least 1");
         }
         if (prefix.length > io.cairn.fsm.Limits.KEY_BYTES_MAX) {
             error(ReplyStatus.name(ApplyStatus.KEY_TOO_LONG), ReplyStatus.explain(ApplyStatus.KEY_TOO_LONG));
             return;
         }
-        final ScanRange range = new ScanRange().rowsMax((int)Math.min(rowsLeft, Integer.MAX_VALUE));
+        final ScanRange range = new ScanRange().rowsMax((int)Math.min(remainingRows, Integer.MAX_VALUE));
         range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
         range.startAfter().wrap(new UnsafeBuffer(startAfter), 0, startAfter.length);
         requestLength = ENCODER.encodeScan(request, 0, TABLE, range);
@@ -148,9 +148,9 @@ final class BatchLine {
      * deletes from a nonexistent table, which gives a status that no other batch command has. If the line is resent after a crash, that status shows
      * that it had no effect. If the line had already taken effect before the rejection, the session returns its original result instead.
      */
-    void takeSerialOnly() {
-        takesSerialOnly = true;
-        isWrongByItself = state == State.ANSWERED && requestLength == 0;
+    void makeSequenceOnly() {
+        isSequenceOnly = true;
+        isInvalid = state == State.ANSWERED && requestLength == 0;
         final UnsafeBuffer key = new UnsafeBuffer(new byte[1]);
         requestLength = ENCODER.encodeDelete(request, 0, NO_TABLE, key, 0, 1);
         state = State.QUEUED;
@@ -158,11 +158,11 @@ final class BatchLine {
 
     /** Converts the engine's reply into this line's response. */
     void onReply(final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
-        if (takesSerialOnly && (isWrongByItself || status == ApplyStatus.UNKNOWN_TABLE)) {
+        if (isSequenceOnly && (isInvalid || status == ApplyStatus.UNKNOWN_TABLE)) {
             state = State.ANSWERED;
             return;
         }
-        answer.reset();
+        output.reset();
         if (status == ApplyStatus.UNKNOWN_TABLE) {
             error("REFUSED", "the command was rejected when first sent and changed nothing; send it with a new serial");
             return;
@@ -177,26 +177,26 @@ final class BatchLine {
         }
         REPLIES.wrap(buffer, offset, length);
         switch (verb) {
-            case GET -> answerValue(status);
-            case INCR -> answer("VAL\t" + REPLIES.number());
-            case CAS -> answer((status == ApplyStatus.OK ? "OK\tindex=" : "NO\tindex=") + index);
-            case SCAN -> takeRows();
-            default -> answer("OK\tindex=" + index);
+            case GET -> outputValue(status);
+            case INCR -> output("VAL\t" + REPLIES.number());
+            case CAS -> output((status == ApplyStatus.OK ? "OK\tindex=" : "NO\tindex=") + index);
+            case SCAN -> collectRows();
+            default -> output("OK\tindex=" + index);
         }
     }
 
-    private void answerValue(final int status) {
+    private void outputValue(final int status) {
         if (status == ApplyStatus.NOT_FOUND) {
-            answer("NIL");
+            output("NIL");
         } else {
             final byte[] value = REPLIES.value(new Bytes()).toArray();
-            answer("VAL\t");
-            Escapes.write(value, 0, value.length, answer);
+            output("VAL\t");
+            Escapes.write(value, 0, value.length, output);
         }
     }
 
     /** Collects the rows of one scan reply. If more rows remain, queues the line again to fetch the next page. */
-    private void takeRows() {
+    private void collectRows() {
         if (rowFields == null) {
             rowFields = new ByteArrayOutputStream(1024);
         }
@@ -210,62 +210,62 @@ final class BatchLine {
             rowFields.write('\t');
             Escapes.write(value, 0, value.length, rowFields);
             rows++;
-            rowsLeft--;
+            remainingRows--;
         }
-        if (REPLIES.hasMore() && rowsLeft > 0 && key != null) {
+        if (REPLIES.hasMore() && remainingRows > 0 && key != null) {
             encodeScan(key);
             state = State.QUEUED;
         } else {
-            answer("ROWS\t" + rows);
-            answer.writeBytes(rowFields.toByteArray());
+            output("ROWS\t" + rows);
+            output.writeBytes(rowFields.toByteArray());
             rowFields = null;
         }
     }
 
-    private void answer(final String text) {
-        answer.writeBytes(text.getBytes(StandardCharsets.UTF_8));
+    private void output(final String text) {
+        output.writeBytes(text.getBytes(StandardCharsets.UTF_8));
         state = State.ANSWERED;
     }
 
     void error(final String code, final String text) {
-        answer.reset();
-        answer("ERR\t" + code + "\t" + text.replaceAll("[\\t\\n\\r]+", " "));
+        output.reset();
+        output("ERR\t" + code + "\t" + text.replaceAll("[\\t\\n\\r]+", " "));
     }
 
-    void unknown() {
-        answer.reset();
-        answer("UNKNOWN\tserial=" + serial);
+    void onUnknownOutcome() {
+        output.reset();
+        output("UNKNOWN\tserial=" + sequenceNumber);
     }
 
     /** Returns true if the response is ERR or UNKNOWN. */
     boolean isFailure() {
-        final byte[] bytes = answer.toByteArray();
+        final byte[] bytes = output.toByteArray();
         return bytes.length > 3 && (bytes[0] == 'E' || bytes[0] == 'U');
     }
 
     /** Returns the response, without a line terminator. */
-    ByteArrayOutputStream answer() {
-        return answer;
+    ByteArrayOutputStream output() {
+        return output;
     }
 
     /** Returns true if the line is a write, which consumes a sequence number of the session. */
-    boolean writes() {
-        return verb.writes;
+    boolean isWrite() {
+        return verb.isWrite;
     }
 
     State state() {
         return state;
     }
 
-    void answered() {
+    void markAnswered() {
         state = State.ANSWERED;
     }
 
-    void queued() {
+    void markQueued() {
         state = State.QUEUED;
     }
 
-    void sent(final long nowNs) {
+    void markSent(final long nowNs) {
         state = State.SENT;
         sentNs = nowNs;
     }
@@ -274,16 +274,16 @@ final class BatchLine {
         return sentNs;
     }
 
-    boolean takesSerialOnly() {
-        return takesSerialOnly;
+    boolean isSequenceOnly() {
+        return isSequenceOnly;
     }
 
-    void serial(final long value) {
-        serial = value;
+    void sequenceNumber(final long value) {
+        sequenceNumber = value;
     }
 
-    long serial() {
-        return serial;
+    long sequenceNumber() {
+        return sequenceNumber;
     }
 
     DirectBuffer request() {

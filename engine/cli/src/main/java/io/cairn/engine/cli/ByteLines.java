@@ -17,7 +17,7 @@ final class ByteLines implements AutoCloseable {
     private static final int INITIAL_BYTES = 256 * 1024;
 
     /** The line terminator to expect. */
-    enum Ends {
+    enum LineEnding {
         /** Detect LF or CRLF from the first lines. */
         AUTO,
         /** A line feed ends a line, and a carriage return is data. */
@@ -29,25 +29,25 @@ final class ByteLines implements AutoCloseable {
     }
 
     private final InputStream source;
-    private final Ends ends;
+    private final LineEnding lineEnding;
     private byte[] buffer = new byte[INITIAL_BYTES];
     private int position;
     private int limit;
     private int start;
     private int end;
-    private long number;
+    private long lineNumber;
     private boolean isExhausted;
-    private boolean leavesReturns;
-    private long returnsCount;
-    private long firstReturn;
+    private boolean isStrippingCr;
+    private long crLineCount;
+    private long firstCrLine;
     private Runnable beforeWaiting = () -> {
     };
 
     /** Creates a reader that buffers the stream, and closes the stream when it is closed. */
-    ByteLines(final InputStream source, final Ends ends) {
+    ByteLines(final InputStream source, final LineEnding lineEnding) {
         this.source = source;
-        this.ends = ends;
-        leavesReturns = ends == Ends.CRLF;
+        this.lineEnding = lineEnding;
+        isStrippingCr = lineEnding == LineEnding.CRLF;
     }
 
     /** Sets a task that the reading thread runs just before it blocks for more input, for example from a pipe. */
@@ -62,17 +62,17 @@ final class ByteLines implements AutoCloseable {
      * @throws IOException if reading fails, the line terminators are ambiguous, or a line exceeds {@link #LINE_BYTES_MAX}.
      */
     boolean next() throws IOException {
-        final byte last = (byte)(ends == Ends.CR ? '\r' : '\n');
+        final byte last = (byte)(lineEnding == LineEnding.CR ? '\r' : '\n');
         int looked = position;
         while (!isExhausted) {
             for (int i = looked; i < limit; i++) {
                 if (buffer[i] == last) {
-                    return take(i, i + 1);
+                    return acceptLine(i, i + 1);
                 }
             }
             looked = limit;
             if (limit == buffer.length) {
-                looked -= makeRoom();
+                looked -= compactOrGrow();
             }
             if (source.available() == 0) {
                 beforeWaiting.run();
@@ -81,43 +81,43 @@ final class ByteLines implements AutoCloseable {
             if (count < 0) {
                 // Remember the end of input, because a terminal reports it only once.
                 isExhausted = true;
-                checkWhole();
-                return limit > position && take(limit, limit);
+                rejectCrOnlyInput();
+                return limit > position && acceptLine(limit, limit);
             }
             limit += count;
         }
         return false;
     }
 
-    private boolean take(final int lineEnd, final int nextPosition) throws IOException {
+    private boolean acceptLine(final int lineEnd, final int nextPosition) throws IOException {
         start = position;
         end = lineEnd;
         position = nextPosition;
-        number++;
-        if (ends == Ends.AUTO || ends == Ends.CRLF) {
-            takeReturn(nextPosition > lineEnd);
+        lineNumber++;
+        if (lineEnding == LineEnding.AUTO || lineEnding == LineEnding.CRLF) {
+            handleCr(nextPosition > lineEnd);
         }
         return true;
     }
 
-    private void takeReturn(final boolean isEnded) throws IOException {
+    private void handleCr(final boolean isEnded) throws IOException {
         final boolean hasReturn = end > start && buffer[end - 1] == '\r';
-        if (number == 1 && ends == Ends.AUTO) {
-            leavesReturns = hasReturn && isEnded && allHaveReturns();
+        if (lineNumber == 1 && lineEnding == LineEnding.AUTO) {
+            isStrippingCr = hasReturn && isEnded && allEndInCrLf();
         }
-        if (hasReturn && leavesReturns) {
+        if (hasReturn && isStrippingCr) {
             end--;
         } else if (hasReturn) {
-            firstReturn = returnsCount == 0 ? number : firstReturn;
-            returnsCount++;
-        } else if (leavesReturns && isEnded && ends == Ends.AUTO) {
-            final long uneven = number--;
+            firstCrLine = crLineCount == 0 ? lineNumber : firstCrLine;
+            crLineCount++;
+        } else if (isStrippingCr && isEnded && lineEnding == LineEnding.AUTO) {
+            final long uneven = lineNumber--;
             throw new IOException("line " + uneven + " ends with a line feed alone, those before it with a carriage return too; use --line-ends=crlf "
                 + "to strip carriage returns, or --line-ends=lf to keep them");
         }
     }
 
-    private boolean allHaveReturns() {
+    private boolean allEndInCrLf() {
         for (int i = position; i < limit; i++) {
             if (buffer[i] == '\n' && buffer[i - 1] != '\r') {
                 return false;
@@ -127,8 +127,8 @@ final class ByteLines implements AutoCloseable {
     }
 
     /** Throws if the input has no line feed but seems to contain several rows separated by carriage returns, as classic Mac OS wrote them. */
-    private void checkWhole() throws IOException {
-        if (number > 0 || ends != Ends.AUTO) {
+    private void rejectCrOnlyInput() throws IOException {
+        if (lineNumber > 0 || lineEnding != LineEnding.AUTO) {
             return;
         }
         int rows = 0;
@@ -148,13 +148,13 @@ final class ByteLines implements AutoCloseable {
     }
 
     /** Compacts or grows the buffer. Returns how many bytes its contents moved towards the front. */
-    private int makeRoom() throws IOException {
+    private int compactOrGrow() throws IOException {
         final int moved = position;
         if (moved > 0) {
             System.arraycopy(buffer, position, buffer, 0, limit - position);
         } else {
             if (buffer.length >= LINE_BYTES_MAX) {
-                throw new IOException("line " + (number + 1) + " is longer than " + LINE_BYTES_MAX + " bytes");
+                throw new IOException("line " + (lineNumber + 1) + " is longer than " + LINE_BYTES_MAX + " bytes");
             }
             buffer = Arrays.copyOf(buffer, buffer.length * 2);
         }
@@ -164,13 +164,13 @@ final class ByteLines implements AutoCloseable {
     }
 
     /** Returns how many lines ended with a carriage return that auto-detection kept as data. */
-    long returnsCount() {
-        return returnsCount;
+    long crLineCount() {
+        return crLineCount;
     }
 
     /** Returns the number of the first line whose trailing carriage return was kept as data. */
-    long firstReturn() {
-        return firstReturn;
+    long firstCrLine() {
+        return firstCrLine;
     }
 
     /** Returns the end of the valid bytes in the buffer, including bytes read ahead of the current line. */
@@ -194,8 +194,8 @@ final class ByteLines implements AutoCloseable {
     }
 
     /** Returns the number of the current line, starting at 1. */
-    long number() {
-        return number;
+    long lineNumber() {
+        return lineNumber;
     }
 
     /** Returns a copy of the current line. */

@@ -33,8 +33,8 @@ public final class CairnCli {
         final OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_BYTES);
         final Console console = new Console(System.in, out, System.err, isTerminal(STANDARD_ERROR));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(console), "cairn-signal"));
-        final int code = run(console, Arguments.asTyped(arguments));
-        console.interruption().over();
+        final int code = run(console, Arguments.decodeLosslessly(arguments));
+        console.interruption().markFinished();
         // After a signal the JVM is already exiting. Calling exit again just after the shutdown hooks finish would replace the signal's exit code.
         if (!console.interruption().isRequested()) {
             System.exit(code);
@@ -50,14 +50,14 @@ public final class CairnCli {
         if (!interruption.request()) {
             return;
         }
-        if (interruption.isExpected()) {
-            if (!interruption.isOver()) {
-                say(console, "not stopped " + interruption.patienceSeconds() + " s after the signal: check whether a disk or a pipe hangs");
+        if (interruption.isSignalExpected()) {
+            if (!interruption.isFinished()) {
+                printError(console, "not stopped " + interruption.stopTimeoutSeconds() + " s after the signal: check whether a disk or a pipe hangs");
             }
             Runtime.getRuntime().halt(console.hasFailed() ? ExitCode.SOFTWARE : ExitCode.OK);
         }
         if (!console.hasFailed()) {
-            say(console, "interrupted");
+            printError(console, "interrupted");
         }
     }
 
@@ -80,7 +80,7 @@ public final class CairnCli {
     /** Runs a command and returns its exit code, without exiting the process. */
     static int run(final Console console, final String... arguments) {
         int code;
-        EventLines.hide();
+        EventLogging.hide();
         try {
             code = commandLine(console, arguments).execute(arguments);
         } catch (final Throwable ex) {
@@ -88,8 +88,9 @@ public final class CairnCli {
             code = fail(console, ex);
         }
         console.out().flush();
-        if (code == ExitCode.OK && console.isGone() && !console.isPipeClosed()) {
-            say(console, "standard output: " + console.lost() + "; the output is incomplete, but any changes that the command made remain");
+        if (code == ExitCode.OK && console.hasOutputFailed() && !console.isPipeClosed()) {
+            printError(
+                console, "standard output: " + console.outputError() + "; the output is incomplete, but any changes that the command made remain");
             code = ExitCode.SOFTWARE;
         }
         console.err().flush();
@@ -111,7 +112,7 @@ public final class CairnCli {
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setUsageHelpAutoWidth(false)
             .setUsageHelpWidth(120)
-            .setParameterExceptionHandler((ex, args) -> refuse(console, ex))
+            .setParameterExceptionHandler((ex, args) -> reportUsageError(console, ex))
             .setExecutionExceptionHandler((ex, command, result) -> fail(console, ConfigurationOptions.explain(ex, command)));
     }
 
@@ -123,19 +124,19 @@ public final class CairnCli {
         }
     }
 
-    private static int refuse(final Console console, final ParameterException ex) {
+    private static int reportUsageError(final Console console, final ParameterException ex) {
         final CommandLine command = ex.getCommandLine();
         String message = ex.getMessage().replace("option option", "option").replaceFirst(" is not an? (long|int)$", " is not a whole number");
         if (ex instanceof UnmatchedArgumentException unmatched) {
-            message = unmatched(unmatched, !command.getCommandSpec().subcommands().isEmpty());
+            message = describeUnmatched(unmatched, !command.getCommandSpec().subcommands().isEmpty());
         } else if (command.getCommandSpec().subcommands().size() > 0 && message.startsWith("Missing required subcommand")) {
             message = "missing command: one of " + String.join(", ", command.getCommandSpec().subcommands().keySet());
         }
-        say(console, message + "; see " + command.getCommandSpec().qualifiedName() + " --help");
+        printError(console, message + "; see " + command.getCommandSpec().qualifiedName() + " --help");
         return ExitCode.USAGE;
     }
 
-    private static String unmatched(final UnmatchedArgumentException unmatched, final boolean isGroup) {
+    private static String describeUnmatched(final UnmatchedArgumentException unmatched, final boolean isGroup) {
         final String first = unmatched.getUnmatched().get(0);
         final String kind = unmatched.isUnknownOption() ? "unknown option" : isGroup ? "unknown command" : "one argument too many:";
         final List<String> suggestions = unmatched.getSuggestions();
@@ -144,14 +145,14 @@ public final class CairnCli {
 
     private static int fail(final Console console, final Throwable ex) {
         console.out().flush();
-        say(console, Explanation.of(ex));
+        printError(console, ErrorMessages.describe(ex));
         if (System.getenv("CAIRN_TRACE") != null) {
-            Explanation.trace(ex, console.err());
+            ErrorMessages.printStackTrace(ex, console.err());
         }
         return ExitCode.SOFTWARE;
     }
 
-    private static void say(final Console console, final String message) {
-        console.fail("cairn: " + Explanation.oneLine(message));
+    private static void printError(final Console console, final String message) {
+        console.fail("cairn: " + ErrorMessages.oneLine(message));
     }
 }

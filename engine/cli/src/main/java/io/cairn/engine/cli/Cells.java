@@ -31,8 +31,8 @@ final class Cells {
     private final char separator;
     private final List<byte[]> cells = new ArrayList<>(4);
     private final ByteArrayOutputStream cell = new ByteArrayOutputStream();
-    private boolean isOpen;
-    private boolean isWhole = true;
+    private boolean isInQuotes;
+    private boolean isRowComplete = true;
 
     Cells(final Separator separator) {
         this.separator = separator.character();
@@ -40,25 +40,25 @@ final class Cells {
 
     /** Parses one line, given without its terminator. Returns true if the row is complete, or false if a quoted cell continues on the next line. */
     boolean add(final byte[] source, final int offset, final int length) {
-        if (isWhole) {
+        if (isRowComplete) {
             cells.clear();
             cell.reset();
         } else {
             cell.write('\n');
         }
-        boolean isFirst = isWhole;
+        boolean isFirst = isRowComplete;
         for (int i = offset; i < offset + length; i++) {
             final byte value = source[i];
-            if (value == '"' && (isOpen || isFirst)) {
-                final boolean isDoubled = isOpen && i + 1 < offset + length && source[i + 1] == '"';
+            if (value == '"' && (isInQuotes || isFirst)) {
+                final boolean isDoubled = isInQuotes && i + 1 < offset + length && source[i + 1] == '"';
                 if (isDoubled) {
                     cell.write(value);
                     i++;
                 } else {
-                    isOpen = !isOpen;
+                    isInQuotes = !isInQuotes;
                 }
                 isFirst = false;
-            } else if (value == separator && !isOpen) {
+            } else if (value == separator && !isInQuotes) {
                 end();
                 isFirst = true;
             } else {
@@ -66,11 +66,11 @@ final class Cells {
                 isFirst = false;
             }
         }
-        isWhole = !isOpen;
-        if (isWhole) {
+        isRowComplete = !isInQuotes;
+        if (isRowComplete) {
             end();
         }
-        return isWhole;
+        return isRowComplete;
     }
 
     private void end() {
@@ -79,8 +79,8 @@ final class Cells {
     }
 
     /** Returns true if the last row is complete, meaning that no quoted cell is still open. */
-    boolean isWhole() {
-        return isWhole;
+    boolean isRowComplete() {
+        return isRowComplete;
     }
 
     /** Returns the number of cells in the row, ignoring trailing empty cells. */

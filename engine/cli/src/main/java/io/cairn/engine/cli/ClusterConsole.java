@@ -29,13 +29,13 @@ import java.util.function.Predicate;
 /** An administrative client for a cluster. It discovers the members, queries their status, and sends requests to the leader. Not thread-safe. */
 final class ClusterConsole implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long STATUS_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final CairnClient client;
     private final List<String> targets;
     private final long deadlineNs;
     /** How long to wait for a member's status before the member is considered unreachable. */
-    private final long lookNs;
+    private final long statusTimeoutNs;
 
     /**
      * The result of querying one member's status.
@@ -43,12 +43,12 @@ final class ClusterConsole implements AutoCloseable {
      * @param id the member's id, or -1 if it is unknown.
      * @param endpoint the member's address as HOST:PORT.
      * @param status null if the member did not respond.
-     * @param absence the reason why the member did not respond; empty if it did.
+     * @param failureReason the reason why the member did not respond; empty if it did.
      * @param properties the member's {@link AdminReply#properties()}.
      */
-    record Found(int id, String endpoint, MemberStatus status, String absence, Map<String, String> properties) {
-        static Found absent(final int id, final String endpoint, final Object reason) {
-            return new Found(id, endpoint, null, String.valueOf(reason), Map.of());
+    record MemberResult(int id, String endpoint, MemberStatus status, String failureReason, Map<String, String> properties) {
+        static MemberResult unreachable(final int id, final String endpoint, final Object reason) {
+            return new MemberResult(id, endpoint, null, String.valueOf(reason), Map.of());
         }
     }
 
@@ -58,11 +58,11 @@ final class ClusterConsole implements AutoCloseable {
      * @param members the members ordered by id, followed by those whose id is unknown.
      * @param conflict an error message if the given endpoints belong to different clusters; otherwise null.
      */
-    record View(List<Found> members, String conflict) {
+    record View(List<MemberResult> members, String conflict) {
         /** Returns the leader with the highest term, or null if no member reports that it is the leader. */
-        Found leader() {
-            Found leader = null;
-            for (final Found member : members) {
+        MemberResult leader() {
+            MemberResult leader = null;
+            for (final MemberResult member : members) {
                 final boolean isLeader = member.status() != null && member.status().role() == Role.LEADER;
                 if (isLeader && (leader == null || member.status().term() > leader.status().term())) {
                     leader = member;
@@ -72,18 +72,18 @@ final class ClusterConsole implements AutoCloseable {
         }
 
         /** Returns the reason why no member responded, or null if at least one did. */
-        String absence() {
-            return members.stream().anyMatch(member -> member.status() != null) ? null : members.get(0).absence();
+        String failureReason() {
+            return members.stream().anyMatch(member -> member.status() != null) ? null : members.get(0).failureReason();
         }
 
         /** Returns the leader's configuration, or else that of the member with the highest commit index. Returns null if no member responded. */
         ClusterConfiguration configuration() {
-            final Found leader = leader();
+            final MemberResult leader = leader();
             if (leader != null) {
                 return leader.status().configuration();
             }
             MemberStatus best = null;
-            for (final Found member : members) {
+            for (final MemberResult member : members) {
                 if (member.status() != null && (best == null || member.status().commitIndex() > best.commitIndex())) {
                     best = member.status();
                 }
@@ -93,21 +93,21 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs) {
-        this(members, connection, timeoutNs, LOOK_NS);
+        this(members, connection, timeoutNs, STATUS_TIMEOUT_NS);
     }
 
-    ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs, final long lookNs) {
-        this.lookNs = Math.max(LOOK_NS, lookNs);
+    ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs, final long statusTimeoutNs) {
+        this.statusTimeoutNs = Math.max(STATUS_TIMEOUT_NS, statusTimeoutNs);
         targets = new ArrayList<>(new LinkedHashSet<>(List.of(members.replace(" ", "").split(","))));
         deadlineNs = System.nanoTime() + timeoutNs;
         client = CairnClient.unconnected(connection.context(members).timeout(Duration.ofNanos(timeoutNs)));
     }
 
-    private long patienceNs(final long atMostNs) {
+    private long remainingNs(final long atMostNs) {
         return Math.max(PAUSE_NS, Math.min(atMostNs, deadlineNs - System.nanoTime()));
     }
 
-    boolean isOver() {
+    boolean isTimedOut() {
         return System.nanoTime() - deadlineNs >= 0;
     }
 
@@ -116,28 +116,29 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /** Sends a request to several members in parallel. Maps each endpoint to its reply, or to a string that explains the failure. */
-    private Map<String, Object> ask(final Set<String> endpoints, final AdminRequest request, final long atMostNs) {
+    private Map<String, Object> sendRequestAll(final Set<String> endpoints, final AdminRequest request, final long atMostNs) {
         final Map<String, CompletableFuture<Object>> asked = new LinkedHashMap<>();
-        final Duration patience = Duration.ofNanos(patienceNs(atMostNs));
+        final Duration patience = Duration.ofNanos(remainingNs(atMostNs));
         for (final String endpoint : endpoints) {
-            asked.put(endpoint, client.administer(endpoint, request, patience).handle((reply, failure) -> failure == null ? reply : reason(failure)));
+            asked.put(endpoint, client.administer(endpoint, request, patience).handle(
+                (reply, failure) -> failure == null ? reply : describeFailure(failure)));
         }
         final Map<String, Object> answers = new LinkedHashMap<>();
         asked.forEach((endpoint, answer) -> answers.put(endpoint, answer.join()));
         return answers;
     }
 
-    private static String reason(final Throwable failure) {
-        return Explanation.of(failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure);
+    private static String describeFailure(final Throwable failure) {
+        return ErrorMessages.describe(failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure);
     }
 
     /**
-     * Queries all members like {@link #survey}.
+     * Queries all members like {@link #queryMembers}.
      *
      * @throws CliFailure if the given endpoints belong to different clusters.
      */
-    View look() {
-        final View view = survey();
+    View queryOneCluster() {
+        final View view = queryMembers();
         if (view.conflict() != null) {
             throw new CliFailure(view.conflict());
         }
@@ -145,33 +146,34 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /** Queries the given endpoints and all other members that they know. A member of another cluster is reported as unreachable. */
-    View survey() {
-        final Map<String, Object> answers = new LinkedHashMap<>(ask(new LinkedHashSet<>(targets), AdminRequest.of(AdminRequest.STATUS), lookNs));
+    View queryMembers() {
+        final Map<String, Object> answers = new LinkedHashMap<>(
+            sendRequestAll(new LinkedHashSet<>(targets), AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
         final Map<String, Long> clusterIds = new LinkedHashMap<>();
         answers.forEach((endpoint, answer) -> clusterIds.put(endpoint, clusterIdOf(answer)));
         clusterIds.values().removeIf(id -> id == 0);
         final long clusterId = clusterIds.values().stream()
             .max(Comparator.comparingInt(id -> Collections.frequency(clusterIds.values(), id))).orElse(0L);
         excludeOtherClusters(answers, clusterId);
-        final Set<String> others = new LinkedHashSet<>(places(answers).values());
+        final Set<String> others = new LinkedHashSet<>(endpointsById(answers).values());
         others.removeAll(answers.keySet());
-        answers.putAll(ask(others, AdminRequest.of(AdminRequest.STATUS), lookNs));
+        answers.putAll(sendRequestAll(others, AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
         excludeOtherClusters(answers, clusterId);
 
-        final Map<Integer, Found> byId = new TreeMap<>();
-        final List<Found> nameless = new ArrayList<>();
-        places(answers).forEach((id, endpoint) -> byId.put(id, Found.absent(id, endpoint, answers.get(endpoint))));
+        final Map<Integer, MemberResult> byId = new TreeMap<>();
+        final List<MemberResult> nameless = new ArrayList<>();
+        endpointsById(answers).forEach((id, endpoint) -> byId.put(id, MemberResult.unreachable(id, endpoint, answers.get(endpoint))));
         answers.forEach((endpoint, answer) -> {
             if (answer instanceof AdminReply reply) {
-                byId.put(reply.status().id(), new Found(reply.status().id(), endpoint, reply.status(), "", reply.properties()));
+                byId.put(reply.status().id(), new MemberResult(reply.status().id(), endpoint, reply.status(), "", reply.properties()));
             }
         });
         answers.forEach((endpoint, answer) -> {
             if (!(answer instanceof AdminReply) && byId.values().stream().noneMatch(found -> endpoint.equals(found.endpoint()))) {
-                nameless.add(Found.absent(-1, endpoint, answer));
+                nameless.add(MemberResult.unreachable(-1, endpoint, answer));
             }
         });
-        final List<Found> members = new ArrayList<>(byId.values());
+        final List<MemberResult> members = new ArrayList<>(byId.values());
         members.addAll(nameless);
         return new View(members, ClusterConflict.describe(clusterIds));
     }
@@ -199,7 +201,7 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /** Returns the members' endpoints by id, according to the newest configuration among the replies. */
-    private static Map<Integer, String> places(final Map<String, Object> answers) {
+    private static Map<Integer, String> endpointsById(final Map<String, Object> answers) {
         MemberStatus best = null;
         for (final Object answer : answers.values()) {
             if (answer instanceof AdminReply reply && isMoreCurrent(reply.status(), best)) {
@@ -224,7 +226,7 @@ final class ClusterConsole implements AutoCloseable {
      * Collects the digests that arrive within half of the remaining time, which leaves time for another status query. A member that is cut off from
      * the leader never reaches the digest's entry.
      */
-    Map<Integer, AdminReply> digestsInPassing(final View view) {
+    Map<Integer, AdminReply> bestEffortDigests(final View view) {
         final Map<Integer, AdminReply> digests = digests(view, (deadlineNs - System.nanoTime()) / 2);
         digests.values().removeIf(reply -> reply.code() != AdminReply.OK);
         return digests;
@@ -246,11 +248,12 @@ final class ClusterConsole implements AutoCloseable {
 
     private Map<Integer, AdminReply> digests(final View view, final long atMostNs) {
         final Map<Integer, AdminReply> digests = new TreeMap<>();
-        final Found leader = view.leader();
+        final MemberResult leader = view.leader();
         if (leader == null) {
             return digests;
         }
-        final Object marked = ask(Set.of(leader.endpoint()), AdminRequest.of(AdminRequest.MARK), lookNs).get(leader.endpoint());
+        final Object marked = sendRequestAll(Set.of(leader.endpoint()), AdminRequest.withOperation(AdminRequest.MARK), statusTimeoutNs).get(
+            leader.endpoint());
         if (atMostNs == Long.MAX_VALUE) {
             requirePermitted(marked);
         }
@@ -262,7 +265,7 @@ final class ClusterConsole implements AutoCloseable {
         }
         final Set<String> present = new LinkedHashSet<>();
         view.members().stream().filter(member -> member.status() != null).forEach(member -> present.add(member.endpoint()));
-        ask(present, AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
+        sendRequestAll(present, AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
             if (answer instanceof AdminReply reply) {
                 digests.put(reply.status().id(), reply);
             }
@@ -271,13 +274,13 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /** Sends a request to the leader, retrying until a leader completes it, rejects it permanently, or the timeout expires. */
-    AdminReply lead(final AdminRequest request) {
+    AdminReply sendToLeader(final AdminRequest request) {
         String reason = "no member answers";
         do {
-            final View view = letIn(look());
-            final Found leader = view.leader();
+            final View view = requireAdmitted(queryOneCluster());
+            final MemberResult leader = view.leader();
             if (leader != null) {
-                final Object answer = ask(Set.of(leader.endpoint()), request, Long.MAX_VALUE).get(leader.endpoint());
+                final Object answer = sendRequestAll(Set.of(leader.endpoint()), request, Long.MAX_VALUE).get(leader.endpoint());
                 if (answer instanceof AdminReply reply) {
                     if (reply.code() == AdminReply.OK) {
                         return reply;
@@ -295,7 +298,7 @@ final class ClusterConsole implements AutoCloseable {
                     .orElse("there is no leader");
             }
             pause();
-        } while (!isOver());
+        } while (!isTimedOut());
         throw new CliFailure("no leader completed the request in time: " + reason);
     }
 
@@ -306,12 +309,12 @@ final class ClusterConsole implements AutoCloseable {
         }
     }
 
-    private static String describe(final Found member) {
-        return member.status() == null ? member.absence() : member.status().notice();
+    private static String describe(final MemberResult member) {
+        return member.status() == null ? member.failureReason() : member.status().notice();
     }
 
     /** Fails immediately if no member responded and one rejected the connection, for example because of a wrong secret. */
-    private View letIn(final View view) {
+    private View requireAdmitted(final View view) {
         if (client.refusal() != null && view.members().stream().allMatch(member -> member.status() == null)) {
             throw new CliFailure(client.refusal());
         }
@@ -321,11 +324,11 @@ final class ClusterConsole implements AutoCloseable {
     /** Polls the cluster until the condition holds. Returns the matching view, or null on timeout. */
     View await(final Predicate<View> condition) {
         while (true) {
-            final View view = letIn(look());
+            final View view = requireAdmitted(queryOneCluster());
             if (condition.test(view)) {
                 return view;
             }
-            if (isOver()) {
+            if (isTimedOut()) {
                 return null;
             }
             pause();
@@ -334,12 +337,12 @@ final class ClusterConsole implements AutoCloseable {
 
     /** Requests a snapshot from each of the given members. */
     Map<String, Object> snapshot(final Set<String> endpoints) {
-        return ask(endpoints, AdminRequest.of(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
+        return sendRequestAll(endpoints, AdminRequest.withOperation(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
     }
 
     /** Sends a request to one member. Returns its reply, or a string that explains the failure. */
-    Object ask(final String endpoint, final AdminRequest request) {
-        return ask(Set.of(endpoint), request, 4 * LOOK_NS).get(endpoint);
+    Object sendRequestAll(final String endpoint, final AdminRequest request) {
+        return sendRequestAll(Set.of(endpoint), request, 4 * STATUS_TIMEOUT_NS).get(endpoint);
     }
 
     @Override

@@ -58,47 +58,47 @@ final class ClusterGroup {
         description = "Time limit (default: 8s for queries, 60s for changes). A query waits a quarter of it for each member, at least 2s.")
     private Long timeoutNs;
 
-    private static final long LOOK_TIMEOUT_NS = 8_000_000_000L;
+    private static final long STATUS_TIMEOUT_NS = 8_000_000_000L;
     private static final long CHANGE_TIMEOUT_NS = 60_000_000_000L;
 
-    private ParameterException refused(final String message) {
+    private ParameterException usageError(final String message) {
         return new ParameterException(spec.commandLine().getParseResult().subcommand().commandSpec().commandLine(), message);
     }
 
     private ClusterConsole open(final long otherwiseNs) {
         if (cluster == null) {
-            throw refused("name some members with --cluster HOST:PORT,...");
+            throw usageError("name some members with --cluster HOST:PORT,...");
         }
         try {
             MemberList.checkEndpoints(cluster);
         } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
+            throw usageError(ex.getMessage());
         }
         final long limitNs = timeoutNs == null ? otherwiseNs : timeoutNs;
         // A query takes up to four rounds, so each gets a quarter of the timeout. A change polls repeatedly, so it waits only briefly for a member
         // that is down.
-        return new ClusterConsole(cluster, connection, limitNs, otherwiseNs == LOOK_TIMEOUT_NS ? limitNs / 4 : 0);
+        return new ClusterConsole(cluster, connection, limitNs, otherwiseNs == STATUS_TIMEOUT_NS ? limitNs / 4 : 0);
     }
 
     @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, machine, and the settings that differ.")
     void status(@Option(names = "--digest", description = "Include digests even if that reads a large state.") final boolean digest) {
-        try (ClusterConsole console = open(LOOK_TIMEOUT_NS)) {
+        try (ClusterConsole console = open(STATUS_TIMEOUT_NS)) {
             new ClusterInspection(console, root).status(digest);
         }
     }
 
-    private static void requireAnswer(final ClusterConsole.View view) {
-        if (view.absence() != null) {
-            throw new CliFailure("no member answers: " + view.absence());
+    private static void requireReply(final ClusterConsole.View view) {
+        if (view.failureReason() != null) {
+            throw new CliFailure("no member answers: " + view.failureReason());
         }
     }
 
     @Command(name = "members", description = "Lists the members, one per line, with endpoint and status.")
     void members() {
-        try (ClusterConsole console = open(LOOK_TIMEOUT_NS)) {
-            final ClusterConsole.View view = console.look();
+        try (ClusterConsole console = open(STATUS_TIMEOUT_NS)) {
+            final ClusterConsole.View view = console.queryOneCluster();
             final ClusterConfiguration configuration = view.configuration();
-            requireAnswer(view);
+            requireReply(view);
             final Membership membership = configuration.membership();
             final Json json = new Json().object().array("members");
             for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
@@ -109,11 +109,11 @@ final class ClusterGroup {
                     json.object().put("id", id).put("endpoint", endpoint).put("kind", kind)
                         .put("incarnation", Long.toHexString(membership.incarnation(id))).endObject();
                 } else {
-                    root.console().answer(id + "\t" + endpoint + "\t" + kind);
+                    root.console().printLine(id + "\t" + endpoint + "\t" + kind);
                 }
             }
             if (root.isJson()) {
-                root.console().answer(json.endArray().endObject().toString());
+                root.console().printLine(json.endArray().endObject().toString());
             }
         }
     }
@@ -125,23 +125,23 @@ final class ClusterGroup {
             description = "Add as a learner: it receives the log and serves reads, but does not vote.") final boolean learner,
         @Option(names = "--force", description = "Proceed even if the new member is not reachable yet.") final boolean force) {
         if (learner && force) {
-            throw refused("--learner needs a running member: start it first");
+            throw usageError("--learner needs a running member: start it first");
         }
-        change(edits(learner ? MemberChange.ADD_LEARNER : MemberChange.ADD, List.of(member)), force);
+        change(parseEdits(learner ? MemberChange.ADD_LEARNER : MemberChange.ADD, List.of(member)), force);
     }
 
     @Command(name = "remove", description = "Removes a member, running or not; a removed leader transfers leadership.")
     void remove(
         @Parameters(paramLabel = "N") final String member,
         @Option(names = "--force", description = "Proceed even if the remaining voters have no working majority.") final boolean force) {
-        change(edits(MemberChange.REMOVE, List.of(member)), force);
+        change(parseEdits(MemberChange.REMOVE, List.of(member)), force);
     }
 
     @Command(name = "promote", description = "Promotes a learner to a voter, once it has caught up.")
     void promote(
         @Parameters(paramLabel = "N") final String member,
         @Option(names = "--force", description = "Proceed even if the new voters have no working majority.") final boolean force) {
-        change(edits(MemberChange.PROMOTE, List.of(member)), force);
+        change(parseEdits(MemberChange.PROMOTE, List.of(member)), force);
     }
 
     @Command(name = "replace", description = "Adds and removes any number of members in one change.")
@@ -150,8 +150,8 @@ final class ClusterGroup {
         @Option(names = "--remove", paramLabel = "N", description = "Member to remove; repeatable.") final List<String> removed,
         @Option(names = "--force", description = "Proceed even if a new member is not reachable yet, or the new voters have no working majority.")
         final boolean force) {
-        final List<AdminRequest.Edit> edits = edits(MemberChange.ADD, added);
-        edits.addAll(edits(MemberChange.REMOVE, removed == null ? List.of() : removed));
+        final List<AdminRequest.Edit> edits = parseEdits(MemberChange.ADD, added);
+        edits.addAll(parseEdits(MemberChange.REMOVE, removed == null ? List.of() : removed));
         change(edits, force);
     }
 
@@ -165,7 +165,7 @@ final class ClusterGroup {
         }
     }
 
-    private List<AdminRequest.Edit> edits(final int action, final List<String> members) {
+    private List<AdminRequest.Edit> parseEdits(final int action, final List<String> members) {
         final List<AdminRequest.Edit> edits = new ArrayList<>();
         try {
             for (final String member : members) {
@@ -176,7 +176,7 @@ final class ClusterGroup {
                 }
             }
         } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
+            throw usageError(ex.getMessage());
         }
         return edits;
     }
@@ -184,7 +184,7 @@ final class ClusterGroup {
     /** Requests a membership change and waits until all edits are applied and the configuration is no longer joint or staging. */
     private void change(final List<AdminRequest.Edit> edits, final boolean force) {
         try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
-            console.lead(AdminRequest.change(edits, force));
+            console.sendToLeader(AdminRequest.change(edits, force));
             final Predicate<ClusterConsole.View> done = view -> view.leader() != null && isDone(view.leader().status().configuration(), edits);
             final ClusterConsole.View view = console.await(done);
             if (view == null) {
@@ -193,9 +193,9 @@ final class ClusterGroup {
             }
             final Membership membership = view.leader().status().configuration().membership();
             if (root.isJson()) {
-                root.console().answer(ClusterReport.json(view, Map.of()));
+                root.console().printLine(ClusterReport.json(view, Map.of()));
             } else {
-                root.console().answer("OK " + membership);
+                root.console().printLine("OK " + membership);
             }
         }
     }
@@ -205,7 +205,7 @@ final class ClusterGroup {
         try {
             return member == null ? -1 : MemberList.id(member);
         } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
+            throw usageError(ex.getMessage());
         }
     }
 
@@ -232,7 +232,7 @@ final class ClusterGroup {
             }
             final int from = before.leader().id();
             if (from != target) {
-                console.lead(AdminRequest.transfer(target));
+                console.sendToLeader(AdminRequest.transfer(target));
             }
             final ClusterConsole.View after = console.await(
                 view -> view.leader() != null && (target < 0 ? view.leader().id() != from : view.leader().id() == target));
@@ -240,9 +240,9 @@ final class ClusterGroup {
                 throw new CliFailure("the leadership transfer timed out: cairn cluster status shows the leader");
             }
             if (root.isJson()) {
-                root.console().answer(new Json().object().put("leader", after.leader().id()).endObject().toString());
+                root.console().printLine(new Json().object().put("leader", after.leader().id()).endObject().toString());
             } else {
-                root.console().answer("OK leader=" + after.leader().id());
+                root.console().printLine("OK leader=" + after.leader().id());
             }
         }
     }
@@ -251,8 +251,8 @@ final class ClusterGroup {
     void snapshot() {
         try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
             final Set<String> present = new LinkedHashSet<>();
-            final ClusterConsole.View view = console.look();
-            requireAnswer(view);
+            final ClusterConsole.View view = console.queryOneCluster();
+            requireReply(view);
             view.members().stream().filter(member -> member.status() != null).forEach(member -> present.add(member.endpoint()));
             final List<String> failures = new ArrayList<>();
             final Json json = new Json().object().array("snapshots");
@@ -260,14 +260,14 @@ final class ClusterGroup {
                 if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {
                     json.object().put("id", reply.status().id()).put("index", reply.index()).endObject();
                     if (!root.isJson()) {
-                        root.console().answer("OK member=" + reply.status().id() + " index=" + reply.index());
+                        root.console().printLine("OK member=" + reply.status().id() + " index=" + reply.index());
                     }
                 } else {
                     failures.add(endpoint + ": " + (answer instanceof AdminReply reply ? reply.text() : answer));
                 }
             });
             if (root.isJson()) {
-                root.console().answer(json.endArray().endObject().toString());
+                root.console().printLine(json.endArray().endObject().toString());
             }
             if (!failures.isEmpty()) {
                 throw new CliFailure("no snapshot of " + String.join("; ", failures));
@@ -298,18 +298,18 @@ final class ClusterGroup {
         final ClusterRecovery recovery = ClusterRecovery.examine(
             new EngineContext().dataDirectory(dataDir).profile(profile).configurationFile(config), id);
         root.console().err().println(recovery.loss());
-        if (!yes && !isAccepted()) {
+        if (!yes && !isConfirmedByUser()) {
             throw new CliFailure("nothing was changed");
         }
         final String identity = Long.toHexString(recovery.accept());
         if (root.isJson()) {
-            root.console().answer(new Json().object().put("id", recovery.memberId()).put("clusterId", identity).endObject().toString());
+            root.console().printLine(new Json().object().put("id", recovery.memberId()).put("clusterId", identity).endObject().toString());
         } else {
-            root.console().answer("OK member=" + recovery.memberId() + " cluster=" + identity + ": start it, then add members");
+            root.console().printLine("OK member=" + recovery.memberId() + " cluster=" + identity + ": start it, then add members");
         }
     }
 
-    private boolean isAccepted() {
+    private boolean isConfirmedByUser() {
         root.console().err().print("Type 'accept' to go on: ");
         root.console().err().flush();
         try {
@@ -321,7 +321,7 @@ final class ClusterGroup {
 
     @Command(name = "digest", description = "Prints the digest of every member's state at one entry; exit code 1 if they differ or one is missing.")
     void digest() {
-        try (ClusterConsole console = open(LOOK_TIMEOUT_NS)) {
+        try (ClusterConsole console = open(STATUS_TIMEOUT_NS)) {
             new ClusterInspection(console, root).digest();
         }
     }

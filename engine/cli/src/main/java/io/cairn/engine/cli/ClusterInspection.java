@@ -26,23 +26,23 @@ final class ClusterInspection {
      * @param wantsDigests true to include digests even if the state is large.
      */
     void status(final boolean wantsDigests) {
-        ClusterConsole.View view = console.survey();
+        ClusterConsole.View view = console.queryMembers();
         Map<Integer, AdminReply> digests = Map.of();
         final boolean isOneClusterWithLeader = view.conflict() == null && view.leader() != null;
         if (isOneClusterWithLeader && (wantsDigests || isStateSmall(view))) {
-            digests = console.digestsInPassing(view);
+            digests = console.bestEffortDigests(view);
             // Query again, so that the indexes shown are not older than the digests.
-            view = console.survey();
+            view = console.queryMembers();
         }
         if (root.isJson()) {
-            root.console().answer(ClusterReport.json(view, digests));
+            root.console().printLine(ClusterReport.json(view, digests));
         } else {
             root.console().out().print(ClusterReport.text(view, digests));
         }
         if (view.conflict() != null) {
             throw new CliFailure(view.conflict());
         }
-        requireAnswer(view);
+        requireReply(view);
     }
 
     /**
@@ -50,30 +50,30 @@ final class ClusterInspection {
      * may keep state outside their tables.
      */
     private static boolean isStateSmall(final ClusterConsole.View view) {
-        return view.members().stream().filter(member -> member.status() != null).map(ClusterConsole.Found::properties).allMatch(properties ->
+        return view.members().stream().filter(member -> member.status() != null).map(ClusterConsole.MemberResult::properties).allMatch(properties ->
             MachineOptions.KEY_VALUE.equals(properties.get(AdminReply.MACHINE)) &&
                 Long.parseLong(properties.get(AdminReply.STATE_BYTES)) <= DIGESTED_BYTES_MAX);
     }
 
-    private static void requireAnswer(final ClusterConsole.View view) {
-        if (view.absence() != null) {
-            throw new CliFailure("no member answers: " + view.absence());
+    private static void requireReply(final ClusterConsole.View view) {
+        if (view.failureReason() != null) {
+            throw new CliFailure("no member answers: " + view.failureReason());
         }
     }
 
     /** Prints every member's digest, and fails unless all members of the configuration return the same one. */
     void digest() {
-        final ClusterConsole.View view = console.look();
-        requireAnswer(view);
+        final ClusterConsole.View view = console.queryOneCluster();
+        requireReply(view);
         if (view.leader() == null) {
             throw new CliFailure("no leader is available to choose the entry for the digests: cairn cluster status shows who is missing");
         }
         final Membership membership = view.configuration().membership();
         final Map<Integer, AdminReply> digests = console.digests(view);
         if (root.isJson()) {
-            root.console().answer(ClusterReport.json(view, digests));
+            root.console().printLine(ClusterReport.json(view, digests));
         } else {
-            digests.forEach((id, reply) -> root.console().answer(
+            digests.forEach((id, reply) -> root.console().printLine(
                 "member=" + id + " index=" + reply.index() + " digest=" + String.format("%016x", reply.digest())));
         }
         if (digests.values().stream().map(AdminReply::digest).distinct().count() > 1) {

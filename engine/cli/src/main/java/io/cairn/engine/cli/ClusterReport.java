@@ -29,7 +29,7 @@ final class ClusterReport {
         final Json json = new Json().object()
             .put("clusterId", configuration == null || configuration.clusterId() == 0 ? null : Long.toHexString(configuration.clusterId()))
             .array("members");
-        for (final ClusterConsole.Found member : view.members()) {
+        for (final ClusterConsole.MemberResult member : view.members()) {
             json.object().put("id", member.id() < 0 ? null : member.id()).put("endpoint", member.endpoint());
             if (member.status() == null) {
                 json.put("incarnation", null).put("role", UNREACHABLE);
@@ -38,8 +38,9 @@ final class ClusterReport {
             } else {
                 put(json, member.status(), digests.get(member.id()));
             }
-            json.put("machine", member.properties().get(AdminReply.MACHINE)).put("machineVersion", number(member, AdminReply.MACHINE_VERSION))
-                .put("machineVersionSupported", number(member, AdminReply.MACHINE_VERSION_SUPPORTED))
+            json.put("machine", member.properties().get(AdminReply.MACHINE)).put(
+                "machineVersion", numericProperty(member, AdminReply.MACHINE_VERSION))
+                .put("machineVersionSupported", numericProperty(member, AdminReply.MACHINE_VERSION_SUPPORTED))
                 .put("build", member.properties().get(AdminReply.BUILD)).endObject();
         }
         json.endArray().object("differingSettings");
@@ -54,7 +55,7 @@ final class ClusterReport {
     /** Returns the settings whose values differ between members, keyed by setting name and then by member id. */
     private static Map<String, Map<Integer, String>> differingSettings(final ClusterConsole.View view) {
         final Map<String, Map<Integer, String>> settings = new TreeMap<>();
-        for (final ClusterConsole.Found member : view.members()) {
+        for (final ClusterConsole.MemberResult member : view.members()) {
             member.properties().forEach((name, value) -> {
                 if (name.startsWith(AdminReply.SETTING)) {
                     settings.computeIfAbsent(name.substring(AdminReply.SETTING.length()), any -> new TreeMap<>()).put(member.id(), value);
@@ -65,7 +66,7 @@ final class ClusterReport {
         return settings;
     }
 
-    private static String difference(final String name, final Map<Integer, String> values) {
+    private static String formatDifference(final String name, final Map<Integer, String> values) {
         final Map<String, List<Integer>> members = new LinkedHashMap<>();
         values.forEach((id, value) -> members.computeIfAbsent(value.isEmpty() ? "unset" : value, any -> new ArrayList<>()).add(id));
         final StringJoiner line = new StringJoiner(", ", "setting " + name + " differs: ", "\n");
@@ -96,8 +97,8 @@ final class ClusterReport {
     static String text(final ClusterConsole.View view, final Map<Integer, AdminReply> digests) {
         final List<List<String>> rows = new ArrayList<>();
         rows.add(TITLES);
-        final ClusterConsole.Found leader = view.leader();
-        for (final ClusterConsole.Found member : view.members()) {
+        final ClusterConsole.MemberResult leader = view.leader();
+        for (final ClusterConsole.MemberResult member : view.members()) {
             rows.add(row(member, leader, digests.get(member.id())));
         }
         final StringBuilder text = new StringBuilder();
@@ -110,10 +111,10 @@ final class ClusterReport {
             }
             text.append(line.toString().stripTrailing()).append('\n');
         }
-        return text.append(remarks(view)).toString();
+        return text.append(formatNotes(view)).toString();
     }
 
-    private static List<String> row(final ClusterConsole.Found member, final ClusterConsole.Found leader, final AdminReply digest) {
+    private static List<String> row(final ClusterConsole.MemberResult member, final ClusterConsole.MemberResult leader, final AdminReply digest) {
         final MemberStatus status = member.status();
         if (status == null) {
             final String id = member.id() < 0 ? "?" : Integer.toString(member.id());
@@ -133,13 +134,13 @@ final class ClusterReport {
             Integer.toString(status.faultyRanges()),
             Long.toString(status.sessions()),
             digest == null ? "-" : String.format("%016x@%d", digest.digest(), digest.index()),
-            machine(member));
+            formatMachine(member));
     }
 
     /** Formats the state machine's name and active version, plus the version that the member supports if it differs. */
-    private static String machine(final ClusterConsole.Found member) {
-        final Long version = number(member, AdminReply.MACHINE_VERSION);
-        final Long supported = number(member, AdminReply.MACHINE_VERSION_SUPPORTED);
+    private static String formatMachine(final ClusterConsole.MemberResult member) {
+        final Long version = numericProperty(member, AdminReply.MACHINE_VERSION);
+        final Long supported = numericProperty(member, AdminReply.MACHINE_VERSION_SUPPORTED);
         final String name = member.properties().getOrDefault(AdminReply.MACHINE, "-");
         final boolean reportsVersions = version != null && supported != null;
         final boolean isVersioned = reportsVersions && (version != 0 || supported != 0);
@@ -149,7 +150,7 @@ final class ClusterReport {
         return name + " v" + version + (supported.equals(version) ? "" : " (supports v" + supported + ")");
     }
 
-    private static Long number(final ClusterConsole.Found member, final String property) {
+    private static Long numericProperty(final ClusterConsole.MemberResult member, final String property) {
         final String value = member.properties().get(property);
         return value == null ? null : Long.valueOf(value);
     }
@@ -180,7 +181,7 @@ final class ClusterReport {
     /** Formats the feature level in effect, and one line for each program that members run. */
     private static String builds(final ClusterConsole.View view) {
         final Map<String, List<Integer>> members = new LinkedHashMap<>();
-        for (final ClusterConsole.Found member : view.members()) {
+        for (final ClusterConsole.MemberResult member : view.members()) {
             if (member.status() != null) {
                 final String build = member.properties().getOrDefault(AdminReply.BUILD, "of an older release");
                 members.computeIfAbsent(build, any -> new ArrayList<>()).add(member.id());
@@ -192,7 +193,7 @@ final class ClusterReport {
         return lines.toString();
     }
 
-    private static String remarks(final ClusterConsole.View view) {
+    private static String formatNotes(final ClusterConsole.View view) {
         final StringBuilder text = new StringBuilder();
         final ClusterConfiguration configuration = view.configuration();
         if (configuration != null) {
@@ -201,12 +202,12 @@ final class ClusterReport {
                 .append(": ").append(membership).append('\n').append(pendingChange(membership))
                 .append(builds(view));
         }
-        differingSettings(view).forEach((name, values) -> text.append(difference(name, values)));
-        for (final ClusterConsole.Found member : view.members()) {
+        differingSettings(view).forEach((name, values) -> text.append(formatDifference(name, values)));
+        for (final ClusterConsole.MemberResult member : view.members()) {
             if (member.status() != null) {
                 text.append(transfers(member.id(), member.status().transfers()));
             }
-            final String remark = member.status() == null ? member.absence() : member.status().notice();
+            final String remark = member.status() == null ? member.failureReason() : member.status().notice();
             if (!remark.isEmpty()) {
                 text.append("member ").append(member.id() < 0 ? member.endpoint() : member.id()).append(": ").append(remark).append('\n');
             }

@@ -42,7 +42,7 @@ final class CompactCommand implements Runnable {
     private CommandSpec spec;
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory that no other process has open.")
-    private List<String> words;
+    private List<String> positionals;
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
     private Path dataDir;
@@ -65,19 +65,20 @@ final class CompactCommand implements Runnable {
 
     @Override
     public void run() {
-        if (cluster != null && (dataDir != null || words != null)) {
+        if (cluster != null && (dataDir != null || positionals != null)) {
             throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
         }
-        if (cluster != null && configuration.firstGiven() != null) {
+        if (cluster != null && configuration.firstGivenOption() != null) {
             throw new ParameterException(spec.commandLine(), "--profile, --config and --set are for a data directory: members have their own");
         }
-        if (cluster != null && machine.firstGiven() != null) {
-            throw new ParameterException(spec.commandLine(), machine.firstGiven() + " is for a data directory: members run their own state machine");
+        if (cluster != null && machine.firstGivenOption() != null) {
+            throw new ParameterException(
+                spec.commandLine(), machine.firstGivenOption() + " is for a data directory: members run their own state machine");
         }
         if (cluster == null) {
             machine.check(spec.commandLine());
-            connection.refuseIfGiven(spec.commandLine());
-            compactDirectory(DirectoryArgument.of(spec, dataDir, words).directory());
+            connection.rejectIfGiven(spec.commandLine());
+            compactDirectory(DirectoryArgument.parse(spec, dataDir, positionals).directory());
         } else {
             compactCluster();
         }
@@ -88,7 +89,7 @@ final class CompactCommand implements Runnable {
         try (KvNode node = KvNode.open(dir, configuration, machine, root.console())) {
             result = await(node);
         }
-        root.console().answer(root.isJson() ?
+        root.console().printLine(root.isJson() ?
             new Json().object().put("directory", dir.toString()).put("bytesBefore", result.diskBytesBefore()).put("bytes", result.diskBytes())
                 .endObject().toString() :
             "OK before=" + result.diskBytesBefore() + " after=" + result.diskBytes());
@@ -100,7 +101,7 @@ final class CompactCommand implements Runnable {
         final CompletableFuture<CompactionStatus> done = engine.compact();
         while (!done.isDone()) {
             if (!engine.isServing()) {
-                throw new CliFailure("the compaction did not finish: " + node.reasonOfEnd());
+                throw new CliFailure("the compaction did not finish: " + node.stopReason());
             }
             if (root.console().interruption().isRequested()) {
                 throw new CliFailure("interrupted; no data was lost");
@@ -115,7 +116,7 @@ final class CompactCommand implements Runnable {
         try {
             return done.join();
         } catch (final CompletionException ex) {
-            throw new CliFailure(Explanation.of(ex.getCause()));
+            throw new CliFailure(ErrorMessages.describe(ex.getCause()));
         }
     }
 
@@ -129,16 +130,16 @@ final class CompactCommand implements Runnable {
         final List<String> failures = new ArrayList<>();
         final Json json = new Json().object().array("members");
         try (ClusterConsole console = new ClusterConsole(cluster, connection, timeoutNs)) {
-            final ClusterConsole.View view = console.look();
-            if (view.absence() != null) {
-                throw new CliFailure("no member answers: " + view.absence());
+            final ClusterConsole.View view = console.queryOneCluster();
+            if (view.failureReason() != null) {
+                throw new CliFailure("no member answers: " + view.failureReason());
             }
-            for (final ClusterConsole.Found member : view.members()) {
-                final Object answer = member.status() == null ? member.absence() : compactMember(console, member);
+            for (final ClusterConsole.MemberResult member : view.members()) {
+                final Object answer = member.status() == null ? member.failureReason() : compactMember(console, member);
                 if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {
                     json.object().put("id", member.id()).put("bytesBefore", reply.index()).put("bytes", reply.digest()).endObject();
                     if (!root.isJson()) {
-                        root.console().answer("OK member=" + member.id() + " before=" + reply.index() + " after=" + reply.digest());
+                        root.console().printLine("OK member=" + member.id() + " before=" + reply.index() + " after=" + reply.digest());
                     }
                 } else {
                     failures.add(member.endpoint() + ": " + (answer instanceof AdminReply reply ? reply.text() : answer));
@@ -146,7 +147,7 @@ final class CompactCommand implements Runnable {
             }
         }
         if (root.isJson()) {
-            root.console().answer(json.endArray().endObject().toString());
+            root.console().printLine(json.endArray().endObject().toString());
         }
         if (!failures.isEmpty()) {
             throw new CliFailure("not compacted: " + String.join("; ", failures));
@@ -154,19 +155,19 @@ final class CompactCommand implements Runnable {
     }
 
     /** Starts a compaction on one member and polls until it ends. Returns the member's last reply, or a string that explains the failure. */
-    private Object compactMember(final ClusterConsole console, final ClusterConsole.Found member) {
-        if (console.isOver()) {
+    private Object compactMember(final ClusterConsole console, final ClusterConsole.MemberResult member) {
+        if (console.isTimedOut()) {
             return "not started; raise --timeout";
         }
         final CopyProgress progress = new CopyProgress(root.console());
-        Object answer = console.ask(member.endpoint(), AdminRequest.of(AdminRequest.COMPACT));
+        Object answer = console.sendRequestAll(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACT));
         while (answer instanceof AdminReply reply && reply.code() == AdminReply.TRY_AGAIN) {
-            if (console.isOver()) {
+            if (console.isTimedOut()) {
                 return "timed out, still running; raise --timeout";
             }
             show(progress, "compacting member " + member.id(), reply.index(), reply.digest());
             console.pause();
-            answer = console.ask(member.endpoint(), AdminRequest.of(AdminRequest.COMPACTION));
+            answer = console.sendRequestAll(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACTION));
         }
         return answer;
     }

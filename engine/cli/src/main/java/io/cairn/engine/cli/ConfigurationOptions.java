@@ -24,7 +24,7 @@ final class ConfigurationOptions {
     Map<String, String> values = new LinkedHashMap<>();
 
     /** Returns the name of the first of these options that was given, or null if none was. */
-    String firstGiven() {
+    String firstGivenOption() {
         return profile != null ? "--profile" : file != null ? "--config" : values.isEmpty() ? null : "--set";
     }
 
@@ -32,7 +32,7 @@ final class ConfigurationOptions {
     static Exception explain(final Exception failure, final CommandLine command) {
         for (CommandLine level = command; level != null; level = level.getParent()) {
             final String name = level.getParseResult().matchedOptionValue("--profile", "");
-            if (Explanation.of(failure).contains("unknown profile '" + name + "'") && new File(name).isFile()) {
+            if (ErrorMessages.describe(failure).contains("unknown profile '" + name + "'") && new File(name).isFile()) {
                 return new CliFailure("--profile takes a name, and " + name + " is a file: use --config " + name);
             }
         }

@@ -65,8 +65,8 @@ final class ConnectionOptions {
     }
 
     /** Throws a usage error if any of these options was given. Called when the command line names no cluster. */
-    void refuseIfGiven(final CommandLine command) {
-        final String given = secretFile != null ? "--secret-file" : mtuLength != Datagrams.BY_NETWORK ? "--mtu" : tls.firstGiven();
+    void rejectIfGiven(final CommandLine command) {
+        final String given = secretFile != null ? "--secret-file" : mtuLength != Datagrams.BY_NETWORK ? "--mtu" : tls.firstGivenOption();
         if (given != null) {
             throw new ParameterException(command, given + " is for a cluster: name it with --cluster");
         }

@@ -17,16 +17,16 @@ public final class Console {
     private final Sink bytes;
     private final PrintWriter out;
     private final PrintWriter err;
-    private final boolean errIsTerminal;
+    private final boolean isErrTerminal;
     private final Interruption interruption = new Interruption();
     private volatile boolean hasFailed;
 
-    Console(final InputStream in, final OutputStream out, final OutputStream err, final boolean errIsTerminal) {
+    Console(final InputStream in, final OutputStream out, final OutputStream err, final boolean isErrTerminal) {
         this.in = in;
         this.bytes = new Sink(out);
         this.out = new PrintWriter(bytes, false, StandardCharsets.UTF_8);
         this.err = new PrintWriter(err, true, StandardCharsets.UTF_8);
-        this.errIsTerminal = errIsTerminal;
+        this.isErrTerminal = isErrTerminal;
     }
 
     /** An output stream that records its first write failure and discards all later output. */
@@ -89,28 +89,28 @@ public final class Console {
 
     /** Returns true if standard error is a terminal, so that long operations should show their progress. */
     public boolean showsProgress() {
-        return errIsTerminal;
+        return isErrTerminal;
     }
 
     /** Prints one line of output and flushes it. */
-    public void answer(final String line) {
+    public void printLine(final String line) {
         out.println(line);
         out.flush();
     }
 
     /** Returns true if a write to standard output has failed, for example on a closed pipe or a full disk. Further output is discarded. */
-    public boolean isGone() {
+    public boolean hasOutputFailed() {
         return bytes.failure != null;
     }
 
     /** Returns the error message of the failed write to standard output, or null if no write has failed. */
-    String lost() {
+    String outputError() {
         return bytes.failure == null ? null : String.valueOf(bytes.failure.getMessage());
     }
 
     /** Returns true if a write to standard output failed because the reader closed the pipe. */
     boolean isPipeClosed() {
-        return bytes.failure != null && lost().contains("Broken pipe");
+        return bytes.failure != null && outputError().contains("Broken pipe");
     }
 
     /** Prints the error line that accompanies a non-zero exit code. */

@@ -38,7 +38,7 @@ final class DecorationLines {
     }
 
     /** Returns a warning, with a remedy, for each kind of such line that was loaded. */
-    List<String> remarks() {
+    List<String> warnings() {
         final List<String> remarks = new ArrayList<>();
         if (fenceLine > 0) {
             remarks.add("line " + fenceLine + " looks like a code fence, and was loaded as a key; remove the fences from the file and the store");

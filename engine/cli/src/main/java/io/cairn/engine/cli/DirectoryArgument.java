@@ -8,14 +8,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** A command's directory and its remaining positional arguments, given as {@code DIR [WORD…]} or {@code --data-dir DIR [WORD…]}. */
-record DirectoryArgument(Path directory, List<String> words) {
+record DirectoryArgument(Path directory, List<String> positionals) {
     /**
      * Takes the directory from {@code --data-dir} if it was given, and otherwise from the first positional argument.
      *
      * @param dataDir the value of {@code --data-dir}, or null.
      * @param positionals the positional arguments, or null if there are none.
      */
-    static DirectoryArgument of(final CommandSpec spec, final Path dataDir, final List<String> positionals) {
+    static DirectoryArgument parse(final CommandSpec spec, final Path dataDir, final List<String> positionals) {
         final List<String> words = positionals == null ? List.of() : positionals;
         if (dataDir != null) {
             return new DirectoryArgument(dataDir, words);
@@ -30,10 +30,10 @@ record DirectoryArgument(Path directory, List<String> words) {
      * Returns the given subdirectory if it exists, and otherwise the directory itself. Users can thus name either a data directory or its
      * subdirectory.
      *
-     * @param room the subdirectory's name, such as {@code wal} or {@code snapshots}.
+     * @param subdirectory the subdirectory's name, such as {@code wal} or {@code snapshots}.
      * @throws CliFailure if the directory does not exist or is not readable.
      */
-    Path room(final String room) {
+    Path subdirectoryOrSelf(final String subdirectory) {
         if (!Files.exists(directory)) {
             throw new CliFailure("no directory " + directory + "; name a data directory");
         }
@@ -43,7 +43,7 @@ record DirectoryArgument(Path directory, List<String> words) {
         if (!Files.isReadable(directory)) {
             throw new CliFailure(directory + ": cannot be read; check its permissions");
         }
-        final Path inside = directory.resolve(room);
+        final Path inside = directory.resolve(subdirectory);
         return Files.exists(inside) ? inside : directory;
     }
 }

@@ -21,7 +21,7 @@ abstract class DirectoryGroup {
     private Path dataDir;
 
     final DirectoryArgument argument(final String subcommand, final List<String> words) {
-        return DirectoryArgument.of(subcommand(subcommand), dataDir, words);
+        return DirectoryArgument.parse(subcommand(subcommand), dataDir, words);
     }
 
     final CommandSpec subcommand(final String name) {

@@ -40,7 +40,7 @@ final class DoctorCommand implements Runnable {
     private CairnCommand root;
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory whose file system is examined (default: the working directory).")
-    private Path place;
+    private Path positionalDir;
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
     private Path dataDir;
@@ -56,43 +56,43 @@ final class DoctorCommand implements Runnable {
 
     @Override
     public void run() {
-        show(cluster == null ? examineMachine() : examineCluster());
+        show(cluster == null ? checkMachine() : checkCluster());
     }
 
-    private List<Finding> examineMachine() {
-        connection.refuseIfGiven(spec.commandLine());
-        final Path directory = dataDir != null ? dataDir : place != null ? place : Path.of("");
-        final List<Finding> findings = new ArrayList<>(new Examination(Path.of("/"), directory.toAbsolutePath().normalize()).findings());
-        if (configuration.firstGiven() != null) {
+    private List<Finding> checkMachine() {
+        connection.rejectIfGiven(spec.commandLine());
+        final Path directory = dataDir != null ? dataDir : positionalDir != null ? positionalDir : Path.of("");
+        final List<Finding> findings = new ArrayList<>(new SystemChecks(Path.of("/"), directory.toAbsolutePath().normalize()).findings());
+        if (configuration.firstGivenOption() != null) {
             final EffectiveConfiguration concluded = configuration.conclude();
-            findings.add(threads("threads", ThreadChoice.of(concluded, false, true)));
-            findings.add(threads("threads of a member", ThreadChoice.of(concluded, true, true)));
+            findings.add(checkThreads("threads", ThreadChoice.of(concluded, false, true)));
+            findings.add(checkThreads("threads of a member", ThreadChoice.of(concluded, true, true)));
         }
         return findings;
     }
 
-    private static Finding threads(final String check, final ThreadChoice choice) {
+    private static Finding checkThreads(final String check, final ThreadChoice choice) {
         return new Finding(check, choice.toString(), choice.warning().orElse(null));
     }
 
-    private List<Finding> examineCluster() {
-        if (dataDir != null || place != null) {
-            throw refused("name a data directory or a cluster, not both");
+    private List<Finding> checkCluster() {
+        if (dataDir != null || positionalDir != null) {
+            throw usageError("name a data directory or a cluster, not both");
         }
-        if (configuration.firstGiven() != null) {
-            throw refused(configuration.firstGiven() + " is checked against this machine: leave out --cluster");
+        if (configuration.firstGivenOption() != null) {
+            throw usageError(configuration.firstGivenOption() + " is checked against this machine: leave out --cluster");
         }
         try {
             MemberList.checkEndpoints(cluster);
         } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
+            throw usageError(ex.getMessage());
         }
         try (ClusterConsole console = new ClusterConsole(cluster, connection, CLUSTER_TIMEOUT_NS)) {
-            return new ClusterExamination(console, connection.mtuLength()).findings();
+            return new NetworkChecks(console, connection.mtuLength()).findings();
         }
     }
 
-    private ParameterException refused(final String message) {
+    private ParameterException usageError(final String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 
@@ -100,23 +100,23 @@ final class DoctorCommand implements Runnable {
         if (root.isJson()) {
             final Json json = new Json().object().array("checks");
             for (final Finding finding : findings) {
-                json.object().put("check", finding.check()).put("ok", finding.advice() == null).put("found", finding.found())
+                json.object().put("check", finding.check()).put("ok", finding.advice() == null).put("found", finding.observed())
                     .put("advice", finding.advice()).endObject();
             }
-            root.console().answer(json.endArray().put("advised", advised(findings)).endObject().toString());
+            root.console().printLine(json.endArray().put("advised", countAdvice(findings)).endObject().toString());
             return;
         }
         for (final Finding finding : findings) {
-            root.console().out().printf("%-6s %-20s %s%n", finding.advice() == null ? "ok" : "ADVICE", finding.check(), finding.found());
+            root.console().out().printf("%-6s %-20s %s%n", finding.advice() == null ? "ok" : "ADVICE", finding.check(), finding.observed());
             if (finding.advice() != null) {
                 root.console().out().printf("       %-20s -> %s%n", "", finding.advice());
             }
         }
-        final long advised = advised(findings);
-        root.console().answer(advised == 0 ? "nothing to change" : advised + (advised == 1 ? " thing" : " things") + " to change");
+        final long advised = countAdvice(findings);
+        root.console().printLine(advised == 0 ? "nothing to change" : advised + (advised == 1 ? " thing" : " things") + " to change");
     }
 
-    private static long advised(final List<Finding> findings) {
+    private static long countAdvice(final List<Finding> findings) {
         return findings.stream().filter(finding -> finding.advice() != null).count();
     }
 
@@ -125,6 +125,6 @@ final class DoctorCommand implements Runnable {
      *
      * @param advice the recommended change; null if none is needed.
      */
-    record Finding(String check, String found, String advice) {
+    record Finding(String check, String observed, String advice) {
     }
 }

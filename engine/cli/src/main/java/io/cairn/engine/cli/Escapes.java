@@ -29,7 +29,7 @@ final class Escapes {
         int start = 0;
         for (int i = 0; i <= line.length; i++) {
             if (i == line.length || line[i] == '\t') {
-                fields.add(read(line, start, i - start));
+                fields.add(unescape(line, start, i - start));
                 start = i + 1;
             }
         }
@@ -41,7 +41,7 @@ final class Escapes {
      *
      * @throws IllegalArgumentException if an escape sequence is invalid.
      */
-    static byte[] read(final byte[] source, final int offset, final int length) {
+    static byte[] unescape(final byte[] source, final int offset, final int length) {
         final byte[] field = new byte[length];
         final int end = offset + length;
         int count = 0;
@@ -62,7 +62,7 @@ final class Escapes {
                     field[count++] = hex(source, i, end);
                     i += 2;
                 }
-                default -> throw unknown(source, i, Math.min(i + 2, end));
+                default -> throw invalidEscape(source, i, Math.min(i + 2, end));
             }
             i += 2;
         }
@@ -71,17 +71,17 @@ final class Escapes {
 
     private static byte hex(final byte[] source, final int start, final int end) {
         if (start + 4 > end) {
-            throw unknown(source, start, end);
+            throw invalidEscape(source, start, end);
         }
         final int high = Character.digit(source[start + 2], 16);
         final int low = Character.digit(source[start + 3], 16);
         if (high < 0 || low < 0) {
-            throw unknown(source, start, start + 4);
+            throw invalidEscape(source, start, start + 4);
         }
         return (byte)(high << 4 | low);
     }
 
-    private static IllegalArgumentException unknown(final byte[] source, final int start, final int end) {
+    private static IllegalArgumentException invalidEscape(final byte[] source, final int start, final int end) {
         final ByteArrayOutputStream written = new ByteArrayOutputStream();
         write(source, start, end - start, written);
         return new IllegalArgumentException(
@@ -120,16 +120,16 @@ final class Escapes {
     }
 
     /** Returns the escaped form of a field as a string. */
-    static String text(final byte[] bytes) {
+    static String toEscapedString(final byte[] bytes) {
         final ByteArrayOutputStream target = new ByteArrayOutputStream(bytes.length + 8);
         write(bytes, 0, bytes.length, target);
         return target.toString(StandardCharsets.UTF_8);
     }
 
     /** Returns the escaped start of a field for use in a message, followed by "..." if it was shortened. */
-    static String start(final byte[] source, final int offset, final int length) {
+    static String abbreviate(final byte[] source, final int offset, final int length) {
         final int end = offset + Math.min(length, SHOWN_BYTES_MAX);
-        return text(java.util.Arrays.copyOfRange(source, offset, end)) + (length > SHOWN_BYTES_MAX ? "..." : "");
+        return toEscapedString(java.util.Arrays.copyOfRange(source, offset, end)) + (length > SHOWN_BYTES_MAX ? "..." : "");
     }
 
     static boolean isUtf8(final byte[] source) {

@@ -52,7 +52,7 @@ final class ExportCommand implements Runnable {
             checkNewFile();
         }
         try (KvSource source = store.openSource(spec.commandLine(), root.console()); Version version = source.version()) {
-            final ExportSummary summary = isStandardOutput ? print(version) : isStream ? pipe(version) : publish(version);
+            final ExportSummary summary = isStandardOutput ? writeToStandardOutput(version) : isStream ? writeToPipe(version) : writeToFile(version);
             if (store.mayReadStale()) {
                 root.console().err().println("cairn: warning: with --read-from=local, the export may lack acknowledged writes after entry " +
                     version.index() + "; leave the option out for a current one");
@@ -60,7 +60,7 @@ final class ExportCommand implements Runnable {
             // A pipe may be standard output under another name.
             (isStream ? root.console().err() : root.console().out()).println(describe(summary, root.isJson()));
         } catch (final IOException | UncheckedIOException ex) {
-            throw new CliFailure((isStandardOutput ? "standard output" : file) + ": cannot be written: " + Explanation.of(ex));
+            throw new CliFailure((isStandardOutput ? "standard output" : file) + ": cannot be written: " + ErrorMessages.describe(ex));
         }
     }
 
@@ -85,12 +85,12 @@ final class ExportCommand implements Runnable {
     }
 
     /** Signals are not deferred, because the reader of a pipe can block a write for any time, and there is no file to remove. */
-    private ExportSummary print(final Version version) throws IOException {
+    private ExportSummary writeToStandardOutput(final Version version) throws IOException {
         final Console console = root.console();
-        console.interruption().hold(false);
+        console.interruption().deferExit(false);
         final Runnable checkOutput = () -> {
-            if (console.isGone()) {
-                throw new CliFailure("standard output: " + console.lost() + "; the export is incomplete");
+            if (console.hasOutputFailed()) {
+                throw new CliFailure("standard output: " + console.outputError() + "; the export is incomplete");
             }
         };
         final ExportSummary summary = Exporter.write(version, console.bytes(), checkOutput);
@@ -98,14 +98,14 @@ final class ExportCommand implements Runnable {
         return summary;
     }
 
-    private ExportSummary pipe(final Version version) throws IOException {
-        root.console().interruption().hold(false);
+    private ExportSummary writeToPipe(final Version version) throws IOException {
+        root.console().interruption().deferExit(false);
         try (OutputStream out = new FileOutputStream(file.toFile())) {
             return write(version, out);
         }
     }
 
-    private ExportSummary publish(final Version version) throws IOException {
+    private ExportSummary writeToFile(final Version version) throws IOException {
         final Path directory = file.toAbsolutePath().getParent();
         // A temporary file is readable only by its owner, which is appropriate for a copy of all data.
         final Path partial = Files.createTempFile(directory, "cairn-export-", ".partial");

@@ -15,7 +15,7 @@ final class FileSystemAdvice {
     }
 
     /** Returns a recommendation with its reason, or null if the file system is suitable. */
-    static String of(final Path directory, final String type) {
+    static String forDirectory(final Path directory, final String type) {
         return switch (type.toLowerCase(Locale.ROOT)) {
             case "tmpfs", "ramfs", "devtmpfs" -> "a directory on a disk: this one is memory, and gone after a restart whatever the durability";
             case "overlay", "overlayfs", "aufs" ->

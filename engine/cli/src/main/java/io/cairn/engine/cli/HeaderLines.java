@@ -26,24 +26,24 @@ final class HeaderLines {
     private static final Pattern COLUMN_NAME = Pattern.compile("(?i)(\\w+[ _-])?(key|value|id|name|code|title|label|type|description|text|user|" +
         "customer|product|item|sku|email|city|country|address|phone|status|date|price|amount|count|quantity|url)");
 
-    private final int[] traits = new int[LINES_MAX];
-    private final long[] numbers = new long[LINES_MAX];
+    private final int[] lineFlags = new int[LINES_MAX];
+    private final long[] lineNumbers = new long[LINES_MAX];
     private int length;
     private String firstKey;
     private String columnNames;
 
     void add(final long lineNumber, final Bytes key, final Bytes value) {
         if (length == 0) {
-            firstKey = Escapes.start(key.toArray(), 0, key.length());
+            firstKey = Escapes.abbreviate(key.toArray(), 0, key.length());
         }
         if (lineNumber == 1 && isColumnName(key) && isColumnName(value)) {
-            columnNames = firstKey + " " + Escapes.start(value.toArray(), 0, value.length());
+            columnNames = firstKey + " " + Escapes.abbreviate(value.toArray(), 0, value.length());
         } else if (length == 1 && isColumnName(key) && isColumnName(value)) {
             columnNames = null;
         }
         if (length < LINES_MAX) {
-            numbers[length] = lineNumber;
-            traits[length++] = traitsOf(key.toArray()) | traitsOf(value.toArray()) << VALUE_SHIFT;
+            lineNumbers[length] = lineNumber;
+            lineFlags[length++] = flagsOf(key.toArray()) | flagsOf(value.toArray()) << VALUE_SHIFT;
         }
     }
 
@@ -56,7 +56,7 @@ final class HeaderLines {
         return columnNames;
     }
 
-    private static int traitsOf(final byte[] field) {
+    private static int flagsOf(final byte[] field) {
         if (field.length == 0) {
             return 0;
         }
@@ -71,21 +71,21 @@ final class HeaderLines {
     }
 
     /** Returns how many leading lines look like headers rather than data. */
-    int count() {
+    int headerCount() {
         for (int count = Math.min(HEADERS_MAX, length - DATA_LINES_MIN); count > 0; count--) {
-            final int shared = Arrays.stream(traits, count, length).reduce(-1, (left, right) -> left & right);
-            if (count < length - count && Arrays.stream(traits, 0, count).allMatch(line -> (shared & ~line) != 0)) {
+            final int shared = Arrays.stream(lineFlags, count, length).reduce(-1, (left, right) -> left & right);
+            if (count < length - count && Arrays.stream(lineFlags, 0, count).allMatch(line -> (shared & ~line) != 0)) {
                 return count;
             }
         }
         return 0;
     }
 
-    /** Returns a warning about the suspected header lines. Call it only if {@link #count} is positive. */
-    String remark() {
-        final int count = count();
+    /** Returns a warning about the suspected header lines. Call it only if {@link #headerCount} is positive. */
+    String warning() {
+        final int count = headerCount();
         return (count == 1 ? "the first line, '" + firstKey + "', does not look like the rest, and was loaded as data; if it is" :
             "the first " + count + " lines, from '" + firstKey + "' on, do not look like the rest, and were loaded as data; if they are") +
-            " a title or header, use --skip=" + numbers[count - 1];
+            " a title or header, use --skip=" + lineNumbers[count - 1];
     }
 }

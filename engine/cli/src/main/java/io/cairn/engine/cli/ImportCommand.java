@@ -42,18 +42,18 @@ final class ImportCommand implements Runnable {
     private StoreOptions store;
 
     @Option(names = "--merge", description = "Accept tables that have keys already. The file's values replace those of the same keys.")
-    private boolean merges;
+    private boolean isMerging;
 
     @Parameters(paramLabel = "FILE", description = "The export: a file, a pipe, or - for standard input.")
     private Path file;
 
     /** Collects the table names and the largest value size during the verification pass. */
-    private static final class Survey implements ExportReader.Visitor {
+    private static final class Validation implements ExportReader.Visitor {
         private final List<String> tables = new ArrayList<>();
         private final RowProgress progress;
         private int valueBytesMax;
 
-        private Survey(final RowProgress progress) {
+        private Validation(final RowProgress progress) {
             this.progress = progress;
         }
 
@@ -77,7 +77,7 @@ final class ImportCommand implements Runnable {
                 file + ": " + (Files.exists(file) ? "is a directory" : "no such file") + "; name a file that 'cairn export' has written");
         }
         final String name = isStandardInput ? "standard input" : file.toString();
-        final Survey survey = new Survey(new RowProgress(root.console(), "verified", 0));
+        final Validation survey = new Validation(new RowProgress(root.console(), "verified", 0));
         try {
             final boolean isFile = !isStandardInput && Files.isRegularFile(file);
             long rows = 0;
@@ -92,39 +92,39 @@ final class ImportCommand implements Runnable {
         } catch (final InvalidExportException ex) {
             throw new CliFailure(ex.getMessage());
         } catch (final IOException ex) {
-            throw new CliFailure(name + ": cannot be read: " + Explanation.of(ex));
+            throw new CliFailure(name + ": cannot be read: " + ErrorMessages.describe(ex));
         }
     }
 
     /** @param rows the number of rows in a file; -1 for a pipe. */
-    private void write(final ExportReader reader, final String name, final Survey survey, final long rows) {
+    private void write(final ExportReader reader, final String name, final Validation survey, final long rows) {
         try (KvTarget target = store.open(spec.commandLine(), root.console(), KvNode.Purpose.WRITE, false);
             KeyValueStore tables = target.keyValueStore()) {
             check(survey, target, tables);
             // The writer of a pipe can block a read for any time, so a signal must end the process at once.
-            root.console().interruption().hold(rows >= 0);
+            root.console().interruption().deferExit(rows >= 0);
             final RowProgress progress = new RowProgress(root.console(), "imported", Math.max(0, rows));
-            final Importer importer = new Importer(tables, this::onFilledTable, progress::onRow);
+            final Importer importer = new Importer(tables, this::onNonEmptyTable, progress::onRow);
             try {
-                root.console().answer(ExportCommand.describe(importer.run(reader), root.isJson()));
+                root.console().printLine(ExportCommand.describe(importer.run(reader), root.isJson()));
             } catch (final IOException | KeyValueException | IllegalArgumentException | CliFailure ex) {
                 throw new CliFailure(name + ": the import stopped after " + importer.writtenRows() + (rows < 0 ? "" : " of " + rows) +
-                    " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.reasonOfEnd()));
+                    " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.stopReason()));
             }
         }
     }
 
-    private void check(final Survey survey, final KvTarget target, final KeyValueStore tables) {
+    private void check(final Validation survey, final KvTarget target, final KeyValueStore tables) {
         if (survey.valueBytesMax > target.valueBytesMax()) {
             throw new CliFailure(file + ": has a value of " + survey.valueBytesMax + " bytes, and this store takes " + target.valueBytesMax() +
                 "; raise wal.record.max");
         }
-        tables.tableNames().stream().filter(name -> survey.tables.contains(name) && Importer.isFilled(tables.table(name)))
-            .forEach(this::onFilledTable);
+        tables.tableNames().stream().filter(name -> survey.tables.contains(name) && Importer.isNonEmpty(tables.table(name)))
+            .forEach(this::onNonEmptyTable);
     }
 
-    private void onFilledTable(final String name) {
-        if (!merges) {
+    private void onNonEmptyTable(final String name) {
+        if (!isMerging) {
             throw new CliFailure("table '" + name + "' has keys already; import into an empty store, or add --merge");
         }
     }

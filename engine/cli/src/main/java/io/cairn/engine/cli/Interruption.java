@@ -10,14 +10,14 @@ import java.util.concurrent.TimeUnit;
  * <p>The signal's thread sets {@code requested}. The command's thread writes all other fields.
  */
 final class Interruption {
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(10);
-    private static final long LOOK_MS = 20;
+    private static final long STOP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POLL_MS = 20;
 
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch finished = new CountDownLatch(1);
     private final CountDownLatch requested = new CountDownLatch(1);
-    private volatile boolean isHeld;
-    private volatile boolean isExpected;
-    private volatile long patienceNs = PATIENCE_NS;
+    private volatile boolean isExitDeferred;
+    private volatile boolean isSignalExpected;
+    private volatile long stopTimeoutNs = STOP_TIMEOUT_NS;
 
     /** Returns true if a signal has asked the command to stop. */
     boolean isRequested() {
@@ -38,51 +38,51 @@ final class Interruption {
      * Sets whether a signal must wait for the command to finish. Pass true while a data directory or cluster connection is open, except while waiting
      * for input.
      */
-    void hold(final boolean value) {
-        isHeld = value;
+    void deferExit(final boolean value) {
+        isExitDeferred = value;
     }
 
     /** Marks the command as one that runs until signalled, so that a signal waits for it to finish, and a clean stop counts as success. */
-    void expect() {
-        isExpected = true;
+    void expectSignal() {
+        isSignalExpected = true;
     }
 
     /** Gives the command more time to stop after a signal. */
-    void extend(final long byNs) {
-        patienceNs += Math.min(byNs, Long.MAX_VALUE - patienceNs);
+    void extendTimeout(final long byNs) {
+        stopTimeoutNs += Math.min(byNs, Long.MAX_VALUE - stopTimeoutNs);
     }
 
     /** Returns true if the command is meant to run until signalled. */
-    boolean isExpected() {
-        return isExpected;
+    boolean isSignalExpected() {
+        return isSignalExpected;
     }
 
-    boolean isOver() {
-        return over.getCount() == 0;
+    boolean isFinished() {
+        return finished.getCount() == 0;
     }
 
-    long patienceSeconds() {
-        return TimeUnit.NANOSECONDS.toSeconds(patienceNs);
+    long stopTimeoutSeconds() {
+        return TimeUnit.NANOSECONDS.toSeconds(stopTimeoutNs);
     }
 
     /** Records that the command has finished, successfully or not. */
-    void over() {
-        over.countDown();
+    void markFinished() {
+        finished.countDown();
     }
 
     /** Asks the command to stop, and waits for a limited time if it has work to finish. Returns false if the command had already finished. */
     boolean request() {
-        if (isOver()) {
+        if (isFinished()) {
             return false;
         }
         requested.countDown();
         final long startNs = System.nanoTime();
         try {
-            boolean isOver = false;
-            while (!isOver && System.nanoTime() - startNs < patienceNs) {
+            boolean isFinished = false;
+            while (!isFinished && System.nanoTime() - startNs < stopTimeoutNs) {
                 // Read the flag before waiting, so that a command that has just released its hold gets one more interval to finish.
-                final boolean wasHeld = isHeld || isExpected;
-                isOver = over.await(LOOK_MS, TimeUnit.MILLISECONDS) || !wasHeld;
+                final boolean wasDeferred = isExitDeferred || isSignalExpected;
+                isFinished = finished.await(POLL_MS, TimeUnit.MILLISECONDS) || !wasDeferred;
             }
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();

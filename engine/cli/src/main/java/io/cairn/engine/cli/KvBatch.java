@@ -52,19 +52,19 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     private final BatchLine[] window;
     private final Long2ObjectHashMap<BatchLine> inFlight = new Long2ObjectHashMap<>();
     private volatile IOException inputFailure;
-    private volatile List<String> remarks = List.of();
+    private volatile List<String> warnings = List.of();
     private boolean isInputEnded;
     private boolean isInterrupted;
     private long head;
     private long next;
     private long tail;
-    private long nextSerial;
-    private long acknowledgedSerial;
+    private long nextSequenceNumber;
+    private long ackedSequenceNumber;
     private int fatalStatus;
     private int pendingClose;
     private int readsInFlight;
-    private long failures;
-    private long answers;
+    private long failureCount;
+    private long replyCount;
 
     /**
      * Creates a batch, and opens or resumes its session if it has one.
@@ -83,8 +83,8 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         this.sessionClient = sessionName == null ? null : node.newSessionClient(sessionName);
         this.session = sessionClient == null ? null : sessionClient.session();
         this.client = sessionClient == null ? node.newClient() : sessionClient;
-        this.nextSerial = serial > 0 ? serial : session == null ? 1 : session.nextSerial();
-        this.acknowledgedSerial = nextSerial - 1;
+        this.nextSequenceNumber = serial > 0 ? serial : session == null ? 1 : session.nextSerial();
+        this.ackedSequenceNumber = nextSequenceNumber - 1;
         this.isExpired = session != null && serial > 1 && !session.isResumed();
     }
 
@@ -95,10 +95,10 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         while (!isInputEnded || head < tail) {
             isInterrupted = console.interruption().isRequested();
             isInputEnded |= isInterrupted;
-            int work = take();
+            int work = fillWindow();
             work += send();
             work += client.poll(this, POLL_LIMIT);
-            expire();
+            failTimedOut();
             work += flush();
             backoff.idle(work);
         }
@@ -111,24 +111,24 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
             throw new CliFailure("standard input: " + inputFailure.getMessage());
         }
         closeSession();
-        if (failures > 0) {
-            throw new CliFailure(failures + " of " + answers + " commands were answered with ERR or UNKNOWN");
+        if (failureCount > 0) {
+            throw new CliFailure(failureCount + " of " + replyCount + " commands were answered with ERR or UNKNOWN");
         }
-        remarks.forEach(remark -> console.err().println("cairn: warning: standard input: " + remark));
+        warnings.forEach(warning -> console.err().println("cairn: warning: standard input: " + warning));
     }
 
     private void read() {
         try (ByteLines lines = lineInput.lines(console.in())) {
-            final LineDoubts doubts = new LineDoubts(lines, true, false);
+            final LineFormatCheck formatCheck = new LineFormatCheck(lines, true, false);
             while (lines.next()) {
                 if (lines.length() > 0) {
                     if (lineInput.isText()) {
-                        doubts.objection(0);
+                        formatCheck.checkLine(0);
                     }
                     input.put(lines.toArray());
                 }
             }
-            remarks = doubts.remarks(new HeaderLines(), new DecorationLines());
+            warnings = formatCheck.warnings(new HeaderLines(), new DecorationLines());
         } catch (final IOException ex) {
             inputFailure = ex;
         } catch (final InterruptedException ex) {
@@ -143,7 +143,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     }
 
     /** Moves input lines into the window and returns their number. Blocks briefly for input only if the window is empty. */
-    private int take() {
+    private int fillWindow() {
         int count = 0;
         while (!isInputEnded && tail - head < windowMax) {
             final byte[] line = head == tail && count == 0 ? awaitLine() : input.poll();
@@ -153,7 +153,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
             if (line == END_OF_INPUT) {
                 isInputEnded = true;
             } else {
-                enter(BatchLine.parse(line, valueBytesMax));
+                enqueue(BatchLine.parse(line, valueBytesMax));
             }
             count++;
         }
@@ -170,16 +170,16 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         }
     }
 
-    private void enter(final BatchLine line) {
-        if (line.writes()) {
-            line.serial(nextSerial++);
+    private void enqueue(final BatchLine line) {
+        if (line.isWrite()) {
+            line.sequenceNumber(nextSequenceNumber++);
             if (session != null && line.state() == BatchLine.State.ANSWERED && !isExpired) {
-                line.takeSerialOnly();
+                line.makeSequenceOnly();
             }
         } else {
-            line.serial(nextSerial);
+            line.sequenceNumber(nextSequenceNumber);
         }
-        if (line.state() == BatchLine.State.QUEUED && line.writes() && isExpired) {
+        if (line.state() == BatchLine.State.QUEUED && line.isWrite() && isExpired) {
             line.error(ReplyStatus.name(ApplyStatus.SESSION_EXPIRED), ReplyStatus.explain(ApplyStatus.SESSION_EXPIRED));
         }
         window[slot(tail)] = line;
@@ -195,7 +195,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         while (next < tail) {
             final BatchLine line = window[slot(next)];
             if (line.state() == BatchLine.State.QUEUED) {
-                final boolean mustWaitForReads = line.writes() && readsInFlight > 0;
+                final boolean mustWaitForReads = line.isWrite() && readsInFlight > 0;
                 if (mustWaitForReads || !send(line)) {
                     break;
                 }
@@ -207,31 +207,31 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     }
 
     private boolean send(final BatchLine line) {
-        if (fatalStatus != 0 && (line.writes() || fatalStatus == ReplyStatus.CLOSED)) {
-            if (!line.takesSerialOnly()) {
+        if (fatalStatus != 0 && (line.isWrite() || fatalStatus == ReplyStatus.CLOSED)) {
+            if (!line.isSequenceOnly()) {
                 line.error(ReplyStatus.name(fatalStatus), explainFatalStatus());
             } else {
-                line.answered();
+                line.markAnswered();
             }
             return true;
         }
         final long correlationId = offer(line);
         if (correlationId >= 0) {
-            line.sent(System.nanoTime());
+            line.markSent(System.nanoTime());
             inFlight.put(correlationId, line);
-            readsInFlight += line.writes() ? 0 : 1;
+            readsInFlight += line.isWrite() ? 0 : 1;
             return true;
         }
         if (correlationId == ReplyStatus.BACK_PRESSURED) {
             return false;
         }
-        refused(line, (int)correlationId);
+        onRejected(line, (int)correlationId);
         return line.state() == BatchLine.State.ANSWERED;
     }
 
     private String explainFatalStatus() {
         return switch (fatalStatus) {
-            case ReplyStatus.CLOSED -> node.reasonOfEnd();
+            case ReplyStatus.CLOSED -> node.stopReason();
             // Reject later deletes too. A full disk would accept them, but they may depend on the write that was rejected.
             case ReplyStatus.NO_SPACE -> "the disk is full, and an earlier line was refused; free space, or send deletes in a new batch";
             default -> ReplyStatus.explain(fatalStatus);
@@ -239,11 +239,11 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     }
 
     private long offer(final BatchLine line) {
-        if (!line.writes()) {
+        if (!line.isWrite()) {
             return client.query(line.request(), 0, line.requestLength());
         }
         return session == null ? client.command(line.request(), 0, line.requestLength()) :
-            sessionClient.sessionCommand(line.serial(), acknowledgedSerial, line.request(), 0, line.requestLength());
+            sessionClient.sessionCommand(line.sequenceNumber(), ackedSequenceNumber, line.request(), 0, line.requestLength());
     }
 
     @Override
@@ -254,17 +254,17 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
             pendingClose = 0;
             return;
         }
-        readsInFlight -= line.writes() ? 0 : 1;
+        readsInFlight -= line.isWrite() ? 0 : 1;
         if (line.state() != BatchLine.State.SENT) {
             return;
         }
-        if (status == ApplyStatus.SESSION_GAP && isBehindAnother(line) || isToRepeat(line, status)) {
-            line.queued();
+        if (status == ApplyStatus.SESSION_GAP && hasEarlierPendingWrite(line) || isRetriable(line, status)) {
+            line.markQueued();
             next = head;
-        } else if (status == ReplyStatus.UNKNOWN && line.writes()) {
-            line.unknown();
+        } else if (status == ReplyStatus.UNKNOWN && line.isWrite()) {
+            line.onUnknownOutcome();
         } else if (index < 0 && status < 0) {
-            refused(line, status);
+            onRejected(line, status);
         } else {
             line.onReply(status, index, buffer, offset, length);
             if (line.state() == BatchLine.State.QUEUED) {
@@ -277,22 +277,22 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
      * Returns true if the line was rejected for a transient reason and is safe to resend. Without a session a write is not resent, because a later
      * write may already have been accepted.
      */
-    private boolean isToRepeat(final BatchLine line, final int status) {
+    private boolean isRetriable(final BatchLine line, final int status) {
         final boolean passes = status == ReplyStatus.BACK_PRESSURED || status == ReplyStatus.NOT_LEADER;
-        return passes && (session != null || !line.writes());
+        return passes && (session != null || !line.isWrite());
     }
 
     /**
      * Returns true if an earlier write is still unanswered, so that resending it will close the gap in the sequence numbers. Otherwise the gap
      * precedes this batch's lines.
      */
-    private boolean isBehindAnother(final BatchLine line) {
+    private boolean hasEarlierPendingWrite(final BatchLine line) {
         for (long sequence = head; sequence < tail; sequence++) {
             final BatchLine other = window[slot(sequence)];
             if (other == line) {
                 return false;
             }
-            if (other.writes() && other.state() != BatchLine.State.ANSWERED) {
+            if (other.isWrite() && other.state() != BatchLine.State.ANSWERED) {
                 return true;
             }
         }
@@ -303,25 +303,25 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
      * Handles a line that was rejected before it reached the log. In a session its sequence number must still be consumed, or all later writes would
      * hit a gap.
      */
-    private void refused(final BatchLine line, final int status) {
+    private void onRejected(final BatchLine line, final int status) {
         if (status == ReplyStatus.NO_SPACE || status == ReplyStatus.CLOSED) {
             fatalStatus = status;
         }
-        final boolean isFinal = line.takesSerialOnly() || !line.writes() || session == null || fatalStatus != 0;
-        if (line.takesSerialOnly()) {
+        final boolean isFinal = line.isSequenceOnly() || !line.isWrite() || session == null || fatalStatus != 0;
+        if (line.isSequenceOnly()) {
             fatalStatus = fatalStatus == 0 ? status : fatalStatus;
-            line.answered();
+            line.markAnswered();
         } else {
-            line.error(ReplyStatus.name(status), status == ReplyStatus.CLOSED ? node.reasonOfEnd() : client.explain(status));
+            line.error(ReplyStatus.name(status), status == ReplyStatus.CLOSED ? node.stopReason() : client.explain(status));
         }
         if (!isFinal) {
-            line.takeSerialOnly();
+            line.makeSequenceOnly();
             next = head;
         }
     }
 
     /** Fails requests that have timed out or whose engine has stopped. A write is reported as UNKNOWN, and a read as an error. */
-    private void expire() {
+    private void failTimedOut() {
         if (inFlight.isEmpty()) {
             return;
         }
@@ -338,10 +338,10 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
         for (long sequence = head; sequence < tail; sequence++) {
             final BatchLine line = window[slot(sequence)];
             if (line.state() == BatchLine.State.SENT && (!isServing || line == first)) {
-                if (line.writes()) {
-                    line.unknown();
+                if (line.isWrite()) {
+                    line.onUnknownOutcome();
                 } else {
-                    line.error(isServing ? "TIMEOUT" : ReplyStatus.name(ReplyStatus.CLOSED), isServing ? "no answer in time" : node.reasonOfEnd());
+                    line.error(isServing ? "TIMEOUT" : ReplyStatus.name(ReplyStatus.CLOSED), isServing ? "no answer in time" : node.stopReason());
                 }
             }
         }
@@ -357,19 +357,19 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
             final OutputStream out = console.bytes();
             while (head < tail && window[slot(head)].state() == BatchLine.State.ANSWERED) {
                 final BatchLine line = window[slot(head)];
-                line.answer().write('\n');
-                line.answer().writeTo(out);
-                failures += line.isFailure() ? 1 : 0;
+                line.output().write('\n');
+                line.output().writeTo(out);
+                failureCount += line.isFailure() ? 1 : 0;
                 window[slot(head)] = null;
                 head++;
                 count++;
             }
             if (count > 0) {
                 out.flush();
-                if (console.isGone()) {
-                    throw new CliFailure("standard output: " + console.lost() + "; what was not answered may or may not have taken effect");
+                if (console.hasOutputFailed()) {
+                    throw new CliFailure("standard output: " + console.outputError() + "; what was not answered may or may not have taken effect");
                 }
-                answers += count;
+                replyCount += count;
                 next = Math.max(next, head);
                 acknowledge();
             }
@@ -380,14 +380,14 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     }
 
     private void acknowledge() {
-        long serial = nextSerial - 1;
+        long serial = nextSequenceNumber - 1;
         for (long sequence = head; sequence < tail; sequence++) {
-            if (window[slot(sequence)].writes()) {
-                serial = window[slot(sequence)].serial() - 1;
+            if (window[slot(sequence)].isWrite()) {
+                serial = window[slot(sequence)].sequenceNumber() - 1;
                 break;
             }
         }
-        acknowledgedSerial = Math.max(acknowledgedSerial, serial);
+        ackedSequenceNumber = Math.max(ackedSequenceNumber, serial);
     }
 
     private void closeSession() {

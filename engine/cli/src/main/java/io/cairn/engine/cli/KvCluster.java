@@ -33,7 +33,7 @@ final class KvCluster implements KvTarget {
      * A longer liveness timeout for {@code --large-values}, because a member with few cores is unresponsive while it allocates such large buffers.
      */
     private static final Duration LARGE_LIVENESS_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration UNNAMED_SESSION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofMinutes(1);
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final CairnClient client;
@@ -46,7 +46,7 @@ final class KvCluster implements KvTarget {
         this.writes = writes;
         this.timeoutNs = timeoutNs;
         this.interruption = interruption;
-        interruption.hold(true);
+        interruption.deferExit(true);
     }
 
     /**
@@ -64,7 +64,7 @@ final class KvCluster implements KvTarget {
         }
         if (!isNamed) {
             // An unnamed session is never resumed, so let it expire early.
-            context.sessionTimeout(UNNAMED_SESSION_TIMEOUT);
+            context.sessionTimeout(DEFAULT_SESSION_TIMEOUT);
         }
         return new KvCluster(CairnClient.connect(context), writes, timeoutNs, console.interruption());
     }
@@ -167,7 +167,7 @@ final class KvCluster implements KvTarget {
     }
 
     @Override
-    public String reasonOfEnd() {
+    public String stopReason() {
         return "the client is closed";
     }
 
@@ -182,7 +182,7 @@ final class KvCluster implements KvTarget {
         try {
             client.close();
         } finally {
-            interruption.hold(false);
+            interruption.deferExit(false);
         }
     }
 }

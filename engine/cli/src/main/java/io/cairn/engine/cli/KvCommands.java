@@ -34,10 +34,10 @@ final class KvCommands implements ReplyHandler {
     /**
      * How keys and values are parsed and printed.
      *
-     * @param json whether to print the result as one JSON document.
-     * @param escaped whether keys and values use the escape sequences of {@code kv batch}.
+     * @param isJson whether to print the result as one JSON document.
+     * @param isEscaped whether keys and values use the escape sequences of {@code kv batch}.
      */
-    record Format(boolean json, boolean escaped) {
+    record Format(boolean isJson, boolean isEscaped) {
     }
 
     private final KvSource source;
@@ -51,7 +51,7 @@ final class KvCommands implements ReplyHandler {
     private final KeyValueReplies replies = new KeyValueReplies();
     private final ExpandableArrayBuffer scratch = new ExpandableArrayBuffer(1024);
     private final Bytes bytes = new Bytes();
-    private boolean answered;
+    private boolean isAnswered;
     private int status;
     private long index;
     private byte[] body;
@@ -68,17 +68,17 @@ final class KvCommands implements ReplyHandler {
         final UnsafeBuffer key = key(keyText);
         final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
         call(client -> client.put(tableId, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(value, 0, value.capacity()), ttlMs));
-        answerIndex();
+        printIndex();
     }
 
     void delete(final String keyText) {
         final UnsafeBuffer key = key(keyText);
         call(client -> client.delete(tableId, key, 0, key.capacity()));
-        answerIndex();
+        printIndex();
     }
 
-    private void answerIndex() {
-        console.answer(format.json() ? new Json().object().put("index", index).endObject().toString() : "OK index=" + index);
+    private void printIndex() {
+        console.printLine(format.isJson() ? new Json().object().put("index", index).endObject().toString() : "OK index=" + index);
     }
 
     void get(final String keyText) {
@@ -89,13 +89,13 @@ final class KvCommands implements ReplyHandler {
             call(client -> client.get(tableId, key, 0, key.capacity()));
         }
         if (status == ApplyStatus.NOT_FOUND) {
-            throw new CliFailure("no such key: " + Escapes.text(key.byteArray()));
+            throw new CliFailure("no such key: " + Escapes.toEscapedString(key.byteArray()));
         }
         final byte[] value = replies.wrap(new UnsafeBuffer(body), 0, body.length).value(bytes).toArray();
-        if (format.json()) {
+        if (format.isJson()) {
             final Json json = new Json().object();
             putBytes(json, "value", value);
-            console.answer(json.put("index", index).endObject().toString());
+            console.printLine(json.put("index", index).endObject().toString());
         } else {
             final ByteArrayOutputStream line = new ByteArrayOutputStream(value.length + 1);
             append(line, value);
@@ -109,7 +109,7 @@ final class KvCommands implements ReplyHandler {
         final int length = encoder.encodeIncrement(scratch, 0, tableId, key, 0, key.capacity(), delta);
         call(client -> client.command(scratch, 0, length));
         final long sum = replies.wrap(new UnsafeBuffer(body), 0, body.length).number();
-        console.answer(format.json() ? new Json().object().put("value", sum).put("index", index).endObject().toString() : Long.toString(sum));
+        console.printLine(format.isJson() ? new Json().object().put("value", sum).put("index", index).endObject().toString() : Long.toString(sum));
     }
 
     void compareAndSet(final String keyText, final String expectedText, final String valueText, final long ttlMs) {
@@ -121,17 +121,17 @@ final class KvCommands implements ReplyHandler {
             new Bytes().wrap(value, 0, value.capacity()), ttlMs);
         call(client -> client.command(scratch, 0, length));
         final boolean isSet = status == ApplyStatus.OK;
-        console.answer(format.json() ? new Json().object().put("set", isSet).put("index", index).endObject().toString() :
+        console.printLine(format.isJson() ? new Json().object().put("set", isSet).put("index", index).endObject().toString() :
             (isSet ? "OK index=" : "NO index=") + index);
         if (!isSet) {
-            throw new CliFailure("nothing changed: " + Escapes.text(key.byteArray()) + " does not have the value OLD");
+            throw new CliFailure("nothing changed: " + Escapes.toEscapedString(key.byteArray()) + " does not have the value OLD");
         }
     }
 
     void scan(final String prefixText, final long limit, final boolean reverse) {
         final byte[] prefix = read(prefixText);
         final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
-        final Json json = format.json() ? new Json().object().array("rows") : null;
+        final Json json = format.isJson() ? new Json().object().array("rows") : null;
         final long[] rows = {0};
         final long stateIndex = source.scan(tableId, prefix, reverse, (key, value) -> {
             if (console.interruption().isRequested()) {
@@ -152,10 +152,10 @@ final class KvCommands implements ReplyHandler {
                 putBytes(json, "value", value);
                 json.endObject();
             }
-            return rows[0] < limit && !console.isGone();
+            return rows[0] < limit && !console.hasOutputFailed();
         });
         if (json != null) {
-            console.answer(json.endArray().put("count", rows[0]).put("index", stateIndex).endObject().toString());
+            console.printLine(json.endArray().put("count", rows[0]).put("index", stateIndex).endObject().toString());
         }
         print(lines);
     }
@@ -163,17 +163,17 @@ final class KvCommands implements ReplyHandler {
     void digest(final boolean all) {
         final StorageEngine.Digest digest = node.digest(all);
         final String value = String.format("%016x", digest.value());
-        console.answer(format.json() ? new Json().object().put("index", digest.index()).put("digest", value).endObject().toString() :
+        console.printLine(format.isJson() ? new Json().object().put("index", digest.index()).put("digest", value).endObject().toString() :
             "index=" + digest.index() + " digest=" + value);
     }
 
     private byte[] read(final String text) {
-        final byte[] given = Arguments.bytes(text);
-        if (!format.escaped()) {
+        final byte[] given = Arguments.encode(text);
+        if (!format.isEscaped()) {
             return given;
         }
         try {
-            return Escapes.read(given, 0, given.length);
+            return Escapes.unescape(given, 0, given.length);
         } catch (final IllegalArgumentException ex) {
             throw new CliFailure(ex.getMessage());
         }
@@ -181,7 +181,7 @@ final class KvCommands implements ReplyHandler {
 
     private UnsafeBuffer key(final String text) {
         final byte[] key = read(text);
-        final int problem = KvLimits.ofKey(key.length);
+        final int problem = KvLimits.checkKeyLength(key.length);
         if (problem != ApplyStatus.OK) {
             throw new KeyValueException(problem);
         }
@@ -189,7 +189,7 @@ final class KvCommands implements ReplyHandler {
     }
 
     private void append(final ByteArrayOutputStream target, final byte[] field) {
-        if (format.escaped()) {
+        if (format.isEscaped()) {
             Escapes.write(field, 0, field.length, target);
         } else {
             target.write(field, 0, field.length);
@@ -203,7 +203,7 @@ final class KvCommands implements ReplyHandler {
     static void putBytes(final Json json, final String name, final byte[] value) {
         json.put(name, Escapes.isUtf8(value) ? new String(value, StandardCharsets.UTF_8) : null);
         if (!Escapes.isUtf8(value)) {
-            json.put(name + "Escaped", Escapes.text(value));
+            json.put(name + "Escaped", Escapes.toEscapedString(value));
         }
     }
 
@@ -236,9 +236,9 @@ final class KvCommands implements ReplyHandler {
     private void call(final AsyncKeyValue client, final ToLongFunction<AsyncKeyValue> request) {
         final long deadlineNs = System.nanoTime() + node.timeoutNs();
         while (true) {
-            answered = false;
+            isAnswered = false;
             final long correlationId = request.applyAsLong(client);
-            while (correlationId >= 0 && !answered) {
+            while (correlationId >= 0 && !isAnswered) {
                 await(client, deadlineNs, "no answer in time, the outcome is unknown; check before retrying, or raise --timeout");
             }
             status = correlationId < 0 ? (int)correlationId : status;
@@ -248,7 +248,7 @@ final class KvCommands implements ReplyHandler {
             await(client, deadlineNs, "the engine is busy, nothing was done; try again, or raise --timeout");
         }
         if (status < 0) {
-            throw status == ReplyStatus.CLOSED ? new CliFailure(node.reasonOfEnd()) : new KeyValueException(status, client.explain(status));
+            throw status == ReplyStatus.CLOSED ? new CliFailure(node.stopReason()) : new KeyValueException(status, client.explain(status));
         }
     }
 
@@ -258,7 +258,7 @@ final class KvCommands implements ReplyHandler {
             return;
         }
         if (!node.isServing()) {
-            throw new CliFailure(node.reasonOfEnd());
+            throw new CliFailure(node.stopReason());
         }
         if (System.nanoTime() - deadlineNs > 0) {
             throw new CliFailure(late);
@@ -269,7 +269,7 @@ final class KvCommands implements ReplyHandler {
     @Override
     public void onReply(
         final long correlationId, final int replyStatus, final long replyIndex, final DirectBuffer buffer, final int offset, final int length) {
-        answered = true;
+        isAnswered = true;
         status = replyStatus;
         index = replyIndex;
         body = new byte[length];

@@ -46,7 +46,7 @@ final class KvGroup {
 
     @Option(names = "--escaped", scope = ScopeType.INHERIT,
         description = "Keys and values, given and printed, in the notation of batch: \\t, \\n, \\\\ and \\xNN.")
-    private boolean escaped;
+    private boolean isEscaped;
 
     /** Parses a positive duration, in the syntax of configuration files, into nanoseconds. */
     static final class DurationNs implements ITypeConverter<Long> {
@@ -88,17 +88,17 @@ final class KvGroup {
         }
     }
 
-    private void refuseTable(final String reason) {
+    private void rejectTableOption(final String reason) {
         if (table != null) {
-            throw refused(reason + ": it takes no --table");
+            throw usageError(reason + ": it takes no --table");
         }
     }
 
     private KvCommands commands(final KvSource node, final boolean createsTable) {
-        return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), escaped));
+        return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), isEscaped));
     }
 
-    private ParameterException refused(final String message) {
+    private ParameterException usageError(final String message) {
         return new ParameterException(subcommand(), message);
     }
 
@@ -136,7 +136,7 @@ final class KvGroup {
         @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,
         @Option(names = "--reverse", description = "From the last key to the first.") final boolean reverse) {
         if (limit != null && limit < 1) {
-            throw refused("--limit=" + limit + " is out of bounds; it takes rows from 1");
+            throw usageError("--limit=" + limit + " is out of bounds; it takes rows from 1");
         }
         try (KvSource node = store.openSource(subcommand(), root.console())) {
             commands(node, false).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
@@ -185,21 +185,21 @@ final class KvGroup {
         @Option(names = "--serial", paramLabel = "N",
             description = "Sequence number of the first write command (default: the one after the last applied).") final Long serial,
         @Mixin final LineInput input) {
-        refuseTable("batch works on the default table");
+        rejectTableOption("batch works on the default table");
         if (window < 1 || window > KvBatch.WINDOW_MAX) {
-            throw refused("--window=" + window + " is out of bounds; it takes 1 to " + KvBatch.WINDOW_MAX);
+            throw usageError("--window=" + window + " is out of bounds; it takes 1 to " + KvBatch.WINDOW_MAX);
         }
         if (serial != null && (session == null || serial < 1)) {
-            throw refused(session == null ? "--serial needs --session NAME" : "--serial=" + serial + " is out of bounds; serials start at 1");
+            throw usageError(session == null ? "--serial needs --session NAME" : "--serial=" + serial + " is out of bounds; serials start at 1");
         }
         if ("".equals(session)) {
-            throw refused("--session needs a name");
+            throw usageError("--session needs a name");
         }
         if (session != null && !Arguments.isText(session)) {
-            throw refused("--session=" + session + " is not valid UTF-8");
+            throw usageError("--session=" + session + " is not valid UTF-8");
         }
         if (root.isJson()) {
-            throw refused("batch answers line by line: it takes no --json");
+            throw usageError("batch answers line by line: it takes no --json");
         }
         try (KvTarget node = open(KvNode.Purpose.WRITE, session != null)) {
             try (KvBatch batch = new KvBatch(node, root.console(), input, window, session, serial == null ? 0 : serial)) {
@@ -225,13 +225,13 @@ final class KvGroup {
         @Option(names = "--skip", paramLabel = "N", defaultValue = "0", description = "Skip the first N lines, such as a header.")
         final long skip,
         @Mixin final TtlOption ttl) {
-        if (escaped && cells != null) {
-            throw refused("--cells is for the lines of a spreadsheet, --escaped for those that Cairn writes: leave one of them out");
+        if (isEscaped && cells != null) {
+            throw usageError("--cells is for the lines of a spreadsheet, --escaped for those that Cairn writes: leave one of them out");
         }
         if (skip < 0) {
-            throw refused("--skip=" + skip + " is out of bounds; it takes lines from 0");
+            throw usageError("--skip=" + skip + " is out of bounds; it takes lines from 0");
         }
-        final KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.Form(input, escaped, cells, skip));
+        final KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
             load.run(node, tableId(node, true), ttl.ms());
         } finally {
@@ -241,7 +241,7 @@ final class KvGroup {
 
     @Command(name = "digest", description = "Prints the digest of the content, independent of how it is stored, and its log index.")
     void digest(@Option(names = "--all", description = "Include sessions and the cluster configuration.") final boolean all) {
-        refuseTable("digest covers all tables");
+        rejectTableOption("digest covers all tables");
         try (KvTarget node = open(KvNode.Purpose.READ)) {
             commands(node, false).digest(all);
         }
@@ -249,12 +249,12 @@ final class KvGroup {
 
     @Command(name = "tables", description = "Prints the names of the tables, one per line.")
     void tables() {
-        refuseTable("tables lists all tables");
+        rejectTableOption("tables lists all tables");
         try (KvSource node = store.openSource(subcommand(), root.console()); KeyValueStore tables = node.keyValueStore()) {
             final List<String> names = tables.tableNames();
             final Json json = new Json().object().array("tables");
             names.forEach(json::add);
-            root.console().answer(root.isJson() ? json.endArray().endObject().toString() : String.join(System.lineSeparator(), names));
+            root.console().printLine(root.isJson() ? json.endArray().endObject().toString() : String.join(System.lineSeparator(), names));
         }
     }
 }

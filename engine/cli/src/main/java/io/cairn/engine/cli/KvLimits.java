@@ -8,7 +8,7 @@ final class KvLimits {
     private KvLimits() {
     }
 
-    static int ofKey(final int lengthBytes) {
+    static int checkKeyLength(final int lengthBytes) {
         if (lengthBytes == 0) {
             return ApplyStatus.KEY_EMPTY;
         }

@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
  * No session is needed, because repeating a load writes the same values.
  */
 final class KvLoad implements AutoCloseable, ReplyHandler {
-    private static final long REFUSED = -1;
-    private static final int UNCLEAR = Integer.MIN_VALUE;
+    private static final long REJECTED = -1;
+    private static final int AMBIGUOUS_LINE = Integer.MIN_VALUE;
     private static final int REPORT_LINES = 500;
     private static final int POLL_LIMIT = 250;
     private static final int POLL_INTERVAL = 64;
@@ -37,21 +37,21 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     /**
      * The format of the input lines.
      *
-     * @param escaped whether the lines use the escape sequences of {@code kv batch}.
+     * @param isEscaped whether the lines use the escape sequences of {@code kv batch}.
      * @param cells the separator between key and value; null if {@code --cells} was not given.
      * @param skip the number of leading lines to skip.
      */
-    record Form(LineInput input, boolean escaped, Cells.Separator cells, long skip) {
+    record InputFormat(LineInput input, boolean isEscaped, Cells.Separator cells, long skip) {
     }
 
     private final String name;
     private final Console console;
     private final IdleStrategy backoff = KvTarget.newIdleStrategy();
-    private final boolean json;
-    private final Form form;
+    private final boolean isJson;
+    private final InputFormat format;
     private final Cells cells;
     private final ByteLines lines;
-    private final LineDoubts doubts;
+    private final LineFormatCheck formatCheck;
     private final long fileBytes;
     private final UnsafeBuffer line = new UnsafeBuffer(new byte[0]);
     private final UnsafeBuffer field = new UnsafeBuffer(new byte[0]);
@@ -63,15 +63,15 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private long[] correlationIds = new long[1 << 13];
     private int tableId;
     private long ttlMs;
-    private long sent;
-    private long answered;
-    private long acked;
-    private long reported;
+    private long sentCount;
+    private long answeredCount;
+    private long ackedCount;
+    private long reportedCount;
     private long readBytes;
-    private int refusal;
-    private String objection;
+    private int rejectedStatus;
+    private String formatError;
     private long rowStart;
-    private long refusedLine = Long.MAX_VALUE;
+    private long rejectedLine = Long.MAX_VALUE;
     private long startNs;
     private long progressNs;
     private long progressAcked;
@@ -81,12 +81,12 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
      *
      * @param name the file's name, or {@code -} for standard input.
      */
-    KvLoad(final String name, final Console console, final boolean json, final Form form) {
+    KvLoad(final String name, final Console console, final boolean isJson, final InputFormat format) {
         this.name = name;
         this.console = console;
-        this.json = json;
-        this.form = form;
-        this.cells = form.cells() == null || form.cells() == Cells.Separator.NONE ? null : new Cells(form.cells());
+        this.isJson = isJson;
+        this.format = format;
+        this.cells = format.cells() == null || format.cells() == Cells.Separator.NONE ? null : new Cells(format.cells());
         InputStream source = console.in();
         long bytes = 0;
         if (!"-".equals(name)) {
@@ -106,8 +106,8 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
                 throw new UncheckedIOException(ex);
             }
         }
-        lines = form.input().lines(source);
-        doubts = new LineDoubts(lines, form.escaped(), form.cells() == null);
+        lines = format.input().lines(source);
+        formatCheck = new LineFormatCheck(lines, format.isEscaped(), format.cells() == null);
         fileBytes = bytes;
     }
 
@@ -123,38 +123,38 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         progressNs = startNs;
         final int valueBytesMax = node.valueBytesMax();
         try (AsyncKeyValue client = node.newClient()) {
-            lines.beforeWaiting(() -> settle(node, client));
+            lines.beforeWaiting(() -> drainBeforeBlocking(node, client));
             int problem = ApplyStatus.OK;
-            while (problem == ApplyStatus.OK && refusal == 0 && !console.interruption().isRequested() && nextLine()) {
+            while (problem == ApplyStatus.OK && rejectedStatus == 0 && !console.interruption().isRequested() && nextLine()) {
                 problem = putLine(node, client, valueBytesMax);
             }
-            while (answered < sent) {
+            while (answeredCount < sentCount) {
                 await(node, client);
             }
-            if (refusal == 0) {
+            if (rejectedStatus == 0) {
                 // All puts succeeded, so the blank lines after the last put count as loaded too.
-                final boolean isCut = cells != null && (problem != ApplyStatus.OK || !cells.isWhole());
-                acked = isCut ? rowStart - 1 : problem == ApplyStatus.OK ? lines.number() : lines.number() - 1;
+                final boolean isCut = cells != null && (problem != ApplyStatus.OK || !cells.isRowComplete());
+                ackedCount = isCut ? rowStart - 1 : problem == ApplyStatus.OK ? lines.lineNumber() : lines.lineNumber() - 1;
             }
             report(true);
             progress(System.nanoTime(), true);
-            if (problem != ApplyStatus.OK || refusal != 0) {
-                final int status = problem == ApplyStatus.OK ? refusal : problem;
-                final long number = problem == ApplyStatus.OK ? refusedLine : lines.number();
-                final String reason = status == UNCLEAR ? objection : client.explain(status);
+            if (problem != ApplyStatus.OK || rejectedStatus != 0) {
+                final int status = problem == ApplyStatus.OK ? rejectedStatus : problem;
+                final long number = problem == ApplyStatus.OK ? rejectedLine : lines.lineNumber();
+                final String reason = status == AMBIGUOUS_LINE ? formatError : client.explain(status);
                 throw new CliFailure(name + ": line " + number + ": " + reason + "; the lines before it are loaded");
             }
-            if (objection != null) {
-                throw new CliFailure(name + ": " + objection + (acked > 0 ? "; the first " + acked + " lines are loaded" : ""));
+            if (formatError != null) {
+                throw new CliFailure(name + ": " + formatError + (ackedCount > 0 ? "; the first " + ackedCount + " lines are loaded" : ""));
             }
             if (console.interruption().isRequested()) {
-                throw new CliFailure(name + ": interrupted; the first " + acked + " lines are loaded, load it again for the rest");
+                throw new CliFailure(name + ": interrupted; the first " + ackedCount + " lines are loaded, load it again for the rest");
             }
-            remark();
+            printWarnings();
         }
-        if (json) {
+        if (isJson) {
             final double seconds = (System.nanoTime() - startNs) / 1e9;
-            console.answer(new Json().object().put("acked", acked).put("seconds", seconds).put("linesPerSecond", acked / seconds)
+            console.printLine(new Json().object().put("acked", ackedCount).put("seconds", seconds).put("linesPerSecond", ackedCount / seconds)
                 .endObject().toString());
         }
     }
@@ -163,37 +163,37 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
      * Runs before blocking for input. Waits for all replies and reports progress, because more input may never come, and lets a signal end the
      * process at once.
      */
-    private void settle(final KvTarget node, final AsyncKeyValue client) {
-        while (answered < sent) {
+    private void drainBeforeBlocking(final KvTarget node, final AsyncKeyValue client) {
+        while (answeredCount < sentCount) {
             await(node, client);
         }
         report(false);
-        console.interruption().hold(false);
+        console.interruption().deferExit(false);
     }
 
-    private void remark() {
-        if (form.input().isText()) {
-            doubts.remarks(form.escaped() ? new HeaderLines() : header, form.escaped() ? new DecorationLines() : decorations)
-                .forEach(remark -> console.err().println("cairn: warning: " + name + ": " + remark));
+    private void printWarnings() {
+        if (format.input().isText()) {
+            formatCheck.warnings(format.isEscaped() ? new HeaderLines() : header, format.isEscaped() ? new DecorationLines() : decorations)
+                .forEach(warning -> console.err().println("cairn: warning: " + name + ": " + warning));
         }
     }
 
     private boolean nextLine() {
         try {
-            while (lines.number() < form.skip() && lines.next()) {
+            while (lines.lineNumber() < format.skip() && lines.next()) {
                 readBytes += lines.length() + 1L;
             }
             final boolean isThere = lines.next();
-            if (!isThere && cells != null && !cells.isWhole()) {
-                objection = "line " + rowStart + " has an unterminated quote; use --cells=none if the quote is part of the data";
+            if (!isThere && cells != null && !cells.isRowComplete()) {
+                formatError = "line " + rowStart + " has an unterminated quote; use --cells=none if the quote is part of the data";
             }
             return isThere;
         } catch (final IOException ex) {
             // Only record the error here, so that the lines already sent are still awaited and reported.
-            objection = ex.getMessage() == null ? "cannot be read on" : ex.getMessage();
+            formatError = ex.getMessage() == null ? "cannot be read on" : ex.getMessage();
             return false;
         } finally {
-            console.interruption().hold(true);
+            console.interruption().deferExit(true);
         }
     }
 
@@ -201,8 +201,8 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         final int start = lines.offset();
         final int length = lines.length();
         readBytes += length + 1L;
-        final boolean isWithinRow = cells != null && !cells.isWhole();
-        final boolean isEmptyLine = length == 0 || form.input().isText() && isBlank(lines.buffer(), start, length);
+        final boolean isWithinRow = cells != null && !cells.isRowComplete();
+        final boolean isEmptyLine = length == 0 || format.input().isText() && isBlank(lines.buffer(), start, length);
         if (!isWithinRow && isEmptyLine) {
             return ApplyStatus.OK;
         }
@@ -215,13 +215,13 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
             keyLength++;
         }
         final int valueOffset = Math.min(length, keyLength + 1);
-        if (KvLimits.ofKey(keyLength) == ApplyStatus.OK && form.input().isText()) {
-            objection = doubts.objection(keyLength);
-            if (objection != null) {
-                return UNCLEAR;
+        if (KvLimits.checkKeyLength(keyLength) == ApplyStatus.OK && format.input().isText()) {
+            formatError = formatCheck.checkLine(keyLength);
+            if (formatError != null) {
+                return AMBIGUOUS_LINE;
             }
         }
-        return form.escaped() ? putEscaped(node, client, start, keyLength, valueOffset, valueBytesMax) :
+        return format.isEscaped() ? putEscaped(node, client, start, keyLength, valueOffset, valueBytesMax) :
             put(node, client, line, 0, keyLength, line, valueOffset, length - valueOffset, valueBytesMax);
     }
 
@@ -241,19 +241,20 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     }
 
     private int putCells(final KvTarget node, final AsyncKeyValue client, final int valueBytesMax) {
-        rowStart = cells.isWhole() ? lines.number() : rowStart;
+        rowStart = cells.isRowComplete() ? lines.lineNumber() : rowStart;
         if (!cells.add(lines.buffer(), lines.offset(), lines.length()) || cells.count() == 0) {
             return ApplyStatus.OK;
         }
         if (cells.count() > 2) {
-            objection = "there are " + cells.count() + " cells, but only two can be loaded, a key and its value; remove the others";
-            return UNCLEAR;
+            formatError = "there are " + cells.count() + " cells, but only two can be loaded, a key and its value; remove the others";
+            return AMBIGUOUS_LINE;
         }
         final byte[] key = cells.get(0);
         final byte[] value = cells.get(1);
         if (!Escapes.isUtf8(key) || !Escapes.isUtf8(value)) {
-            objection = "'" + Escapes.text(key) + "' or its value is not valid UTF-8; specify its encoding, such as --charset=windows-1252";
-            return UNCLEAR;
+            formatError = "'" + Escapes.toEscapedString(
+                key) + "' or its value is not valid UTF-8; specify its encoding, such as --charset=windows-1252";
+            return AMBIGUOUS_LINE;
         }
         line.wrap(key);
         field.wrap(value);
@@ -263,13 +264,13 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private int putEscaped(
         final KvTarget node, final AsyncKeyValue client, final int start, final int keyLength, final int valueOffset, final int valueBytesMax) {
         try {
-            final byte[] key = Escapes.read(lines.buffer(), start, keyLength);
-            final byte[] value = Escapes.read(lines.buffer(), start + valueOffset, lines.length() - valueOffset);
+            final byte[] key = Escapes.unescape(lines.buffer(), start, keyLength);
+            final byte[] value = Escapes.unescape(lines.buffer(), start + valueOffset, lines.length() - valueOffset);
             line.wrap(key);
             field.wrap(value);
             return put(node, client, line, 0, key.length, field, 0, value.length, valueBytesMax);
         } catch (final IllegalArgumentException ex) {
-            throw new CliFailure(name + ": line " + lines.number() + ": " + ex.getMessage());
+            throw new CliFailure(name + ": line " + lines.lineNumber() + ": " + ex.getMessage());
         }
     }
 
@@ -283,17 +284,17 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         final int valueOffset,
         final int valueLength,
         final int valueBytesMax) {
-        final int problem = KvLimits.ofKey(keyLength);
+        final int problem = KvLimits.checkKeyLength(keyLength);
         if (problem != ApplyStatus.OK || valueLength > valueBytesMax) {
             return problem != ApplyStatus.OK ? problem : ApplyStatus.VALUE_TOO_LONG;
         }
-        header.add(lines.number(), keyBytes.wrap(key, keyOffset, keyLength), valueBytes.wrap(value, valueOffset, valueLength));
-        decorations.add(lines.number(), keyBytes);
-        while (refusal == 0) {
+        header.add(lines.lineNumber(), keyBytes.wrap(key, keyOffset, keyLength), valueBytes.wrap(value, valueOffset, valueLength));
+        decorations.add(lines.lineNumber(), keyBytes);
+        while (rejectedStatus == 0) {
             final long correlationId = client.put(tableId, keyBytes, valueBytes, ttlMs);
             if (correlationId >= 0) {
-                sent(lines.number(), correlationId);
-                if (sent % POLL_INTERVAL == 0) {
+                onSent(lines.lineNumber(), correlationId);
+                if (sentCount % POLL_INTERVAL == 0) {
                     poll(client);
                 }
                 return ApplyStatus.OK;
@@ -307,19 +308,19 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     }
 
     /** Records the line number of a put that was sent. Successful replies arrive in the same order. */
-    private void sent(final long number, final long correlationId) {
-        if (sent - answered == lineNumbers.length) {
-            lineNumbers = wider(lineNumbers);
-            correlationIds = wider(correlationIds);
+    private void onSent(final long number, final long correlationId) {
+        if (sentCount - answeredCount == lineNumbers.length) {
+            lineNumbers = grow(lineNumbers);
+            correlationIds = grow(correlationIds);
         }
-        lineNumbers[slot(sent)] = number;
-        correlationIds[slot(sent)] = correlationId;
-        sent++;
+        lineNumbers[slot(sentCount)] = number;
+        correlationIds[slot(sentCount)] = correlationId;
+        sentCount++;
     }
 
-    private long[] wider(final long[] ring) {
+    private long[] grow(final long[] ring) {
         final long[] wider = new long[ring.length * 2];
-        for (long i = answered; i < sent; i++) {
+        for (long i = answeredCount; i < sentCount; i++) {
             wider[(int)(i & wider.length - 1)] = ring[(int)(i & ring.length - 1)];
         }
         return wider;
@@ -331,7 +332,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
 
     private int poll(final AsyncKeyValue client) {
         final int count = client.poll(this, POLL_LIMIT);
-        if (acked - reported >= REPORT_LINES || count == 0) {
+        if (ackedCount - reportedCount >= REPORT_LINES || count == 0) {
             report(false);
         }
         return count;
@@ -345,7 +346,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         }
         if (!node.isServing() && client.poll(this, POLL_LIMIT) == 0) {
             report(true);
-            throw new CliFailure(name + ": stopped after line " + acked + ": " + node.reasonOfEnd());
+            throw new CliFailure(name + ": stopped after line " + ackedCount + ": " + node.stopReason());
         }
         backoff.idle();
     }
@@ -357,37 +358,37 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     @Override
     public void onReply(
         final long correlationId, final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
-        for (long i = answered; status < 0 && i < sent; i++) {
+        for (long i = answeredCount; status < 0 && i < sentCount; i++) {
             if (correlationIds[slot(i)] == correlationId) {
-                if (lineNumbers[slot(i)] < refusedLine) {
-                    refusedLine = lineNumbers[slot(i)];
-                    refusal = status;
+                if (lineNumbers[slot(i)] < rejectedLine) {
+                    rejectedLine = lineNumbers[slot(i)];
+                    rejectedStatus = status;
                 }
-                correlationIds[slot(i)] = REFUSED;
+                correlationIds[slot(i)] = REJECTED;
                 break;
             }
         }
         if (status >= 0) {
-            skipRefused();
-            final long number = lineNumbers[slot(answered++)];
-            acked = number < refusedLine ? number : acked;
+            skipRejected();
+            final long number = lineNumbers[slot(answeredCount++)];
+            ackedCount = number < rejectedLine ? number : ackedCount;
         }
-        skipRefused();
+        skipRejected();
     }
 
-    private void skipRefused() {
-        while (answered < sent && correlationIds[slot(answered)] == REFUSED) {
-            answered++;
+    private void skipRejected() {
+        while (answeredCount < sentCount && correlationIds[slot(answeredCount)] == REJECTED) {
+            answeredCount++;
         }
     }
 
     private void report(final boolean isLast) {
-        final boolean isReportDue = acked > reported || isLast && acked == 0;
-        if (!json && isReportDue) {
-            reported = acked;
-            console.answer("acked " + acked);
-            if (console.isGone()) {
-                throw new CliFailure("standard output: " + console.lost() + "; the first " + acked + " lines are loaded");
+        final boolean isReportDue = ackedCount > reportedCount || isLast && ackedCount == 0;
+        if (!isJson && isReportDue) {
+            reportedCount = ackedCount;
+            console.printLine("acked " + ackedCount);
+            if (console.hasOutputFailed()) {
+                throw new CliFailure("standard output: " + console.outputError() + "; the first " + ackedCount + " lines are loaded");
             }
         }
     }
@@ -397,12 +398,12 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
             return;
         }
         final long sinceNs = isLast ? startNs : progressNs;
-        final double rate = (acked - (isLast ? 0 : progressAcked)) * 1e9 / Math.max(1, nowNs - sinceNs);
+        final double rate = (ackedCount - (isLast ? 0 : progressAcked)) * 1e9 / Math.max(1, nowNs - sinceNs);
         final String share = fileBytes == 0 ? "" : String.format(Locale.ROOT, " %3d%%", Math.min(100, readBytes * 100 / fileBytes));
-        console.err().print(String.format(Locale.ROOT, "\r%,d lines%s  %,.0f/s %s", acked, share, rate, isLast ? "\n" : ""));
+        console.err().print(String.format(Locale.ROOT, "\r%,d lines%s  %,.0f/s %s", ackedCount, share, rate, isLast ? "\n" : ""));
         console.err().flush();
         progressNs = nowNs;
-        progressAcked = acked;
+        progressAcked = ackedCount;
     }
 
     @Override

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 
 /** A local data directory that this process has opened, for the {@code cairn kv}, snapshot and compact commands. Not thread-safe. */
 final class KvNode implements KvTarget {
-    private static final String CODE_ORIGIN = "code: ";
-    private static final List<String> OWN_NAMES = List.of(
+    private static final String CODE_ORIGIN_PREFIX = "code: ";
+    private static final List<String> CAIRN_FILE_NAMES = List.of(
         NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, NodeStorage.STATE_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
 
     /** Whether the command only reads. Only a writing command may create the data directory. */
@@ -40,7 +40,7 @@ final class KvNode implements KvTarget {
         this.engine = engine;
         this.timeoutNs = timeoutNs;
         this.interruption = interruption;
-        interruption.hold(true);
+        interruption.deferExit(true);
     }
 
     /**
@@ -71,7 +71,7 @@ final class KvNode implements KvTarget {
     }
 
     static void warn(final List<String> warnings, final Console console) {
-        warnings.forEach(warning -> console.err().println("cairn: warning: " + Explanation.oneLine(warning)));
+        warnings.forEach(warning -> console.err().println("cairn: warning: " + ErrorMessages.oneLine(warning)));
         // Warn only about missing native code. The other platform fallbacks merely cost speed, which does not justify a warning on every command.
         Fallbacks.taken().stream().filter(fallback -> Fallbacks.NATIVE_CODE.equals(fallback.name()))
             .forEach(fallback -> console.err().println("cairn: warning: " + fallback.message()));
@@ -97,7 +97,7 @@ final class KvNode implements KvTarget {
         final List<String> present = List.of(names);
         // If a previously used directory has lost its log, let the engine open it, because the engine's error names the log's former location.
         final boolean isUsed = present.contains(MachineIdentity.FILE_NAME);
-        final String foreign = present.stream().filter(name -> !isOwn(name)).sorted().findFirst().orElse(null);
+        final String foreign = present.stream().filter(name -> !isCairnFile(name)).sorted().findFirst().orElse(null);
         if (!isUsed && foreign != null && !Files.exists(wal) && !present.contains(NodeStorage.SNAPSHOT_DIRECTORY)) {
             throw new CliFailure(dir + ": not a data directory: it holds " + foreign + " and no log; name another directory");
         }
@@ -130,12 +130,12 @@ final class KvNode implements KvTarget {
             return conclusion.get();
         } catch (final ConfigException ex) {
             final String message = ex.getMessage();
-            throw message.startsWith(CODE_ORIGIN) ? new CliFailure("command line: " + message.substring(CODE_ORIGIN.length())) : ex;
+            throw message.startsWith(CODE_ORIGIN_PREFIX) ? new CliFailure("command line: " + message.substring(CODE_ORIGIN_PREFIX.length())) : ex;
         }
     }
 
-    private static boolean isOwn(final String name) {
-        return OWN_NAMES.contains(name) || name.contains("lock") || name.startsWith("lost+found");
+    private static boolean isCairnFile(final String name) {
+        return CAIRN_FILE_NAMES.contains(name) || name.contains("lock") || name.startsWith("lost+found");
     }
 
     StorageEngine engine() {
@@ -183,9 +183,9 @@ final class KvNode implements KvTarget {
     }
 
     @Override
-    public String reasonOfEnd() {
+    public String stopReason() {
         final Throwable failure = engine.failure();
-        return failure == null ? "the engine is closed" : "the engine stopped: " + Explanation.of(failure);
+        return failure == null ? "the engine is closed" : "the engine stopped: " + ErrorMessages.describe(failure);
     }
 
     @Override
@@ -193,7 +193,7 @@ final class KvNode implements KvTarget {
         try {
             engine.close();
         } finally {
-            interruption.hold(false);
+            interruption.deferExit(false);
         }
     }
 }

@@ -24,7 +24,7 @@ final class KvReadOnly implements KvSource {
     private KvReadOnly(final StoppedNode node, final Interruption interruption) {
         this.node = node;
         this.interruption = interruption;
-        interruption.hold(true);
+        interruption.deferExit(true);
     }
 
     /** Returns null if the directory should be opened for writing instead, which can replay a longer log, and explains every other problem. */
@@ -64,7 +64,7 @@ final class KvReadOnly implements KvSource {
         try {
             node.close();
         } finally {
-            interruption.hold(false);
+            interruption.deferExit(false);
         }
     }
 }

@@ -29,7 +29,7 @@ interface KvTarget extends KvSource {
     boolean isServing();
 
     /** Returns a message for the user that explains why the target has stopped serving. */
-    String reasonOfEnd();
+    String stopReason();
 
     /** Returns how long to wait for a reply. */
     long timeoutNs();

@@ -30,7 +30,7 @@ final class LatencySummary {
             final HistogramSample sample = isInterval ? samples.get(i).since(earlier.get(i)) : samples.get(i);
             final String[] cells = new String[PERCENTS.length];
             for (int column = 0; column < cells.length; column++) {
-                cells[column] = written(sample.percentileNs(PERCENTS[column]));
+                cells[column] = formatDuration(sample.percentileNs(PERCENTS[column]));
             }
             appendRow(text, "  " + sample.histogram().label(), String.format(Locale.ROOT, "%,d", sample.count()), cells);
         }
@@ -56,7 +56,7 @@ final class LatencySummary {
         text.append(System.lineSeparator());
     }
 
-    private static String written(final double valueNs) {
+    private static String formatDuration(final double valueNs) {
         if (!Double.isFinite(valueNs)) {
             return Double.isNaN(valueNs) ? "-" : "> 10 s";
         }

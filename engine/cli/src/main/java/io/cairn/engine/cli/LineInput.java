@@ -23,7 +23,7 @@ final class LineInput {
     @Option(names = "--line-ends", paramLabel = "WHAT",
         description = "lf, crlf (a carriage return before a line feed is never part of the line) or cr (default: crlf where all of the first lines "
             + "end so, otherwise lf).")
-    private ByteLines.Ends ends;
+    private ByteLines.LineEnding ends;
 
     /** Parses and validates the value of {@code --charset}. */
     static final class Name implements ITypeConverter<String> {
@@ -44,7 +44,7 @@ final class LineInput {
     }
 
     ByteLines lines(final InputStream source) {
-        final ByteLines.Ends otherwise = isText() ? ByteLines.Ends.AUTO : ByteLines.Ends.LF;
+        final ByteLines.LineEnding otherwise = isText() ? ByteLines.LineEnding.AUTO : ByteLines.LineEnding.LF;
         return new ByteLines(
             isText() ? new SavedText(source, charset == null ? null : Charset.forName(charset)) : source, ends == null ? otherwise : ends);
     }

@@ -28,7 +28,7 @@ final class MachineClass {
      * @param classPath additional jars and directories to search; may be null.
      * @throws CliFailure if the class is missing or unsuitable.
      */
-    static Supplier<StateMachine> of(final String className, final String classPath) {
+    static Supplier<StateMachine> load(final String className, final String classPath) {
         final ClassLoader loader = classPath == null ? MachineClass.class.getClassLoader() :
             new URLClassLoader(urls(classPath), MachineClass.class.getClassLoader());
         final Constructor<?> constructor;

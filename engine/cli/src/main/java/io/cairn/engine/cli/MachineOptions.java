@@ -34,13 +34,13 @@ final class MachineOptions {
     String name;
 
     /** Returns the name of the first of these options that was given, or null if none was. */
-    String firstGiven() {
+    String firstGivenOption() {
         return className != null ? "--machine" : classPath != null ? "--class-path" : name != null ? "--machine-name" : null;
     }
 
     void check(final CommandLine command) {
-        if (className == null && firstGiven() != null) {
-            throw new ParameterException(command, firstGiven() + " is for a custom state machine: name it with --machine");
+        if (className == null && firstGivenOption() != null) {
+            throw new ParameterException(command, firstGivenOption() + " is for a custom state machine: name it with --machine");
         }
     }
 
@@ -55,7 +55,7 @@ final class MachineOptions {
         if (className == null) {
             return context;
         }
-        final Supplier<StateMachine> supplier = MachineClass.of(className, classPath);
+        final Supplier<StateMachine> supplier = MachineClass.load(className, classPath);
         return context.stateMachine(name != null ? name : stored != null ? stored : className.replaceFirst(".*[.$]", ""), supplier);
     }
 

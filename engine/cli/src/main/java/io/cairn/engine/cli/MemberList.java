@@ -52,7 +52,7 @@ final class MemberList {
         final int port = Endpoints.port(endpoint);
         if (port < 1 || port > PORT_MAX) {
             throw new IllegalArgumentException(
-                "'" + endpoint + "' is not HOST:PORT with a PORT from 1 to " + PORT_MAX + ", the first of ten" + Endpoints.hint(endpoint));
+                "'" + endpoint + "' is not HOST:PORT with a PORT from 1 to " + PORT_MAX + ", the first of ten" + Endpoints.ipv6Hint(endpoint));
         }
     }
 

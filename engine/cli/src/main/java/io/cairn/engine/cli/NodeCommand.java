@@ -43,10 +43,10 @@ final class NodeCommand implements Runnable {
     private static final Set<String> FILE_KEYS = new TreeSet<>(
         List.of("id", "members", "data-dir", "bootstrap", "profile", "secret-file", "cacert", "cert", "key", "log-level", "machine", "class-path",
             "machine-name"));
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LOCAL_PORTS = 10;
-    private static final String NAME_TTL = "networkaddress.cache.ttl";
-    private static final String NAME_TTL_FALLBACK = "sun.net.inetaddr.ttl";
+    private static final String DNS_TTL_PROPERTY = "networkaddress.cache.ttl";
+    private static final String DNS_TTL_FALLBACK_PROPERTY = "sun.net.inetaddr.ttl";
     private static final String LOOPBACK = "127.0.0.1:";
 
     @ParentCommand
@@ -91,7 +91,7 @@ final class NodeCommand implements Runnable {
 
     @Option(names = "--log-level", paramLabel = "LEVEL",
         description = "Minimum level of the events logged to standard error: off, error, warn, info (the default) or debug.")
-    private EventLines.Level logLevel;
+    private EventLogging.Level logLevel;
 
     @Option(names = "--local-cluster", paramLabel = "COUNT",
         description = "For testing: run COUNT members in this process on the loopback, with their data under the data directory.")
@@ -103,15 +103,15 @@ final class NodeCommand implements Runnable {
 
     @Override
     public void run() {
-        shortenNameCache();
+        shortenDnsCache();
         if (configuration.file != null) {
             readFile();
         }
-        EventLines.show(logLevel);
+        EventLogging.show(logLevel);
         machine.check(spec.commandLine());
         tls.check(spec.commandLine());
         if (dataDir == null) {
-            throw refused("name the data directory with --data-dir");
+            throw usageError("name the data directory with --data-dir");
         }
         if (bind != null) {
             configuration.values.put(ConfigKeys.CLUSTER_BIND.name(), bind);
@@ -130,13 +130,13 @@ final class NodeCommand implements Runnable {
      * Lets a member find a peer that has moved within seconds, unless the user has configured the JVM's cache of names. The engine has its own cache,
      * and looks a name up again only while its member is unreachable. This must run before the first lookup.
      */
-    private static void shortenNameCache() {
-        if (Security.getProperty(NAME_TTL) == null && System.getProperty(NAME_TTL_FALLBACK) == null) {
-            Security.setProperty(NAME_TTL, "1");
+    private static void shortenDnsCache() {
+        if (Security.getProperty(DNS_TTL_PROPERTY) == null && System.getProperty(DNS_TTL_FALLBACK_PROPERTY) == null) {
+            Security.setProperty(DNS_TTL_PROPERTY, "1");
         }
     }
 
-    private ParameterException refused(final String message) {
+    private ParameterException usageError(final String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 
@@ -152,11 +152,11 @@ final class NodeCommand implements Runnable {
         id = id == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "id") : id;
         members = members == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "members") : members;
         configuration.profile = configuration.profile == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "profile") : configuration.profile;
-        dataDir = otherwise(dataDir, file, "data-dir");
-        secretFile = otherwise(secretFile, file, "secret-file");
-        tls.caFile = otherwise(tls.caFile, file, "cacert");
-        tls.certificateFile = otherwise(tls.certificateFile, file, "cert");
-        tls.keyFile = otherwise(tls.keyFile, file, "key");
+        dataDir = optionOrFileValue(dataDir, file, "data-dir");
+        secretFile = optionOrFileValue(secretFile, file, "secret-file");
+        tls.caFile = optionOrFileValue(tls.caFile, file, "cacert");
+        tls.certificateFile = optionOrFileValue(tls.certificateFile, file, "cert");
+        tls.keyFile = optionOrFileValue(tls.keyFile, file, "key");
         machine.className = machine.className == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "machine") : machine.className;
         machine.classPath = machine.classPath == null ? file.text(ConfigurationBuilder.NODE_PREFIX + "class-path") : machine.classPath;
         machine.name = machine.name == null ? file.word(ConfigurationBuilder.NODE_PREFIX + "machine-name") : machine.name;
@@ -165,30 +165,30 @@ final class NodeCommand implements Runnable {
             throw new CliFailure("configuration file " + configuration.file + ": node.bootstrap=" + bootstraps + " is not true, false");
         }
         bootstrap |= Boolean.parseBoolean(bootstraps);
-        logLevel = logLevel == null ? level(file) : logLevel;
+        logLevel = logLevel == null ? readLogLevel(file) : logLevel;
     }
 
-    private EventLines.Level level(final ConfigurationFile file) {
-        final String said = file.word(ConfigurationBuilder.NODE_PREFIX + "log-level");
-        for (final EventLines.Level level : EventLines.Level.values()) {
-            if (level.name().equalsIgnoreCase(said)) {
+    private EventLogging.Level readLogLevel(final ConfigurationFile file) {
+        final String given = file.word(ConfigurationBuilder.NODE_PREFIX + "log-level");
+        for (final EventLogging.Level level : EventLogging.Level.values()) {
+            if (level.name().equalsIgnoreCase(given)) {
                 return level;
             }
         }
-        if (said != null) {
-            throw new CliFailure("configuration file " + configuration.file + ": node.log-level=" + said + " is not off, error, warn, info, debug");
+        if (given != null) {
+            throw new CliFailure("configuration file " + configuration.file + ": node.log-level=" + given + " is not off, error, warn, info, debug");
         }
         return null;
     }
 
-    private static Path otherwise(final Path said, final ConfigurationFile file, final String key) {
-        final String found = said == null ? file.text(ConfigurationBuilder.NODE_PREFIX + key) : null;
-        return found == null ? said : Path.of(found);
+    private static Path optionOrFileValue(final Path given, final ConfigurationFile file, final String key) {
+        final String found = given == null ? file.text(ConfigurationBuilder.NODE_PREFIX + key) : null;
+        return found == null ? given : Path.of(found);
     }
 
     private void runMember() {
         if (id == null || members == null) {
-            throw refused("name this member with --id and all members with --members");
+            throw usageError("name this member with --id and all members with --members");
         }
         final int self;
         final Map<Integer, String> list;
@@ -196,16 +196,16 @@ final class NodeCommand implements Runnable {
             self = MemberList.id(id);
             list = MemberList.parse(members);
         } catch (final IllegalArgumentException ex) {
-            throw refused(ex.getMessage());
+            throw usageError(ex.getMessage());
         }
         if (!list.containsKey(self)) {
-            throw refused("member " + self + " is not among the members " + list.keySet() + ": list it, with its endpoint");
+            throw usageError("member " + self + " is not among the members " + list.keySet() + ": list it, with its endpoint");
         }
-        askSocketsTogether();
-        try (Watch watch = new Watch(root.console())) {
+        enableSelectorPolling();
+        try (RunningEngines watch = new RunningEngines(root.console())) {
             watch.add(launch(self, list, dataDir, bootstrap));
-            root.console().answer(ready(self, list));
-            watch.untilInterrupted();
+            root.console().printLine(readyLine(self, list));
+            watch.awaitSignal();
         }
     }
 
@@ -213,22 +213,22 @@ final class NodeCommand implements Runnable {
      * Makes Aeron's media driver poll all its sockets with one selector call, instead of reading up to five mostly idle sockets one by one. The
      * property must be set before the driver's classes load.
      */
-    private static void askSocketsTogether() {
+    private static void enableSelectorPolling() {
         if (System.getProperty(TransportPoller.ITERATION_THRESHOLD_PROP_NAME) == null) {
             System.setProperty(TransportPoller.ITERATION_THRESHOLD_PROP_NAME, "0");
         }
     }
 
-    private static String ready(final int self, final Map<Integer, String> list) {
+    private static String readyLine(final int self, final Map<Integer, String> list) {
         return "READY id=" + self + " client=" + list.get(self) + " pid=" + ProcessHandle.current().pid();
     }
 
     private void runLocalCluster() {
         if (localCluster < 1 || localCluster > 9) {
-            throw refused("--local-cluster=" + localCluster + " is out of bounds; it takes 1 to 9 members");
+            throw usageError("--local-cluster=" + localCluster + " is out of bounds; it takes 1 to 9 members");
         }
         if (id != null || members != null) {
-            throw refused("--local-cluster has members of its own: leave out --id and --members");
+            throw usageError("--local-cluster has members of its own: leave out --id and --members");
         }
         final Map<Integer, String> list = new TreeMap<>();
         for (int member = 0; member < localCluster; member++) {
@@ -237,20 +237,20 @@ final class NodeCommand implements Runnable {
         try {
             list.values().forEach(MemberList::checkEndpoint);
         } catch (final IllegalArgumentException ex) {
-            throw refused("--port=" + port + ": " + ex.getMessage());
+            throw usageError("--port=" + port + ": " + ex.getMessage());
         }
-        try (Watch watch = new Watch(root.console())) {
+        try (RunningEngines watch = new RunningEngines(root.console())) {
             for (final int member : list.keySet()) {
                 watch.add(launch(member, list, dataDir.resolve("member-" + member), true));
-                root.console().answer(ready(member, list));
+                root.console().printLine(readyLine(member, list));
             }
-            final String cluster = String.join(",", list.values()) + (tls.firstGiven() == null ? "" : " --cacert FILE --cert FILE --key FILE");
+            final String cluster = String.join(",", list.values()) + (tls.firstGivenOption() == null ? "" : " --cacert FILE --cert FILE --key FILE");
             root.console().err().println("cairn: in another terminal: cairn cluster status --cluster " + cluster);
             if (machine.className == null) {
                 root.console().err().println("cairn: in another terminal: cairn kv --cluster " + cluster + " put KEY VALUE");
             }
             root.console().err().println("cairn: stop this cluster with Ctrl-C; a restart resumes from the data in " + dataDir);
-            watch.untilInterrupted();
+            watch.awaitSignal();
         }
     }
 
@@ -264,28 +264,28 @@ final class NodeCommand implements Runnable {
     }
 
     /** Monitors the running members until a signal arrives or one fails, and then closes them. Not thread-safe. */
-    private static final class Watch implements AutoCloseable {
+    private static final class RunningEngines implements AutoCloseable {
         private final Console console;
         private final List<StorageEngine> engines = new ArrayList<>();
 
-        private Watch(final Console console) {
+        private RunningEngines(final Console console) {
             this.console = console;
         }
 
         private void add(final StorageEngine engine) {
             engines.add(engine);
-            console.interruption().expect();
+            console.interruption().expectSignal();
             // Members close one after another. Each may finish a membership change, transfer leadership, and write a last snapshot.
-            console.interruption().extend(engine.configuration().durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT));
-            console.interruption().extend(2 * engine.configuration().durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX));
+            console.interruption().extendTimeout(engine.configuration().durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT));
+            console.interruption().extendTimeout(2 * engine.configuration().durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX));
         }
 
-        private void untilInterrupted() {
-            while (!console.interruption().awaitRequest(LOOK_NS)) {
+        private void awaitSignal() {
+            while (!console.interruption().awaitRequest(POLL_NS)) {
                 for (final StorageEngine engine : engines) {
                     if (!engine.isServing()) {
                         final Throwable cause = engine.failure();
-                        throw new CliFailure("the member stopped: " + (cause == null ? "it was closed" : Explanation.of(cause)));
+                        throw new CliFailure("the member stopped: " + (cause == null ? "it was closed" : ErrorMessages.describe(cause)));
                     }
                 }
             }

@@ -47,7 +47,7 @@ final class ProfileGroup {
                 json.object().put("name", name).put("default", name.equals(Profile.DEFAULT_NAME))
                     .put("description", Profile.named(name).description()).endObject();
             }
-            root.console().answer(json.endArray().toString());
+            root.console().printLine(json.endArray().toString());
         } else {
             Profile.names().forEach(name -> root.console().out().printf("%-12s %s%n", name, Profile.named(name).description()));
         }
@@ -60,7 +60,7 @@ final class ProfileGroup {
         if (root.isJson()) {
             final Json json = new Json().object().put("profile", name).object("values");
             ConfigKeys.all().forEach(key -> json.put(key.name(), configuration.text(key)));
-            root.console().answer(json.endObject().endObject().toString());
+            root.console().printLine(json.endObject().endObject().toString());
         } else {
             root.console().out().println("# " + name + ": " + Profile.named(name).description());
             for (final ConfigKey key : ConfigKeys.all()) {
@@ -108,7 +108,7 @@ final class ProfileGroup {
         new LinkedHashMap<>(values == null ? Map.<String, String>of() : values).forEach(builder::set);
         final EffectiveConfiguration configuration = builder.conclude();
         if (root.isJson()) {
-            root.console().answer(explainJson(configuration, keys.isEmpty() ? ConfigKeys.all() : keys));
+            root.console().printLine(explainJson(configuration, keys.isEmpty() ? ConfigKeys.all() : keys));
         } else if (keys.isEmpty()) {
             root.console().out().print(configuration.explain());
         } else {

@@ -59,7 +59,7 @@ final class RestoreCommand implements Runnable {
             throw new ParameterException(
                 spec.commandLine(), isListing ? "--list restores nothing; use it alone" : "Missing required option: '--to=DIR'");
         }
-        final RestorePoint point = until == null ? null : point();
+        final RestorePoint point = until == null ? null : parseRestorePoint();
         if (!Files.isDirectory(backup)) {
             throw new CliFailure(backup + ": no such directory; name one that cairn backup wrote");
         }
@@ -71,7 +71,7 @@ final class RestoreCommand implements Runnable {
         print(KvNode.conclude(() -> restore(source, configuration.context(dataDir), point)));
     }
 
-    private RestorePoint point() {
+    private RestorePoint parseRestorePoint() {
         try {
             return RestorePoint.parse(until, ZonedDateTime.now());
         } catch (final IllegalArgumentException ex) {
@@ -98,9 +98,9 @@ final class RestoreCommand implements Runnable {
             final Json json = new Json().object().array("ranges");
             ranges.forEach(range -> json.object().put("firstIndex", range.firstIndex()).put("firstMs", range.firstTime().toEpochMilli())
                 .put("lastIndex", range.lastIndex()).put("lastMs", range.lastTime().toEpochMilli()).endObject());
-            root.console().answer(json.endArray().endObject().toString());
+            root.console().printLine(json.endArray().endObject().toString());
         } else {
-            ranges.forEach(range -> root.console().answer(
+            ranges.forEach(range -> root.console().printLine(
                 "entries " + range.firstIndex() + " to " + range.lastIndex() + ", " + range.firstTime() + " to " + range.lastTime()));
         }
     }
@@ -109,12 +109,12 @@ final class RestoreCommand implements Runnable {
         final SnapshotManifest manifest = restored.snapshot();
         final boolean isMember = ConfigurationCodec.decode(manifest.configuration()).clusterId() != 0;
         if (root.isJson()) {
-            root.console().answer(new Json().object().put("name", manifest.name()).put("index", restored.index())
+            root.console().printLine(new Json().object().put("name", manifest.name()).put("index", restored.index())
                 .put("createdMs", manifest.createdMs()).put("timestampMs", restored.time().toEpochMilli()).put("member", isMember)
                 .endObject().toString());
         } else {
             final String time = until == null ? "" : " time=" + restored.time();
-            root.console().answer("OK " + manifest.name() + " index=" + restored.index() + time + (isMember ?
+            root.console().printLine("OK " + manifest.name() + " index=" + restored.index() + time + (isMember ?
                 ": make it the first member of a new cluster with cairn cluster recover --accept-loss --id N --data-dir " + dataDir : ""));
         }
     }

@@ -31,7 +31,7 @@ import java.util.concurrent.CompletionException;
  */
 @Command(name = "snapshot", description = "Lists, shows, verifies and takes the snapshots of a node.", synopsisSubcommandLabel = "COMMAND")
 final class SnapshotGroup extends DirectoryGroup {
-    private static final String ROOM = "snapshots";
+    private static final String SUBDIRECTORY = "snapshots";
     private static final String ROW = "%-46s %14s %6s %-24s %-11s %14s %6s %11s  %s%n";
     private static final String PART = "only a part of newer snapshots, and cannot be restored on its own";
     private static final String DIR = "Data directory or snapshot directory.";
@@ -39,14 +39,14 @@ final class SnapshotGroup extends DirectoryGroup {
     @Command(name = "list", description = "Lists the snapshots, the oldest first. A part only holds pages of newer ones, and cannot be restored.")
     void list(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
-        final Path dir = argument("list", words).room(ROOM);
+        final Path dir = argument("list", words).subdirectoryOrSelf(SUBDIRECTORY);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         final Survey survey = verifier.survey(dir);
         if (!root.isJson()) {
             root.console().out().printf(ROW, "NAME", "INDEX", "TERM", "CREATED", "KIND", "BYTES", "FORMAT", "COMPRESSION", "OLDEST NEEDED");
         }
         for (final String name : verifier.names(dir)) {
-            final SnapshotManifest manifest = readable(verifier, dir, name);
+            final SnapshotManifest manifest = manifestOrNull(verifier, dir, name);
             if (root.isJson()) {
                 json.object().put("name", name).put("readable", manifest != null);
                 if (manifest != null) {
@@ -63,7 +63,7 @@ final class SnapshotGroup extends DirectoryGroup {
             }
         }
         if (root.isJson()) {
-            root.console().answer(json.endArray().endObject().toString());
+            root.console().printLine(json.endArray().endObject().toString());
         }
     }
 
@@ -72,9 +72,10 @@ final class SnapshotGroup extends DirectoryGroup {
         description = "Data directory or snapshot directory, then the name of a snapshot (default: the newest).") final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
         final DirectoryArgument argument = argument("show", words);
-        final Path dir = argument.room(ROOM);
+        final Path dir = argument.subdirectoryOrSelf(SUBDIRECTORY);
         final Survey survey = verifier.survey(dir);
-        final String name = argument.words().isEmpty() ? newest(existing(verifier, dir), survey) : chosen(verifier, dir, argument).get(0);
+        final String name = argument.positionals().isEmpty() ? newest(requireSnapshots(verifier, dir), survey) : selectedNames(
+            verifier, dir, argument).get(0);
         final SnapshotManifest manifest = verifier.manifest(dir, name);
         final SnapshotManifest.PageImage pages = manifest.pages();
         if (root.isJson()) {
@@ -90,7 +91,7 @@ final class SnapshotGroup extends DirectoryGroup {
                 json.object().put("name", file.name()).put("bytes", file.lengthBytes()).put("checksum", hex(file.checksum()))
                     .put("linked", file.linked()).endObject();
             }
-            root.console().answer(json.endArray().endObject().toString());
+            root.console().printLine(json.endArray().endObject().toString());
             return;
         }
         line("name", manifest.name());
@@ -123,8 +124,8 @@ final class SnapshotGroup extends DirectoryGroup {
         final StorageIo io = new MappedStorageIo();
         final SnapshotVerifier verifier = new SnapshotVerifier(io);
         final DirectoryArgument argument = argument("verify", words);
-        final Path dir = argument.room(ROOM);
-        final List<String> names = argument.words().isEmpty() ? existing(verifier, dir) : chosen(verifier, dir, argument);
+        final Path dir = argument.subdirectoryOrSelf(SUBDIRECTORY);
+        final List<String> names = argument.positionals().isEmpty() ? requireSnapshots(verifier, dir) : selectedNames(verifier, dir, argument);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         final List<SnapshotFinding> findings = new ArrayList<>();
         final Map<String, List<SnapshotFinding>> known = new HashMap<>();
@@ -154,14 +155,14 @@ final class SnapshotGroup extends DirectoryGroup {
             }
         }
         json.endArray();
-        final List<String> ofLog = argument.words().isEmpty() && BackupCatalog.isBackup(io, dir) ? verifyLog(io, dir, json) : List.of();
+        final List<String> ofLog = argument.positionals().isEmpty() && BackupCatalog.isBackup(io, dir) ? verifyLog(io, dir, json) : List.of();
         if (root.isJson()) {
-            root.console().answer(json.put("damaged", damaged).endObject().toString());
+            root.console().printLine(json.put("damaged", damaged).endObject().toString());
         }
         if (damaged > 0) {
             throw new CliFailure(damaged + " of " + names.size() + " snapshots in " + dir + " damaged, first finding: " + findings.get(0));
         }
-        if (argument.words().isEmpty() && parts == names.size() && verifier.survey(dir).oldestNeeded().isEmpty()) {
+        if (argument.positionals().isEmpty() && parts == names.size() && verifier.survey(dir).oldestNeeded().isEmpty()) {
             throw new CliFailure("no snapshot in " + dir + " can be restored: it holds only parts, from a backup or transfer that did not finish");
         }
         if (!ofLog.isEmpty()) {
@@ -199,31 +200,31 @@ final class SnapshotGroup extends DirectoryGroup {
                 // In invoker mode the engine has no threads of its own, so this call runs it.
                 backoff.idle(node.engine().doWork());
             }
-            manifest = taken(taken, node);
+            manifest = manifestOrThrow(taken, node);
         }
         if (root.isJson()) {
             final Json json = new Json().object().put("name", manifest.name());
             members(json, manifest);
-            root.console().answer(json.endObject().toString());
+            root.console().printLine(json.endObject().toString());
         } else {
-            root.console().answer(manifest.name() + "  index " + manifest.index() + ", term " + manifest.term() + ", " + kind(manifest) + ", " +
+            root.console().printLine(manifest.name() + "  index " + manifest.index() + ", term " + manifest.term() + ", " + kind(manifest) + ", " +
                 manifest.storedBytes() + " bytes");
         }
     }
 
-    private static SnapshotManifest taken(final CompletableFuture<SnapshotManifest> taken, final KvNode node) {
+    private static SnapshotManifest manifestOrThrow(final CompletableFuture<SnapshotManifest> taken, final KvNode node) {
         try {
             final SnapshotManifest manifest = taken.getNow(null);
             if (manifest == null) {
-                throw new CliFailure("no snapshot was taken: " + node.reasonOfEnd());
+                throw new CliFailure("no snapshot was taken: " + node.stopReason());
             }
             return manifest;
         } catch (final CompletionException ex) {
-            throw new CliFailure("no snapshot was taken, and nothing else changed: " + Explanation.of(ex.getCause()));
+            throw new CliFailure("no snapshot was taken, and nothing else changed: " + ErrorMessages.describe(ex.getCause()));
         }
     }
 
-    private static List<String> existing(final SnapshotVerifier verifier, final Path dir) {
+    private static List<String> requireSnapshots(final SnapshotVerifier verifier, final Path dir) {
         final List<String> names = verifier.names(dir);
         if (names.isEmpty()) {
             throw new CliFailure("no snapshot in " + dir);
@@ -238,17 +239,17 @@ final class SnapshotGroup extends DirectoryGroup {
         return names.stream().filter(name -> !survey.parts().contains(name)).reduce((older, newer) -> newer).orElse(names.get(names.size() - 1));
     }
 
-    private static List<String> chosen(final SnapshotVerifier verifier, final Path dir, final DirectoryArgument argument) {
-        final List<String> names = existing(verifier, dir);
-        for (final String word : argument.words()) {
+    private static List<String> selectedNames(final SnapshotVerifier verifier, final Path dir, final DirectoryArgument argument) {
+        final List<String> names = requireSnapshots(verifier, dir);
+        for (final String word : argument.positionals()) {
             if (!names.contains(word)) {
                 throw new CliFailure("no snapshot " + word + " in " + dir + "; see cairn snapshot list");
             }
         }
-        return argument.words();
+        return argument.positionals();
     }
 
-    private static SnapshotManifest readable(final SnapshotVerifier verifier, final Path dir, final String name) {
+    private static SnapshotManifest manifestOrNull(final SnapshotVerifier verifier, final Path dir, final String name) {
         try {
             return verifier.manifest(dir, name);
         } catch (final SnapshotException ex) {

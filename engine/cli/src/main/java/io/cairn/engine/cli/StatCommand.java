@@ -54,13 +54,13 @@ final class StatCommand implements Runnable {
         final Path file = Files.isDirectory(named) ? named.resolve(ConfigKeys.COUNTERS_FILE.defaultValue()) : named;
         final StatReport report = new StatReport(traces);
         final long times = watchSeconds == null ? 1 : count == null ? Long.MAX_VALUE : count;
-        for (long i = 0; i < times && !root.console().isGone(); i++) {
+        for (long i = 0; i < times && !root.console().hasOutputFailed(); i++) {
             if (i > 0) {
                 pause();
             }
             // Reopen the counters file each time, so that a restarted node is picked up.
             try (CountersView view = CountersView.open(file)) {
-                root.console().answer(root.isJson() ? report.json(view) : report.text(view, watchSeconds != null));
+                root.console().printLine(root.isJson() ? report.json(view) : report.text(view, watchSeconds != null));
             }
         }
     }

@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 final class StatReport {
     private static final String[] STATES = {"starting", "running", "failed", "closed"};
 
-    private final boolean traces;
+    private final boolean hasStackTraces;
     private final Map<String, Long> previous = new HashMap<>();
     private List<HistogramSample> previousHistograms = List.of();
     private long previousNs;
     private long previousStartMs;
 
-    StatReport(final boolean traces) {
-        this.traces = traces;
+    StatReport(final boolean hasStackTraces) {
+        this.hasStackTraces = hasStackTraces;
     }
 
     private static String state(final CountersView view, final List<CounterSample> samples) {
@@ -48,7 +48,7 @@ final class StatReport {
         text.append(String.format(Locale.ROOT, "node %d  pid %d (%s)  %s  since %s  at %s%n", view.nodeId(), view.process().pid(),
             view.process().isAlive() ? "alive" : "not running", state(view, samples), Instant.ofEpochMilli(view.nodeStartMs()), Instant.now()));
         for (final CounterSample sample : samples) {
-            text.append(String.format(Locale.ROOT, "%-28s %20s", sample.label(), written(sample)));
+            text.append(String.format(Locale.ROOT, "%-28s %20s", sample.label(), formatValue(sample)));
             final Long before = previous.put(sample.label(), sample.value());
             if (withRates && before != null && sample.counter().kind() == EngineCounter.Kind.COUNTER) {
                 text.append(String.format(Locale.ROOT, " %,16.0f/s", (sample.value() - before) / seconds));
@@ -62,7 +62,7 @@ final class StatReport {
         new StorageSummary(samples).appendTo(text);
         for (final CountersView.ErrorSample error : view.errors()) {
             text.append(String.format(Locale.ROOT, "error %d times, first %s, last %s: %s%n", error.count(), Instant.ofEpochMilli(error.firstMs()),
-                Instant.ofEpochMilli(error.lastMs()), traces ? error.trace() : firstLine(error.trace())));
+                Instant.ofEpochMilli(error.lastMs()), hasStackTraces ? error.trace() : firstLine(error.trace())));
         }
         previousNs = nowNs;
         return text.toString().stripTrailing();
@@ -82,7 +82,8 @@ final class StatReport {
     }
 
     private static String threading(final List<CounterSample> samples) {
-        return samples.stream().filter(sample -> sample.counter() == EngineCounter.THREADING).findFirst().map(StatReport::written).orElse("unknown");
+        return samples.stream().filter(sample -> sample.counter() == EngineCounter.THREADING).findFirst().map(StatReport::formatValue).orElse(
+            "unknown");
     }
 
     /** Returns the name of a threading mode, as used in the setting {@code threading.mode}. */
@@ -91,7 +92,7 @@ final class StatReport {
         return value >= 0 && value < modes.length ? modes[(int)value].name().toLowerCase(Locale.ROOT) : "unknown";
     }
 
-    private static String written(final CounterSample sample) {
+    private static String formatValue(final CounterSample sample) {
         if (sample.counter() == EngineCounter.THREADING) {
             return threading(sample.value());
         }
@@ -133,7 +134,7 @@ final class StatReport {
         json.endObject().array("errors");
         for (final CountersView.ErrorSample error : view.errors()) {
             json.object().put("count", error.count()).put("firstMs", error.firstMs()).put("lastMs", error.lastMs())
-                .put("error", traces ? error.trace() : firstLine(error.trace())).endObject();
+                .put("error", hasStackTraces ? error.trace() : firstLine(error.trace())).endObject();
         }
         return json.endArray().endObject().toString();
     }

@@ -75,7 +75,7 @@ final class StoreOptions {
         if (dataDir == null) {
             throw new ParameterException(command, "name the data directory with --data-dir, or a cluster with --cluster");
         }
-        connection.refuseIfGiven(command);
+        connection.rejectIfGiven(command);
         final String remote = clusterId != null ? "--cluster-id" : readFrom != null ? "--read-from" : largeValues ? "--large-values" : null;
         if (remote != null) {
             throw new ParameterException(command, remote + " is for a cluster: name it with --cluster");
@@ -86,7 +86,7 @@ final class StoreOptions {
     }
 
     private KvTarget openCluster(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
-        final String local = dataDir != null ? "--data-dir" : durability != null ? "--durability" : configuration.firstGiven();
+        final String local = dataDir != null ? "--data-dir" : durability != null ? "--durability" : configuration.firstGivenOption();
         if (local != null) {
             throw new ParameterException(command, local + " is for a directory that this process opens: leave it out with --cluster");
         }

@@ -26,7 +26,7 @@ public final class TlsOptions {
     }
 
     /** Returns the name of the first of these options that was given, or null if none was. */
-    public String firstGiven() {
+    public String firstGivenOption() {
         return caFile != null ? "--cacert" : certificateFile != null ? "--cert" : keyFile != null ? "--key" : null;
     }
 
@@ -37,7 +37,7 @@ public final class TlsOptions {
      */
     public void check(final CommandLine command) {
         final String missing = caFile == null ? "--cacert" : certificateFile == null ? "--cert" : keyFile == null ? "--key" : null;
-        if (missing != null && firstGiven() != null) {
+        if (missing != null && firstGivenOption() != null) {
             throw new ParameterException(command, missing + " is missing: mutual TLS needs --cacert, --cert and --key");
         }
     }

@@ -21,8 +21,8 @@ final class WalDump {
     private final Selection selection;
     private final CairnCommand root;
     private final PrintWriter out;
-    private final Json json = new Json();
-    private long shown;
+    private final Json isJson = new Json();
+    private long printedCount;
 
     WalDump(final WalInspector inspector, final Selection selection, final CairnCommand root) {
         this.inspector = inspector;
@@ -47,30 +47,30 @@ final class WalDump {
         private boolean payload;
 
         @Option(names = "--segments", description = "Show the segments only.")
-        private boolean segmentsOnly;
+        private boolean isSegmentsOnly;
 
-        private boolean takes(final RecordSummary record) {
+        private boolean includes(final RecordSummary record) {
             return !record.isGood() || record.index() >= from && record.index() <= to;
         }
 
-        private boolean takes(final SegmentSummary segment) {
+        private boolean includes(final SegmentSummary segment) {
             return segment.state() == SegmentSummary.State.DAMAGED || segment.baseIndex() <= to && segment.lastIndex() >= from - 1;
         }
     }
 
     void run(final Path dir) {
         if (root.isJson()) {
-            json.object().put("directory", dir.toString()).array("segments");
+            isJson.object().put("directory", dir.toString()).array("segments");
         }
         for (final SegmentSummary segment : inspector.segments()) {
             show(segment);
-            if (shown >= selection.limit || root.console().isGone()) {
+            if (printedCount >= selection.limit || root.console().hasOutputFailed()) {
                 break;
             }
         }
         if (root.isJson()) {
-            json.endArray().endObject();
-            json.drainTo(out);
+            isJson.endArray().endObject();
+            isJson.drainTo(out);
             out.println();
         }
         out.flush();
@@ -79,7 +79,7 @@ final class WalDump {
     private void show(final SegmentSummary segment) {
         final String created = Instant.ofEpochMilli(segment.createdMs()).toString();
         if (root.isJson()) {
-            json.object().put("file", segment.file().getFileName().toString()).put("state", segment.state().name())
+            isJson.object().put("file", segment.file().getFileName().toString()).put("state", segment.state().name())
                 .put("segmentId", segment.segmentId()).put("baseIndex", segment.baseIndex()).put("lastIndex", segment.lastIndex())
                 .put("entries", segment.entryCount()).put("bytes", segment.segmentBytes()).put("usedBytes", segment.usedBytes())
                 .put("generation", segment.generation()).put("createdMs", segment.createdMs()).put("problem", segment.problem()).array("records");
@@ -89,12 +89,12 @@ final class WalDump {
                 segment.usedBytes(), segment.generation(), created, segment.problem() == null ? "" : "  DAMAGED: " + segment.problem());
         }
         final boolean hasRecords = segment.state() != SegmentSummary.State.SPARE && segment.problem() == null;
-        if (!selection.segmentsOnly && hasRecords && selection.takes(segment)) {
+        if (!selection.isSegmentsOnly && hasRecords && selection.includes(segment)) {
             inspector.forEachRecord(segment.file(), this::show);
         }
         if (root.isJson()) {
-            json.endArray().endObject();
-            json.drainTo(out);
+            isJson.endArray().endObject();
+            isJson.drainTo(out);
         }
     }
 
@@ -102,15 +102,15 @@ final class WalDump {
         if (record.isGood() && record.index() > selection.to) {
             return false;
         }
-        if (selection.takes(record)) {
+        if (selection.includes(record)) {
             if (root.isJson()) {
                 showJson(record);
             } else {
                 showLine(record);
             }
-            shown++;
+            printedCount++;
         }
-        return shown < selection.limit && !(shown % 1024 == 0 && root.console().isGone());
+        return printedCount < selection.limit && !(printedCount % 1024 == 0 && root.console().hasOutputFailed());
     }
 
     private void showLine(final RecordSummary record) {
@@ -124,15 +124,15 @@ final class WalDump {
     }
 
     private void showJson(final RecordSummary record) {
-        json.object().put("offset", record.offset()).put("index", record.index()).put("term", record.term()).put("type", type(record))
+        isJson.object().put("offset", record.offset()).put("index", record.index()).put("term", record.term()).put("type", type(record))
             .put("flags", record.flags()).put("timestampMs", record.timestampMs()).put("length", record.payloadLength())
             .put("crc", hex(record.payloadCrc())).put("chain", hex(record.chain())).put("floorLag", record.floorLag())
             .put("problem", record.problem());
         if (selection.payload) {
-            json.put("payload", hex(record.payload(), record.payloadLength()));
+            isJson.put("payload", hex(record.payload(), record.payloadLength()));
         }
-        json.endObject();
-        json.drainTo(out);
+        isJson.endObject();
+        isJson.drainTo(out);
     }
 
     private static String type(final RecordSummary record) {

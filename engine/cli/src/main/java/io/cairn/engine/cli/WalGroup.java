@@ -17,14 +17,14 @@ import java.util.List;
 /** Implements {@code cairn wal dump|verify|replay}, which read a node's log without modifying it. */
 @Command(name = "wal", description = "Shows, verifies and replays the write-ahead log of a node.", synopsisSubcommandLabel = "COMMAND")
 final class WalGroup extends DirectoryGroup {
-    private static final String ROOM = "wal";
+    private static final String SUBDIRECTORY = "wal";
     private static final String DIR = "Data directory or log directory.";
 
     @Command(name = "dump", description = "Shows segments and records, damaged ones included.")
     void dump(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words, @Mixin final WalDump.Selection selection) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = argument("dump", words).room(ROOM);
+        final Path dir = argument("dump", words).subdirectoryOrSelf(SUBDIRECTORY);
         new WalDump(log(io, dir), selection, root).run(dir);
     }
 
@@ -34,7 +34,7 @@ final class WalGroup extends DirectoryGroup {
         "Stop the node first: writes in progress are reported as damage."})
     void verify(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = argument("verify", words).room(ROOM);
+        final Path dir = argument("verify", words).subdirectoryOrSelf(SUBDIRECTORY);
         log(io, dir);
         final WalVerification verification = WalRehearsal.verify(io, dir);
         final List<WalFinding> findings = verification.findings();
@@ -46,7 +46,7 @@ final class WalGroup extends DirectoryGroup {
                 array(json, "leftovers", verification.leftovers());
             }
             array(json.put("whole", verification.isGood()), "findings", findings);
-            root.console().answer(json.endObject().toString());
+            root.console().printLine(json.endObject().toString());
         } else {
             verification.leftovers().forEach(leftover ->
                 root.console().out().println(leftover + " (left by a crash: the next start recovers it without loss)"));
@@ -75,7 +75,7 @@ final class WalGroup extends DirectoryGroup {
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or a copy of one.") final List<String> words,
         @Mixin final WalReplay.Options options) throws IOException {
         final DirectoryArgument argument = argument("replay", words);
-        argument.room(ROOM);
+        argument.subdirectoryOrSelf(SUBDIRECTORY);
         new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), subcommand("replay"));
     }
 

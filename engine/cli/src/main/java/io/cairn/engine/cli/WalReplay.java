@@ -20,19 +20,19 @@ import java.util.TreeMap;
 
 /** Replays a stored log into a state machine and prints the state's digests, optionally comparing them with those of another run. Not thread-safe. */
 final class WalReplay {
-    private static final int LOOK_ENTRIES = 1 << 14;
+    private static final int POLL_ENTRIES = 1 << 14;
     private static final long PROGRESS_NS = 1_000_000_000L;
 
     private final StorageIo io;
     private final Options options;
     private final CairnCommand root;
-    private final List<Taken> digests = new ArrayList<>();
-    private final NavigableMap<Long, Long> given = new TreeMap<>();
-    private Taken firstDifference;
+    private final List<DigestAt> digests = new ArrayList<>();
+    private final NavigableMap<Long, Long> expectedDigests = new TreeMap<>();
+    private DigestAt firstDifference;
     private int comparedCount;
 
     /** A state digest that this replay computed at a log index. */
-    private record Taken(long index, long term, long digest) {
+    private record DigestAt(long index, long term, long digest) {
         private String hex() {
             return WalReplay.hex(digest);
         }
@@ -110,11 +110,11 @@ final class WalReplay {
             throw new ParameterException(spec.commandLine(), "--class-path is for a custom state machine: name it with --machine");
         }
         if (options.compare != null) {
-            readGiven();
+            readExpectedDigests();
         }
         context.configuration(options.configuration.conclude());
         if (options.machine != null) {
-            context.stateMachine(MachineClass.of(options.machine, options.classPath));
+            context.stateMachine(MachineClass.load(options.machine, options.classPath));
         }
         try (LogReplay replay = LogReplay.open(context)) {
             final long startIndex = replay.index();
@@ -124,17 +124,17 @@ final class WalReplay {
             final double seconds = Math.max(1, System.nanoTime() - startNs) / 1e9;
             replay.checkStillUnused();
             showEnd(replay, startIndex, seconds);
-            judge(replay);
+            failOnDifference(replay);
         }
     }
 
-    private void readGiven() throws IOException {
+    private void readExpectedDigests() throws IOException {
         try {
-            given.putAll(DigestList.of(SavedText.read(options.compare)));
+            expectedDigests.putAll(DigestList.of(SavedText.read(options.compare)));
         } catch (final SavedText.UnreadableException ex) {
             throw new CliFailure(options.compare + ": " + ex.getMessage(), ex);
         }
-        if (given.isEmpty()) {
+        if (expectedDigests.isEmpty()) {
             throw new CliFailure(options.compare + ": no digest in it; write the output of cairn wal replay or cairn cluster digest there");
         }
     }
@@ -142,27 +142,27 @@ final class WalReplay {
     private void applyAll(final LogReplay replay, final long to) {
         long progressNs = System.nanoTime();
         long count = 0;
-        take(replay, false);
+        recordDigest(replay, false);
         while (replay.index() < to && replay.next()) {
-            take(replay, false);
-            if (++count % LOOK_ENTRIES == 0) {
+            recordDigest(replay, false);
+            if (++count % POLL_ENTRIES == 0) {
                 if (root.console().showsProgress() && System.nanoTime() - progressNs > PROGRESS_NS) {
                     progressNs = System.nanoTime();
                     root.console().err().printf("entry %d%n", replay.index());
                     root.console().err().flush();
                 }
-                if (root.console().isGone()) {
+                if (root.console().hasOutputFailed()) {
                     break;
                 }
             }
         }
-        take(replay, true);
+        recordDigest(replay, true);
     }
 
-    private void take(final LogReplay replay, final boolean isEnd) {
+    private void recordDigest(final LogReplay replay, final boolean isEnd) {
         final long index = replay.index();
         final boolean isAtInterval = options.every != 0 && index > 0 && index % options.every == 0;
-        final boolean isWanted = isEnd || isAtInterval || given.containsKey(index);
+        final boolean isWanted = isEnd || isAtInterval || expectedDigests.containsKey(index);
         if (!isWanted) {
             return;
         }
@@ -170,16 +170,16 @@ final class WalReplay {
         if (isRecorded) {
             return;
         }
-        final Taken taken = new Taken(index, replay.term(), replay.digest());
-        digests.add(taken);
+        final DigestAt recorded = new DigestAt(index, replay.term(), replay.digest());
+        digests.add(recorded);
         if (!root.isJson()) {
-            root.console().out().println("index=" + index + " term=" + taken.term() + " digest=" + taken.hex());
+            root.console().out().println("index=" + index + " term=" + recorded.term() + " digest=" + recorded.hex());
         }
-        final Long other = given.get(index);
+        final Long other = expectedDigests.get(index);
         if (other != null) {
             comparedCount++;
-            if (firstDifference == null && other != taken.digest()) {
-                firstDifference = taken;
+            if (firstDifference == null && other != recorded.digest()) {
+                firstDifference = recorded;
             }
         }
     }
@@ -195,7 +195,7 @@ final class WalReplay {
         root.console().out().flush();
     }
 
-    private static String committed(final LogReplay replay, final long last) {
+    private static String describeCommitted(final LogReplay replay, final long last) {
         if (!replay.isMember()) {
             return last + ": a single node commits all that is in its log";
         }
@@ -216,11 +216,12 @@ final class WalReplay {
             "entry " + replay.index() + ", the rest was never fsynced and is incomplete: " + replay.end();
         root.console().out().println("log end      " + end + "; fsynced to " + replay.floor() +
             (replay.isClosedInOrder() ? ", closed cleanly" : ", not closed cleanly"));
-        root.console().out().println("committed    " + committed(replay, replay.index()));
+        root.console().out().println("committed    " + describeCommitted(replay, replay.index()));
         root.console().out().printf(Locale.ROOT, "replayed     %d entries (%d commands) in %.2f s: %.0f/s%n",
             entries, replay.commandCount(), seconds, rate);
         if (options.compare != null && firstDifference == null && comparedCount > 0) {
-            root.console().out().println("compared     " + comparedCount + " of " + given.size() + " digests in " + options.compare + ": equal");
+            root.console().out().println(
+                "compared     " + comparedCount + " of " + expectedDigests.size() + " digests in " + options.compare + ": equal");
         }
         root.console().out().flush();
     }
@@ -233,36 +234,39 @@ final class WalReplay {
             .put("committedIndex", Math.min(replay.committedIndex(), replay.index()))
             .put("end", replay.end()).put("entries", replay.index() - startIndex)
             .put("commands", replay.commandCount()).put("seconds", seconds).array("digests");
-        digests.forEach(taken -> json.object().put("index", taken.index()).put("term", taken.term()).put("digest", taken.hex()).endObject());
+        digests.forEach(
+            recorded -> json.object().put("index", recorded.index()).put("term", recorded.term()).put("digest", recorded.hex()).endObject());
         json.endArray().array("findings");
         replay.findings().forEach(finding -> json.add(finding.toString()));
         json.endArray();
         if (options.compare == null) {
             json.put("compared", null);
         } else {
-            json.object("compared").put("given", given.size()).put("compared", comparedCount);
+            json.object("compared").put("given", expectedDigests.size()).put("compared", comparedCount);
             if (firstDifference == null) {
                 json.put("firstDifference", null);
             } else {
                 json.object("firstDifference").put("index", firstDifference.index()).put("here", firstDifference.hex())
-                    .put("given", hex(given.get(firstDifference.index()))).endObject();
+                    .put("given", hex(expectedDigests.get(firstDifference.index()))).endObject();
             }
             json.endObject();
         }
-        root.console().answer(json.endObject().toString());
+        root.console().printLine(json.endObject().toString());
     }
 
-    private void judge(final LogReplay replay) {
+    private void failOnDifference(final LogReplay replay) {
         if (firstDifference != null) {
-            final Taken before = digests.stream().filter(taken -> taken.index() < firstDifference.index() && given.containsKey(taken.index()))
+            final DigestAt before = digests.stream().filter(
+                recorded -> recorded.index() < firstDifference.index() && expectedDigests.containsKey(recorded.index()))
                 .reduce((first, second) -> second).orElse(null);
             throw new CliFailure("the states differ at entry " + firstDifference.index() + ": " + firstDifference.hex() + " here, " +
-                hex(given.get(firstDifference.index())) + " in " + options.compare +
+                hex(expectedDigests.get(firstDifference.index())) + " in " + options.compare +
                 (before == null ? "; no digest before it was compared" : "; they were equal at entry " + before.index()));
         }
         if (options.compare != null && comparedCount == 0) {
-            throw new CliFailure(options.compare + ": none of its " + given.size() + " digests (entries " + given.firstKey() + " to " +
-                given.lastKey() + ") is of an entry that was replayed, which ended at " + replay.index());
+            throw new CliFailure(
+                options.compare + ": none of its " + expectedDigests.size() + " digests (entries " + expectedDigests.firstKey() + " to " +
+                expectedDigests.lastKey() + ") is of an entry that was replayed, which ended at " + replay.index());
         }
     }
 

@@ -37,9 +37,9 @@ import java.util.function.LongSupplier;
         "(in each document of --all-events --json) to --history."
     })
 final class WatchCommand implements Runnable {
-    private static final int LIMIT = 256;
-    private static final Duration WAIT = Duration.ofMillis(200);
-    private static final Duration LOOK = Duration.ofSeconds(4);
+    private static final int POLL_LIMIT = 256;
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(4);
 
     @ParentCommand
     private CairnCommand root;
@@ -74,7 +74,7 @@ final class WatchCommand implements Runnable {
     private String history;
 
     private final Map<Integer, String> tableNames = new HashMap<>();
-    private long printed;
+    private long printedCount;
     private long requiredHistoryId;
     private LongSupplier historyId;
 
@@ -93,7 +93,7 @@ final class WatchCommand implements Runnable {
             requiredHistoryId = Long.parseUnsignedLong(history.replaceFirst("(?i)^0x", ""), 16);
         }
         final Interruption interruption = root.console().interruption();
-        interruption.expect();
+        interruption.expectSignal();
         try (CairnClient client = CairnClient.connect(connection.context(cluster)); KeyValueStore store = client.keyValueStore()) {
             watch(client, store, interruption);
         }
@@ -101,16 +101,16 @@ final class WatchCommand implements Runnable {
 
     private void watch(final CairnClient client, final KeyValueStore store, final Interruption interruption) {
         final int tableId = table == null ? KeyValueChanges.ALL_TABLES : store.table(table).id();
-        final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.bytes(prefix);
+        final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
         final KeyValueChanges changes = new KeyValueChanges(tableId, keyPrefix, change -> print(change, store));
         final long from = fromIndex == null ? committedIndex(client) + 1 : fromIndex;
         final ChangeStream.Handler handler = new Printer(changes);
         try (ChangeStream stream = client.subscribe(from, tableId, keyPrefix).requireHistory(requiredHistoryId)) {
             historyId = stream::historyId;
             int passed = 0;
-            while (!interruption.isRequested() && !root.console().isGone() && printed < limit) {
+            while (!interruption.isRequested() && !root.console().hasOutputFailed() && printedCount < limit) {
                 // With --limit, poll one entry at a time and never stop inside one: resuming at the next index would skip its other changes.
-                passed = stream.poll(handler, limit == Long.MAX_VALUE ? LIMIT : 1, passed == 0 ? WAIT : Duration.ZERO);
+                passed = stream.poll(handler, limit == Long.MAX_VALUE ? POLL_LIMIT : 1, passed == 0 ? POLL_TIMEOUT : Duration.ZERO);
                 if (passed == ChangeStream.COMPACTED) {
                     throw new CliFailure("entry " + stream.nextIndex() +
                         " is no longer in the log of any member, or its outcome is not: " +
@@ -133,7 +133,8 @@ final class WatchCommand implements Runnable {
         RuntimeException failure = null;
         for (final String member : cluster.replace(" ", "").split(",")) {
             try {
-                index = Math.max(index, client.administer(member, AdminRequest.of(AdminRequest.STATUS), LOOK).join().status().commitIndex());
+                index = Math.max(
+                    index, client.administer(member, AdminRequest.withOperation(AdminRequest.STATUS), STATUS_TIMEOUT).join().status().commitIndex());
             } catch (final CompletionException ex) {
                 failure = ex;
             }
@@ -171,12 +172,12 @@ final class WatchCommand implements Runnable {
             }
             print(json);
         } else {
-            final String value = isNumber ? Long.toString(change.number()) : Escapes.text(change.value());
+            final String value = isNumber ? Long.toString(change.number()) : Escapes.toEscapedString(change.value());
             root.console().out().println(change.index() + "\t" + kind + "\t" + name +
-                (isTable ? "" : "\t" + Escapes.text(change.key())) + (hasValue ? "\t" + value : "") +
+                (isTable ? "" : "\t" + Escapes.toEscapedString(change.key())) + (hasValue ? "\t" + value : "") +
                 (hasTtl || hasLimit ? "\t" + change.number() : ""));
         }
-        printed++;
+        printedCount++;
     }
 
     /** Prints the raw bytes of a command for a custom state machine. */
@@ -188,9 +189,9 @@ final class WatchCommand implements Runnable {
             KvCommands.putBytes(json, "command", bytes);
             print(json);
         } else {
-            root.console().out().println(index + "\tcommand\t" + Escapes.text(bytes));
+            root.console().out().println(index + "\tcommand\t" + Escapes.toEscapedString(bytes));
         }
-        printed++;
+        printedCount++;
     }
 
     private void print(final Json json) {

@@ -35,7 +35,7 @@ final class ArgumentsTest {
 
     @Test
     void shouldGiveBackEveryByteWhateverWasTyped() {
-        assertEquals("J\u00F6rg \uD83D\uDE00", Arguments.text("J\u00F6rg \uD83D\uDE00".getBytes(StandardCharsets.UTF_8)));
+        assertEquals("J\u00F6rg \uD83D\uDE00", Arguments.decode("J\u00F6rg \uD83D\uDE00".getBytes(StandardCharsets.UTF_8)));
         final SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 10_000; i++) {
             final byte[] bytes = new byte[random.nextInt(12)];
@@ -43,23 +43,23 @@ final class ArgumentsTest {
                 // Beginnings and continuations of characters of all lengths, so that whole, cut and wrong ones stand side by side.
                 bytes[j] = (byte)(random.nextBoolean() ? 0x80 + random.nextInt(64) : random.nextInt(0xC0, 0x100));
             }
-            assertArrayEquals(bytes, Arguments.bytes(Arguments.text(bytes)));
+            assertArrayEquals(bytes, Arguments.encode(Arguments.decode(bytes)));
         }
-        assertFalse(Arguments.isText(Arguments.text(latin("J\u00F6rg"))));
-        assertEquals("J\\xf6rg", Arguments.shown(Arguments.text(latin("J\u00F6rg"))));
+        assertFalse(Arguments.isText(Arguments.decode(latin("J\u00F6rg"))));
+        assertEquals("J\\xf6rg", Arguments.formatForMessage(Arguments.decode(latin("J\u00F6rg"))));
     }
 
     @Test
     void shouldTakeTheLastWordsOfTheProcessWhereTheyAreTheOnesThatJavaGives() {
         final byte[] commandLine = latin("java\0Main\0put\0J\u00F6rg\0\0");
         final Charset ascii = StandardCharsets.US_ASCII;
-        final String[] words = Arguments.last(commandLine, new String[] {"put", "J\uFFFDrg", ""}, ascii);
-        assertArrayEquals(latin("J\u00F6rg"), Arguments.bytes(words[1]));
+        final String[] words = Arguments.extractArguments(commandLine, new String[] {"put", "J\uFFFDrg", ""}, ascii);
+        assertArrayEquals(latin("J\u00F6rg"), Arguments.encode(words[1]));
         assertEquals("", words[2]);
         for (final String[] others : new String[][] {{"get", "J\uFFFDrg", ""}, {"put", "J\uFFFDrg"}, {"a", "b", "c", "d", "e", "f"}}) {
-            assertSame(others, Arguments.last(commandLine, others, ascii));
+            assertSame(others, Arguments.extractArguments(commandLine, others, ascii));
         }
-        assertEquals(0, Arguments.last(new byte[0], new String[0], ascii).length);
+        assertEquals(0, Arguments.extractArguments(new byte[0], new String[0], ascii).length);
     }
 
     /** Runs lines of the shell, where {@code kv} is {@code cairn kv} without a locale, and octal escapes stand for bytes. */

@@ -197,11 +197,11 @@ class CairnCliTest {
 
     @Test
     void shouldExplainErrorsInOneLineWithoutATrace() {
-        assertEquals("/a/b: no such file or directory", Explanation.of(new NoSuchFileException("/a/b")));
-        assertEquals("/a/b: permission denied", Explanation.of(new UncheckedIOException(new AccessDeniedException("/a/b"))));
-        assertEquals("made for a person", Explanation.of(new CliFailure("made\n for\r\na person\n")));
-        assertEquals("No space left on device", Explanation.of(new IOException("No space left on device")));
-        final String unforeseen = Explanation.of(new IllegalStateException("x\ny"));
+        assertEquals("/a/b: no such file or directory", ErrorMessages.describe(new NoSuchFileException("/a/b")));
+        assertEquals("/a/b: permission denied", ErrorMessages.describe(new UncheckedIOException(new AccessDeniedException("/a/b"))));
+        assertEquals("made for a person", ErrorMessages.describe(new CliFailure("made\n for\r\na person\n")));
+        assertEquals("No space left on device", ErrorMessages.describe(new IOException("No space left on device")));
+        final String unforeseen = ErrorMessages.describe(new IllegalStateException("x\ny"));
         assertTrue(unforeseen.startsWith("internal error: IllegalStateException: x y at "), unforeseen);
         assertTrue(unforeseen.endsWith(" (set CAIRN_TRACE=1 to see more)"), unforeseen);
     }

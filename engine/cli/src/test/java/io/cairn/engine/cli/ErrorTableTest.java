@@ -186,7 +186,7 @@ class ErrorTableTest {
         final UnsafeBuffer page = new UnsafeBuffer(ByteBuffer.allocateDirect(SegmentDescriptor.PAGE_LENGTH));
         page.putBytes(0, Files.readAllBytes(identity));
         page.putInt(SegmentDescriptor.VERSION_OFFSET, 9);
-        SegmentDescriptor.sealSector(page.addressOffset());
+        SegmentDescriptor.putSectorCrc(page.addressOffset());
         final byte[] bytes = new byte[page.capacity()];
         page.getBytes(0, bytes);
         Files.write(identity, bytes);

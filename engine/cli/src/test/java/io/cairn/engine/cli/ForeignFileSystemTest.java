@@ -56,7 +56,7 @@ class ForeignFileSystemTest {
             "printf 'key-%d\\tvalue\\n' $(seq 100) >lines; kv load lines | tail -n 1; cat /dev/zero >mounted/others 2>/dev/null; sync; " +
             "printf 'put\\ta\\tb\\ndel\\tkey-100\\n' | kv batch; printf 'del\\tkey-%d\\n' $(seq 99) | kv batch | grep -c OK; kv scan");
         assertTrue(out.matches("(?s)acked 100\\n.*ERR\\tNO_SPACE.*ERR\\tNO_SPACE[^\\n]*an earlier line.*\\n99\\nkey-100\\tvalue\\n"), out);
-        assertNull(FileSystemAdvice.of(dir.resolve("mounted").resolve("data"), "btrfs"));
+        assertNull(FileSystemAdvice.forDirectory(dir.resolve("mounted").resolve("data"), "btrfs"));
     }
 
     @Test
@@ -75,12 +75,12 @@ class ForeignFileSystemTest {
 
     @Test
     void shouldSayWhatAFileSystemMeans() {
-        assertNull(FileSystemAdvice.of(dir, "ext4"));
-        assertNull(FileSystemAdvice.of(dir, "xfs"));
-        assertTrue(FileSystemAdvice.of(dir, "tmpfs").contains("gone after a restart"));
-        assertTrue(FileSystemAdvice.of(dir, "overlay").contains("gone with the container"));
-        assertTrue(FileSystemAdvice.of(dir, "btrfs").startsWith("chattr +C " + dir));
-        assertTrue(FileSystemAdvice.of(dir, "nfs4").contains("local disk"));
-        assertEquals(FileSystemAdvice.of(dir, "NTFS"), FileSystemAdvice.of(dir, "fuseblk"));
+        assertNull(FileSystemAdvice.forDirectory(dir, "ext4"));
+        assertNull(FileSystemAdvice.forDirectory(dir, "xfs"));
+        assertTrue(FileSystemAdvice.forDirectory(dir, "tmpfs").contains("gone after a restart"));
+        assertTrue(FileSystemAdvice.forDirectory(dir, "overlay").contains("gone with the container"));
+        assertTrue(FileSystemAdvice.forDirectory(dir, "btrfs").startsWith("chattr +C " + dir));
+        assertTrue(FileSystemAdvice.forDirectory(dir, "nfs4").contains("local disk"));
+        assertEquals(FileSystemAdvice.forDirectory(dir, "NTFS"), FileSystemAdvice.forDirectory(dir, "fuseblk"));
     }
 }

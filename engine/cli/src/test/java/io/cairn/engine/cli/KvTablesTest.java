@@ -67,6 +67,6 @@ final class KvTablesTest {
             header.add(1, new Bytes().wrap(line, 0, colon), new Bytes().wrap(line, colon + 1, pair.length() - colon - 1));
         }
 
-        assertEquals(count, header.count());
+        assertEquals(count, header.headerCount());
     }
 }

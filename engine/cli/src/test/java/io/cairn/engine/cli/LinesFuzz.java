@@ -62,26 +62,26 @@ public final class LinesFuzz implements FuzzTarget {
         final BatchLine parsed = BatchLine.parse(line, VALUE_BYTES_MAX);
         if (parsed.state() == BatchLine.State.ANSWERED) {
             assertTrue(parsed.isFailure());
-            assertTrue(Escapes.isUtf8(parsed.answer().toByteArray()));
+            assertTrue(Escapes.isUtf8(parsed.output().toByteArray()));
         } else {
             assertTrue(parsed.requestLength() > 0);
         }
-        if (parsed.writes()) {
-            parsed.takeSerialOnly();
+        if (parsed.isWrite()) {
+            parsed.makeSequenceOnly();
             parsed.onReply(0, 1, new UnsafeBuffer(new byte[0]), 0, 0);
         }
     }
 
     /** As a load reads its file. */
     private static void load(final byte[] file) {
-        try (ByteLines lines = new ByteLines(new ByteArrayInputStream(file), ByteLines.Ends.LF)) {
+        try (ByteLines lines = new ByteLines(new ByteArrayInputStream(file), ByteLines.LineEnding.LF)) {
             final ByteArrayOutputStream joined = new ByteArrayOutputStream();
             while (lines.next()) {
                 joined.write(lines.buffer(), lines.offset(), lines.length());
                 joined.write('\n');
                 assertArrayEquals(lines.toArray(), Arrays.copyOfRange(lines.buffer(), lines.offset(), lines.offset() + lines.length()));
                 try {
-                    Escapes.read(lines.buffer(), lines.offset(), lines.length());
+                    Escapes.unescape(lines.buffer(), lines.offset(), lines.length());
                 } catch (final IllegalArgumentException refused) {
                     assertTrue(refused.getMessage().contains("is not a valid escape"));
                 }
@@ -101,7 +101,7 @@ public final class LinesFuzz implements FuzzTarget {
         Escapes.write(bytes, 0, bytes.length, written);
         final byte[] text = written.toByteArray();
         assertTrue(Escapes.isUtf8(text));
-        assertArrayEquals(bytes, Escapes.read(text, 0, text.length));
+        assertArrayEquals(bytes, Escapes.unescape(text, 0, text.length));
         final List<byte[]> fields = Escapes.fields(text);
         assertEquals(1, fields.size());
         assertArrayEquals(bytes, fields.get(0));

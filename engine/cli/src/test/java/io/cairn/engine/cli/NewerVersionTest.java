@@ -62,7 +62,7 @@ final class NewerVersionTest {
     private static byte[] newerSector(final byte[] bytes) {
         final UnsafeBuffer buffer = direct(bytes);
         buffer.putInt(SegmentDescriptor.VERSION_OFFSET, Math.max(buffer.getInt(SegmentDescriptor.VERSION_OFFSET), SegmentDescriptor.VERSION) + 1);
-        SegmentDescriptor.sealSector(buffer.addressOffset());
+        SegmentDescriptor.putSectorCrc(buffer.addressOffset());
         return bytes(buffer);
     }
 
@@ -71,7 +71,7 @@ final class NewerVersionTest {
         final UnsafeBuffer buffer = direct(bytes);
         for (int at = 0; at < bytes.length; at += SegmentDescriptor.PAGE_LENGTH) {
             buffer.putInt(at + SegmentDescriptor.VERSION_OFFSET, buffer.getInt(at + SegmentDescriptor.VERSION_OFFSET) + 1);
-            SegmentDescriptor.sealSector(buffer.addressOffset() + at);
+            SegmentDescriptor.putSectorCrc(buffer.addressOffset() + at);
         }
         return bytes(buffer);
     }

@@ -172,15 +172,15 @@ class NodeProcessTest {
                 return CairnCli.run(console, "node", "--id", "0", "--members", list(1), "--data-dir", directory(0).toString(), "--profile", "small",
                     "--set", "snapshot.close.timeout=100s");
             } finally {
-                console.interruption().over();
+                console.interruption().markFinished();
             }
         }, task -> new Thread(task, "node").start());
-        await("the member runs", () -> console.interruption().isExpected() || code.isDone());
+        await("the member runs", () -> console.interruption().isSignalExpected() || code.isDone());
 
         assertTrue(console.interruption().request());
-        assertTrue(console.interruption().isOver());
+        assertTrue(console.interruption().isFinished());
         assertEquals(0, code.join());
-        assertTrue(console.interruption().patienceSeconds() > 100);
+        assertTrue(console.interruption().stopTimeoutSeconds() > 100);
     }
 
     @Test

@@ -211,19 +211,19 @@ final class RollingUpgradeTest {
 
     private void snapshot(final int id) {
         awaitWrites();
-        final AdminReply reply = ask(id, AdminRequest.of(AdminRequest.SNAPSHOT));
+        final AdminReply reply = ask(id, AdminRequest.withOperation(AdminRequest.SNAPSHOT));
         assertEquals(AdminReply.OK, reply.code(), reply.text());
     }
 
     private void compact(final int id) {
-        ask(id, AdminRequest.of(AdminRequest.COMPACT));
-        await("member " + id + " compacts", () -> ask(id, AdminRequest.of(AdminRequest.COMPACTION)).code() != AdminReply.TRY_AGAIN);
-        final AdminReply reply = ask(id, AdminRequest.of(AdminRequest.COMPACTION));
+        ask(id, AdminRequest.withOperation(AdminRequest.COMPACT));
+        await("member " + id + " compacts", () -> ask(id, AdminRequest.withOperation(AdminRequest.COMPACTION)).code() != AdminReply.TRY_AGAIN);
+        final AdminReply reply = ask(id, AdminRequest.withOperation(AdminRequest.COMPACTION));
         assertEquals(AdminReply.OK, reply.code(), reply.text());
     }
 
     private MemberStatus status(final int id) {
-        return ask(id, AdminRequest.of(AdminRequest.STATUS)).status();
+        return ask(id, AdminRequest.withOperation(AdminRequest.STATUS)).status();
     }
 
     private AdminReply ask(final int id, final AdminRequest request) {

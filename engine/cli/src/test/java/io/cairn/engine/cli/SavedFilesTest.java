@@ -131,7 +131,7 @@ final class SavedFilesTest {
     @Test
     void shouldGiveBackAKeyThatBeginsWithAByteOrderMark() throws IOException {
         final byte[] key = "\uFEFFkey".getBytes(UTF_8);
-        final String line = lines(Escapes.text(key).getBytes(UTF_8)).get(0);
+        final String line = lines(Escapes.toEscapedString(key).getBytes(UTF_8)).get(0);
         assertArrayEquals(key, Escapes.fields(line.getBytes(UTF_8)).get(0));
     }
 

@@ -83,7 +83,7 @@ final class WatchCommandTest {
             store.put(new byte[] {-1, 'c'}, "x".getBytes(UTF_8));
         }
         assertEquals("create-table\tusers\nput\tdefault\t\\xffa\tx\nput\tdefault\t\\xffb\tx\n",
-            watch("--from=1", "--limit=2", "--prefix=" + Arguments.text(new byte[] {-1})));
+            watch("--from=1", "--limit=2", "--prefix=" + Arguments.decode(new byte[] {-1})));
     }
 
     @Test

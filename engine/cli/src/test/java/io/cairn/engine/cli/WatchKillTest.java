@@ -165,7 +165,8 @@ class WatchKillTest {
         while (System.nanoTime() - startNs < PATIENCE.toNanos()) {
             for (int id = 0; id < MEMBERS; id++) {
                 try {
-                    if (client.administer(endpoints[id], AdminRequest.of(AdminRequest.STATUS), Duration.ofSeconds(1)).join().status().role() ==
+                    if (client.administer(
+                        endpoints[id], AdminRequest.withOperation(AdminRequest.STATUS), Duration.ofSeconds(1)).join().status().role() ==
                         Role.LEADER) {
                         return id;
                     }

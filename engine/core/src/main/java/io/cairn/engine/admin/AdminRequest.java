@@ -39,7 +39,7 @@ public record AdminRequest(int operation, int member, long index, boolean force,
     public record Edit(int action, int id, String endpoint) {
     }
 
-    public static AdminRequest of(final int operation) {
+    public static AdminRequest withOperation(final int operation) {
         return new AdminRequest(operation, -1, 0, false, List.of());
     }
 

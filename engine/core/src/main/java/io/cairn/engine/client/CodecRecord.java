@@ -17,14 +17,14 @@ final class CodecRecord {
 
     private final KeyValueStore store;
     private final String name;
-    private final String keysName;
-    private final String valuesName;
+    private final String keyCodecName;
+    private final String valueCodecName;
 
     CodecRecord(final KeyValueStore store, final String name, final KeyCodec<?> keys, final Codec<?> values) {
         this.store = store;
         this.name = name;
-        keysName = nameOf(keys, "keys");
-        valuesName = nameOf(values, "values");
+        keyCodecName = nameOf(keys, "keys");
+        valueCodecName = nameOf(values, "values");
     }
 
     private String nameOf(final Codec<?> codec, final String role) {
@@ -42,7 +42,7 @@ final class CodecRecord {
         final KeyValueTable existing = find(name);
         final KeyValueTable table = existing == null ? store.createTable(name) : existing;
         final byte[] key = name.getBytes(UTF_8);
-        final byte[] wanted = String.join(" ", VERSION, Integer.toString(table.id()), keysName, valuesName).getBytes(UTF_8);
+        final byte[] wanted = String.join(" ", VERSION, Integer.toString(table.id()), keyCodecName, valueCodecName).getBytes(UTF_8);
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             final KeyValueTable records = find(KeyValueStore.CODECS_TABLE);
             final byte[] stored = records == null ? null : records.get(key);
@@ -84,9 +84,9 @@ final class CodecRecord {
         if (!fields[1].equals(Integer.toString(table.id()))) {
             return false;
         }
-        if (!fields[2].equals(keysName) || !fields[3].equals(valuesName)) {
+        if (!fields[2].equals(keyCodecName) || !fields[3].equals(valueCodecName)) {
             throw new IllegalArgumentException("table '" + name + "' has keys of " + fields[2] + " and values of " + fields[3] + ", not " +
-                keysName + " and " + valuesName + "; use its codecs or, if these can read its rows, " + remedy);
+                keyCodecName + " and " + valueCodecName + "; use its codecs or, if these can read its rows, " + remedy);
         }
         return true;
     }

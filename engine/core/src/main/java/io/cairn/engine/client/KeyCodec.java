@@ -64,7 +64,7 @@ public final class KeyCodec<K> implements Codec<K> {
     private final BiConsumer<K, ByteArrayOutputStream> writer;
     private final Function<ByteBuffer, K> reader;
     /** The encoding used outside a tuple; null if it is the same as inside. */
-    private final Codec<K> whole;
+    private final Codec<K> standaloneCodec;
     /** True if the last part is a string or an array. */
     private final boolean endsWithText;
 
@@ -72,13 +72,13 @@ public final class KeyCodec<K> implements Codec<K> {
         final String name,
         final BiConsumer<K, ByteArrayOutputStream> writer,
         final Function<ByteBuffer, K> reader,
-        final Codec<K> whole,
+        final Codec<K> standaloneCodec,
         final boolean endsWithText) {
         this.name = name;
         this.endsWithText = endsWithText;
         this.writer = writer;
         this.reader = reader;
-        this.whole = whole;
+        this.standaloneCodec = standaloneCodec;
     }
 
     private static long flipIfNegative(final long bits) {
@@ -113,7 +113,7 @@ public final class KeyCodec<K> implements Codec<K> {
 
     @Override
     public KeyCodec<K> named(final String newName) {
-        return new KeyCodec<>(NamedCodec.checkName(newName), writer, reader, whole, endsWithText);
+        return new KeyCodec<>(NamedCodec.checkName(newName), writer, reader, standaloneCodec, endsWithText);
     }
 
     /**
@@ -127,12 +127,12 @@ public final class KeyCodec<K> implements Codec<K> {
     private <U> KeyCodec<U> convert(
         final String newName, final Function<? super U, ? extends K> toStored, final Function<? super K, ? extends U> fromStored) {
         return new KeyCodec<>(newName, (key, out) -> write(toStored.apply(key), out), reader.andThen(fromStored),
-            whole == null ? null : whole.map(toStored, fromStored), endsWithText);
+            standaloneCodec == null ? null : standaloneCodec.map(toStored, fromStored), endsWithText);
     }
 
     @Override
     public byte[] encode(final K key) {
-        return whole == null ? part(key) : whole.encode(Objects.requireNonNull(key, "key"));
+        return standaloneCodec == null ? encodeTuplePart(key) : standaloneCodec.encode(Objects.requireNonNull(key, "key"));
     }
 
     /**
@@ -142,18 +142,18 @@ public final class KeyCodec<K> implements Codec<K> {
      */
     @Override
     public K decode(final byte[] bytes) {
-        if (whole != null) {
-            return whole.decode(bytes);
+        if (standaloneCodec != null) {
+            return standaloneCodec.decode(bytes);
         }
         final ByteBuffer in = ByteBuffer.wrap(bytes);
         try {
             final K key = reader.apply(in);
             if (in.hasRemaining()) {
-                throw KeyParts.foreign(in);
+                throw KeyParts.codecMismatch(in);
             }
             return key;
         } catch (final BufferUnderflowException | DateTimeException ex) {
-            throw KeyParts.foreign(in);
+            throw KeyParts.codecMismatch(in);
         }
     }
 
@@ -169,7 +169,7 @@ public final class KeyCodec<K> implements Codec<K> {
      * first two parts. A typed table whose keys are plain strings or arrays refuses this range; use {@link #withPrefix} there.
      */
     public KeyRange startingWith(final K first) {
-        return KeyRange.prefix(part(first), KeyRange.Keys.TUPLES);
+        return KeyRange.prefix(encodeTuplePart(first), KeyRange.Keys.TUPLES);
     }
 
     /**
@@ -186,9 +186,9 @@ public final class KeyCodec<K> implements Codec<K> {
         if (!endsWithText) {
             throw new IllegalArgumentException("the key " + prefix + " does not end with a string or an array; use between or startingWith");
         }
-        final byte[] part = part(prefix);
+        final byte[] part = encodeTuplePart(prefix);
         final byte[] open = Arrays.copyOf(part, part.length - KeyParts.END_BYTES);
-        if (whole == null) {
+        if (standaloneCodec == null) {
             return KeyRange.prefix(open, KeyRange.Keys.TUPLES);
         }
         // Without a zero byte to escape, the same bytes also select by the first part of a tuple.
@@ -197,11 +197,11 @@ public final class KeyCodec<K> implements Codec<K> {
     }
 
     /** Returns true if this codec encodes a single string or byte array. Outside a tuple, such a key is stored without escapes. */
-    boolean isPlain() {
-        return whole != null;
+    boolean isUnescaped() {
+        return standaloneCodec != null;
     }
 
-    private byte[] part(final K key) {
+    private byte[] encodeTuplePart(final K key) {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();
         write(key, out);
         return out.toByteArray();

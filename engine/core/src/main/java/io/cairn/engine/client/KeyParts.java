@@ -43,13 +43,13 @@ final class KeyParts {
                 return bytes.toByteArray();
             }
             if (meaning != ZERO) {
-                throw foreign(in);
+                throw codecMismatch(in);
             }
             bytes.write(each);
         }
     }
 
-    static IllegalArgumentException foreign(final ByteBuffer key) {
+    static IllegalArgumentException codecMismatch(final ByteBuffer key) {
         return new IllegalArgumentException(
             "a stored key of " + key.capacity() + " bytes does not fit this codec: read the table with the codec that wrote it");
     }

@@ -145,7 +145,7 @@ public final class KeyRange {
     }
 
     /** Returns the tightest inclusive lower bound; empty for none. */
-    byte[] lowest() {
+    byte[] lowerBound() {
         final byte[] next = reversed || after.length == 0 ? OPEN : Arrays.copyOf(after, after.length + 1);
         return Stream.of(prefix, from(), next).max(Arrays::compareUnsigned).orElseThrow();
     }

@@ -286,7 +286,7 @@ public interface KeyValueTable {
     default CompletableFuture<List<Row>> scanAsync(final KeyRange range) {
         Objects.requireNonNull(range, "range");
         final CompletableFuture<List<Row>> result = new CompletableFuture<>();
-        ScanPages.follow(this, range, new ArrayList<>(), result);
+        ScanPages.fetchRemaining(this, range, new ArrayList<>(), result);
         return result;
     }
 

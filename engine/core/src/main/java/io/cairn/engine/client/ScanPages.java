@@ -11,7 +11,7 @@ final class ScanPages {
     private ScanPages() {
     }
 
-    static void follow(final KeyValueTable table, final KeyRange rest, final List<Row> rows, final CompletableFuture<List<Row>> result) {
+    static void fetchRemaining(final KeyValueTable table, final KeyRange rest, final List<Row> rows, final CompletableFuture<List<Row>> result) {
         // Loop over pages that are already complete, because callbacks would recurse and could overflow the stack.
         KeyRange next = rest;
         while (next != null) {
@@ -21,7 +21,7 @@ final class ScanPages {
                 future.whenComplete((page, failure) -> {
                     if (failure == null) {
                         try {
-                            follow(table, collect(page, asked, rows), rows, result);
+                            fetchRemaining(table, collect(page, asked, rows), rows, result);
                         } catch (final RuntimeException | Error ex) {
                             result.completeExceptionally(ex);
                         }

@@ -36,14 +36,14 @@ public final class SharedSecret implements Authenticator {
     private static final byte MEMBER = 2;
     private static final byte[] PURPOSE = "cairn client connection 1".getBytes(StandardCharsets.US_ASCII);
 
-    private static final char MARK = '\uFEFF';
-    private static final List<Charset> FORMS = List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE);
+    private static final char BYTE_ORDER_MARK = '\uFEFF';
+    private static final List<Charset> ENCODINGS = List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE);
 
     private final SecretKeySpec key;
     /** The key from which other keys are derived. It is the same for all encodings of one text. */
-    private final SecretKeySpec root;
-    private final List<SecretKeySpec> keysOfOthers;
-    private final List<SharedSecret> accepted;
+    private final SecretKeySpec rootKey;
+    private final List<SecretKeySpec> acceptedKeys;
+    private final List<SharedSecret> acceptedSecrets;
     private final SecureRandom random = new SecureRandom();
 
     /**
@@ -56,21 +56,21 @@ public final class SharedSecret implements Authenticator {
             throw new EngineException("the secret has " + secret.length + " bytes: use at least " + SECRET_BYTES_MIN);
         }
         key = new SecretKeySpec(secret, ALGORITHM);
-        keysOfOthers = new ArrayList<>(List.of(key));
-        accepted = List.of();
-        final String text = text(secret);
-        root = text == null ? key : new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM);
+        acceptedKeys = new ArrayList<>(List.of(key));
+        acceptedSecrets = List.of();
+        final String text = decodeText(secret);
+        rootKey = text == null ? key : new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM);
         if (text != null) {
-            keysOfOthers.add(new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM));
-            FORMS.forEach(form -> keysOfOthers.add(new SecretKeySpec(trimmed((MARK + text).getBytes(form)), ALGORITHM)));
+            acceptedKeys.add(new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM));
+            ENCODINGS.forEach(form -> acceptedKeys.add(new SecretKeySpec(trimmed((BYTE_ORDER_MARK + text).getBytes(form)), ALGORITHM)));
         }
     }
 
-    private SharedSecret(final SharedSecret own, final List<SharedSecret> accepted) {
+    private SharedSecret(final SharedSecret own, final List<SharedSecret> acceptedSecrets) {
         key = own.key;
-        root = own.root;
-        keysOfOthers = own.keysOfOthers;
-        this.accepted = accepted;
+        rootKey = own.rootKey;
+        acceptedKeys = own.acceptedKeys;
+        this.acceptedSecrets = acceptedSecrets;
     }
 
     /**
@@ -78,7 +78,7 @@ public final class SharedSecret implements Authenticator {
      * client with the secret that the client used.
      */
     public SharedSecret accepting(final List<SharedSecret> others) {
-        final List<SharedSecret> all = new ArrayList<>(accepted);
+        final List<SharedSecret> all = new ArrayList<>(acceptedSecrets);
         all.addAll(others);
         return new SharedSecret(this, List.copyOf(all));
     }
@@ -92,8 +92,8 @@ public final class SharedSecret implements Authenticator {
      */
     public List<byte[]> keysFor(final String purpose) {
         final List<byte[]> keys = new ArrayList<>();
-        keys.add(mac(root, purpose.getBytes(StandardCharsets.UTF_8)));
-        accepted.forEach(other -> keys.addAll(other.keysFor(purpose)));
+        keys.add(mac(rootKey, purpose.getBytes(StandardCharsets.UTF_8)));
+        acceptedSecrets.forEach(other -> keys.addAll(other.keysFor(purpose)));
         return keys;
     }
 
@@ -101,10 +101,10 @@ public final class SharedSecret implements Authenticator {
      * Decodes the secret as text, or returns null if it is not valid text. Lenient decoding would be unsafe, because replacement characters would map
      * many binary secrets to the same guessable key.
      */
-    private static String text(final byte[] secret) {
+    private static String decodeText(final byte[] secret) {
         try {
-            for (final Charset form : FORMS) {
-                final byte[] mark = String.valueOf(MARK).getBytes(form);
+            for (final Charset form : ENCODINGS) {
+                final byte[] mark = String.valueOf(BYTE_ORDER_MARK).getBytes(form);
                 if (secret.length > mark.length && Arrays.equals(mark, Arrays.copyOf(secret, mark.length))) {
                     // Restore the high zero byte of the last UTF-16LE character, which was trimmed as white space.
                     final int missing = form == StandardCharsets.UTF_16LE ? secret.length & 1 : 0;
@@ -175,8 +175,8 @@ public final class SharedSecret implements Authenticator {
 
     @Override
     public boolean isAnswerGood(final byte[] hello, final byte[] challenge, final byte[] answer) {
-        boolean isGood = isGood(CLIENT, hello, challenge, answer);
-        for (final SharedSecret other : accepted) {
+        boolean isGood = isMacValid(CLIENT, hello, challenge, answer);
+        for (final SharedSecret other : acceptedSecrets) {
             isGood |= other.isAnswerGood(hello, challenge, answer);
         }
         return isGood;
@@ -189,8 +189,8 @@ public final class SharedSecret implements Authenticator {
 
     @Override
     public byte[] proof(final byte[] hello, final byte[] challenge, final byte[] answer) {
-        if (!isGood(CLIENT, hello, challenge, answer)) {
-            for (final SharedSecret other : accepted) {
+        if (!isMacValid(CLIENT, hello, challenge, answer)) {
+            for (final SharedSecret other : acceptedSecrets) {
                 if (other.isAnswerGood(hello, challenge, answer)) {
                     return other.proof(hello, challenge, answer);
                 }
@@ -201,17 +201,17 @@ public final class SharedSecret implements Authenticator {
 
     @Override
     public boolean isProofGood(final byte[] hello, final byte[] challenge, final byte[] proof) {
-        boolean isGood = isGood(MEMBER, hello, challenge, proof);
-        for (final SharedSecret other : accepted) {
+        boolean isGood = isMacValid(MEMBER, hello, challenge, proof);
+        for (final SharedSecret other : acceptedSecrets) {
             isGood |= other.isProofGood(hello, challenge, proof);
         }
         return isGood;
     }
 
     /** Verifies a MAC in constant time. The nonces must have their fixed length, so that an attacker cannot shift bytes from one to the other. */
-    private boolean isGood(final byte side, final byte[] hello, final byte[] challenge, final byte[] given) {
+    private boolean isMacValid(final byte side, final byte[] hello, final byte[] challenge, final byte[] given) {
         boolean isGood = false;
-        for (final SecretKeySpec other : keysOfOthers) {
+        for (final SecretKeySpec other : acceptedKeys) {
             isGood |= MessageDigest.isEqual(mac(other, side, hello, challenge), given);
         }
         return isGood && hello.length == RANDOM_BYTES && challenge.length == RANDOM_BYTES;

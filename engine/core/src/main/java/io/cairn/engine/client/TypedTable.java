@@ -144,10 +144,10 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      * @throws IllegalArgumentException if the range is reversed and has a limit.
      */
     public long deleteRange(final KeyRange range) {
-        if (checked(range).isReversed() && range.limit() != KeyRange.UNLIMITED) {
+        if (requireMatchingKeys(range).isReversed() && range.limit() != KeyRange.UNLIMITED) {
             throw new IllegalArgumentException("a range delete with a limit begins at the lowest key; scan and delete in a transaction instead");
         }
-        return raw.deleteRange(range.lowest(), range.end(), range.limit()).removed();
+        return raw.deleteRange(range.lowerBound(), range.end(), range.limit()).removed();
     }
 
     /**
@@ -156,12 +156,12 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      * @param range a range from {@link KeyRange#all}, {@link KeyCodec#between}, {@link KeyCodec#withPrefix} or {@link KeyCodec#startingWith}.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
-        return raw.scan(checked(range)).stream().map(row -> entry(row.key(), row.value())).toList();
+        return raw.scan(requireMatchingKeys(range)).stream().map(row -> entry(row.key(), row.value())).toList();
     }
 
     /** Returns an iterator over a range of any size in one consistent state, like {@link KeyValueTable#iterate}. The caller must close it. */
     public EntryIterator<K, V> iterate(final KeyRange range) {
-        return new EntryIterator<>(this, raw.iterate(checked(range)));
+        return new EntryIterator<>(this, raw.iterate(requireMatchingKeys(range)));
     }
 
     /**
@@ -183,7 +183,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
     /** Returns a consumer for {@code KeyValueChanges} that passes the changes of this table to the listener, and ignores those of other tables. */
     public Consumer<KeyValueChange> watch(final Listener<K, V> listener) {
-        return ownChanges(change -> {
+        return filterByTable(change -> {
             switch (change.kind()) {
                 case PUT -> {
                     final K key = decodeKey(change.key());
@@ -208,14 +208,14 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      */
     @Deprecated
     public Consumer<KeyValueChange> changes(final Consumer<Change<K, V>> consumer) {
-        return ownChanges(change -> {
+        return filterByTable(change -> {
             final KeyValueChange.Kind kind = change.kind();
             final K key = kind == KeyValueChange.Kind.DROP_TABLE || kind == KeyValueChange.Kind.DELETE_RANGE ? null : decodeKey(change.key());
             consumer.accept(new Change<>(key, kind == KeyValueChange.Kind.PUT ? decode(key, change.value()) : null, change));
         });
     }
 
-    private Consumer<KeyValueChange> ownChanges(final Consumer<KeyValueChange> consumer) {
+    private Consumer<KeyValueChange> filterByTable(final Consumer<KeyValueChange> consumer) {
         final byte[] name = Utf8.encode(raw.name());
         return change -> {
             final boolean isByName = change.kind() == KeyValueChange.Kind.DROP_TABLE && change.tableId() < 0;
@@ -227,12 +227,12 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     }
 
     /** Refuses a range that was encoded for another kind of key, because it would silently select other rows. */
-    private KeyRange checked(final KeyRange range) {
-        if (range.keys() == KeyRange.Keys.TUPLES && keys.isPlain()) {
+    private KeyRange requireMatchingKeys(final KeyRange range) {
+        if (range.keys() == KeyRange.Keys.TUPLES && keys.isUnescaped()) {
             throw new IllegalArgumentException(
                 "table '" + raw.name() + "' has plain keys, and this range selects the parts of a tuple; use keys().withPrefix(prefix)");
         }
-        if (range.keys() == KeyRange.Keys.PLAIN && !keys.isPlain()) {
+        if (range.keys() == KeyRange.Keys.PLAIN && !keys.isUnescaped()) {
             throw new IllegalArgumentException(
                 "table '" + raw.name() + "' has no plain keys, and this prefix is for those; call withPrefix on the codec of a tuple");
         }
@@ -328,7 +328,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
         /** Returns the rows of a range, like {@link Transaction#scan}. */
         public List<Map.Entry<K, V>> scan(final KeyRange range) {
-            return raw.scan(table.checked(range)).stream().map(row -> table.entry(row.key(), row.value())).toList();
+            return raw.scan(table.requireMatchingKeys(range)).stream().map(row -> table.entry(row.key(), row.value())).toList();
         }
 
         /** Sets the value of a key, and removes its expiry. */

@@ -35,12 +35,12 @@ final class AutoValues {
             defaults.limitReadThreads();
         }
         defaults.fitLargestRecord();
-        defaults.yieldToUserRetention();
+        defaults.disableConflictingDefaults();
     }
 
     private void limitCache(final long heapBytes) {
         final long bytes = limits.cacheBytes(heapBytes);
-        put(STATE_CACHE_SIZE, Math.max(1, bytes >> MIB_SHIFT) + "m", "memory limit of " + written(limits.memoryBytes()));
+        put(STATE_CACHE_SIZE, Math.max(1, bytes >> MIB_SHIFT) + "m", "memory limit of " + formatSize(limits.memoryBytes()));
     }
 
     private void limitReadThreads() {
@@ -53,20 +53,20 @@ final class AutoValues {
     /** Raises the sizes of segments, rings and term buffers to fit the largest record. */
     private void fitLargestRecord() {
         final long recordBytesMax = number(ConfigKeys.WAL_RECORD_MAX);
-        raise(ConfigKeys.WAL_SEGMENT_SIZE, ConfigValidator.segmentBytesMin(recordBytesMax));
+        raiseToAtLeast(ConfigKeys.WAL_SEGMENT_SIZE, ConfigValidator.segmentBytesMin(recordBytesMax));
         for (final ConfigKey key : List.of(ConfigKeys.INGRESS_RING_SIZE, ConfigKeys.REPLY_RING_SIZE, ConfigKeys.CLUSTER_LOG_TERM)) {
-            raise(key, ConfigValidator.ringBytesMin(recordBytesMax));
+            raiseToAtLeast(key, ConfigValidator.ringBytesMin(recordBytesMax));
         }
     }
 
-    private void raise(final ConfigKey key, final long bytesMin) {
+    private void raiseToAtLeast(final ConfigKey key, final long bytesMin) {
         if (number(key) < bytesMin) {
             put(key, SystemUtil.formatSize(BitUtil.findNextPositivePowerOfTwo(bytesMin)), "raised for " + ConfigKeys.WAL_RECORD_MAX);
         }
     }
 
     /** Disables defaults that would override the user's choice of log retention or snapshot triggers. */
-    private void yieldToUserRetention() {
+    private void disableConflictingDefaults() {
         if (settings.get(ConfigKeys.LOG_TRAILING_ENTRIES).isSetByUser()) {
             put(ConfigKeys.LOG_TRAILING_BYTES_MAX, "0", "off because " + ConfigKeys.LOG_TRAILING_ENTRIES + " is set");
         }
@@ -87,7 +87,7 @@ final class AutoValues {
         }
     }
 
-    static String written(final long bytes) {
+    static String formatSize(final long bytes) {
         return SystemUtil.formatSize(bytes >> MIB_SHIFT << MIB_SHIFT);
     }
 }

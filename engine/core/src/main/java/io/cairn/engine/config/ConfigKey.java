@@ -64,16 +64,16 @@ public final class ConfigKey {
     }
 
     static <E extends Enum<E>> ConfigKey choice(final String name, final Class<E> values, final E defaultValue) {
-        final List<String> words = Stream.of(values.getEnumConstants()).map(ConfigKey::word).toList();
-        return new ConfigKey(name, ValueType.CHOICE, word(defaultValue), Bounds.NONE, words, "", "");
+        final List<String> words = Stream.of(values.getEnumConstants()).map(ConfigKey::canonicalName).toList();
+        return new ConfigKey(name, ValueType.CHOICE, canonicalName(defaultValue), Bounds.NONE, words, "", "");
     }
 
     /** Returns an enum constant as it is written in a configuration: in lower case, with hyphens. */
-    static String word(final Enum<?> constant) {
-        return word(constant.name());
+    static String canonicalName(final Enum<?> constant) {
+        return canonicalName(constant.name());
     }
 
-    static String word(final String written) {
+    static String canonicalName(final String written) {
         return written.strip().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
@@ -148,27 +148,27 @@ public final class ConfigKey {
         if (type == ValueType.TEXT) {
             return type.expected();
         }
-        final String min = written(bounds.min());
-        final String range = bounds.max() == Bounds.NONE.max() ? "at least " + min : min + " to " + written(bounds.max());
+        final String min = format(bounds.min());
+        final String range = bounds.max() == Bounds.NONE.max() ? "at least " + min : min + " to " + format(bounds.max());
         return range + (bounds.powerOfTwo() ? ", a power of two" : "") + (bounds.zeroIsOff() ? ", 0 = off" : "");
     }
 
     /** Normalises a choice, which may be written in any case and with underscores. Other values are returned unchanged. */
     String normalized(final String value) {
-        final String word = word(value);
+        final String word = canonicalName(value);
         return choices.contains(word) ? word : value;
     }
 
     /** Checks a value against the type and bounds. Returns the text for an error message, or null if the value is valid. */
-    String problem(final String value) {
+    String validate(final String value) {
         return isAuto(value) ? null : switch (type) {
             case TEXT -> null;
             case CHOICE, BOOLEAN -> choices.contains(value) ? null : "is not " + String.join(", ", choices);
-            default -> problemOfNumber(value);
+            default -> validateNumber(value);
         };
     }
 
-    private String problemOfNumber(final String value) {
+    private String validateNumber(final String value) {
         final double parsed;
         try {
             parsed = number(value);
@@ -190,7 +190,7 @@ public final class ConfigKey {
         return type == ValueType.DECIMAL ? Double.parseDouble(value) : parseLong(value);
     }
 
-    private String written(final double value) {
+    private String format(final double value) {
         return switch (type) {
             case SIZE -> SystemUtil.formatSize((long)value);
             case DURATION -> SystemUtil.formatDuration((long)value);

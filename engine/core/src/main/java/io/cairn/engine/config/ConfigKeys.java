@@ -435,7 +435,7 @@ public final class ConfigKeys {
     }
 
     private static ConfigKey register(final ConfigKey key) {
-        final String problem = key.problem(key.defaultValue());
+        final String problem = key.validate(key.defaultValue());
         if (problem != null || BY_NAME.put(key.name(), key) != null) {
             throw new IllegalStateException(key.name() + ": " + problem);
         }

@@ -69,14 +69,14 @@ final class ConfigValidator {
      *
      * @throws ConfigException for the first conflict found.
      */
-    static void refuse(final EffectiveConfiguration configuration) {
+    static void validate(final EffectiveConfiguration configuration) {
         final long recordBytesMax = configuration.sizeBytes(WAL_RECORD_MAX);
         final long segmentBytesMin = segmentBytesMin(recordBytesMax);
         if (configuration.sizeBytes(WAL_SEGMENT_SIZE) < segmentBytesMin) {
             throw contradiction(configuration, WAL_RECORD_MAX, WAL_SEGMENT_SIZE,
                 "a segment must hold two of the longest records, at least " + roundUp(segmentBytesMin));
         }
-        refuseCluster(configuration);
+        validateCluster(configuration);
         for (final ConfigKey ring : List.of(INGRESS_RING_SIZE, REPLY_RING_SIZE)) {
             final long ringBytesMin = ringBytesMin(recordBytesMax);
             if (configuration.sizeBytes(ring) < ringBytesMin) {
@@ -102,35 +102,35 @@ final class ConfigValidator {
     }
 
     /** Returns one warning for each setting that is valid but probably unintended. */
-    static List<String> doubts(final EffectiveConfiguration configuration) {
+    static List<String> warnings(final EffectiveConfiguration configuration) {
         final List<String> doubts = new ArrayList<>();
         final ProcessLimits limits = configuration.limits();
         ThreadChoice.of(configuration, false, true).warning()
             .or(() -> ThreadChoice.of(configuration, true, true).warning().map(warning -> "on a cluster member, " + warning))
             .ifPresent(doubts::add);
         final Durability durability = configuration.choice(DURABILITY, Durability.class);
-        if (durability != Durability.GROUP && chosen(configuration, DURABILITY_GATHER)) {
-            doubts.add(given(configuration, DURABILITY_GATHER) + " has no effect while durability=" + configuration.text(DURABILITY));
+        if (durability != Durability.GROUP && isSetByUser(configuration, DURABILITY_GATHER)) {
+            doubts.add(describeSetting(configuration, DURABILITY_GATHER) + " has no effect while durability=" + configuration.text(DURABILITY));
         }
-        if (durability != Durability.INTERVAL && chosen(configuration, DURABILITY_INTERVAL)) {
-            doubts.add(given(configuration, DURABILITY_INTERVAL) + " has no effect while durability=" + configuration.text(DURABILITY));
+        if (durability != Durability.INTERVAL && isSetByUser(configuration, DURABILITY_INTERVAL)) {
+            doubts.add(describeSetting(configuration, DURABILITY_INTERVAL) + " has no effect while durability=" + configuration.text(DURABILITY));
         }
-        if (configuration.choice(THREADING_MODE, ThreadingMode.class) != ThreadingMode.DEDICATED && chosen(configuration, IDLE_APPLIER)) {
-            doubts.add(given(configuration, IDLE_APPLIER) + " has no effect while threading.mode=" + configuration.text(THREADING_MODE));
+        if (configuration.choice(THREADING_MODE, ThreadingMode.class) != ThreadingMode.DEDICATED && isSetByUser(configuration, IDLE_APPLIER)) {
+            doubts.add(describeSetting(configuration, IDLE_APPLIER) + " has no effect while threading.mode=" + configuration.text(THREADING_MODE));
         }
-        if (!hasDriverThreads(configuration) && chosen(configuration, IDLE_DRIVER)) {
-            doubts.add(given(configuration, IDLE_DRIVER) + " has no effect while cluster.driver=" + configuration.text(CLUSTER_DRIVER));
+        if (!hasDriverThreads(configuration) && isSetByUser(configuration, IDLE_DRIVER)) {
+            doubts.add(describeSetting(configuration, IDLE_DRIVER) + " has no effect while cluster.driver=" + configuration.text(CLUSTER_DRIVER));
         }
         final ThreadingMode mode = configuration.choice(THREADING_MODE, ThreadingMode.class);
         final boolean forcesInline = mode != ThreadingMode.DEDICATED && mode != ThreadingMode.SHARED && durability == Durability.GROUP;
         if (!forcesInline && configuration.bool(SYNCER_THREAD)) {
-            doubts.add(given(configuration, SYNCER_THREAD) +
+            doubts.add(describeSetting(configuration, SYNCER_THREAD) +
                 " has no effect but with threading.mode=invoker, single, callers or auto and durability=group: elsewhere the Syncer has a thread " +
                 "anyway");
         }
-        if (chosen(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes()) {
-            doubts.add(given(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
-                AutoValues.written(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
+        if (isSetByUser(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes()) {
+            doubts.add(describeSetting(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
+                AutoValues.formatSize(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
         }
         final boolean neverSnapshots = configuration.integer(SNAPSHOT_TRIGGER_ENTRIES) == 0 && configuration.sizeBytes(SNAPSHOT_TRIGGER_BYTES) == 0 &&
             configuration.decimal(SNAPSHOT_TRIGGER_RATIO) == 0 && configuration.durationNs(SNAPSHOT_TRIGGER_INTERVAL) == 0;
@@ -147,11 +147,11 @@ final class ConfigValidator {
         };
     }
 
-    private static boolean chosen(final EffectiveConfiguration configuration, final ConfigKey key) {
+    private static boolean isSetByUser(final EffectiveConfiguration configuration, final ConfigKey key) {
         return configuration.setting(key).isSetByUser();
     }
 
-    private static void refuseCluster(final EffectiveConfiguration configuration) {
+    private static void validateCluster(final EffectiveConfiguration configuration) {
         final long minNs = configuration.durationNs(CLUSTER_ELECTION_TIMEOUT_MIN);
         if (configuration.durationNs(CLUSTER_ELECTION_TIMEOUT_MAX) < minNs) {
             throw contradiction(configuration, CLUSTER_ELECTION_TIMEOUT_MAX, CLUSTER_ELECTION_TIMEOUT_MIN,
@@ -173,29 +173,29 @@ final class ConfigValidator {
      *
      * @throws ConfigException for the first such value; the message suggests a fix.
      */
-    static void refuseForMember(final EffectiveConfiguration configuration) {
+    static void validateForMember(final EffectiveConfiguration configuration) {
         MemberIds.mask(configuration, CLUSTER_PREFERRED_LEADERS);
         if (configuration.sizeBytes(WAL_RECORD_MAX) + RING_FRAME_BYTES > MESSAGE_BYTES_CAP) {
-            throw new ConfigException(given(configuration, WAL_RECORD_MAX) + " is more than members can send each other: at most " +
+            throw new ConfigException(describeSetting(configuration, WAL_RECORD_MAX) + " is more than members can send each other: at most " +
                 (MESSAGE_BYTES_CAP - RING_FRAME_BYTES) / KIB + "k, whatever cluster.log.term is");
         }
         final long mtu = configuration.integer(CLUSTER_MTU);
         if (mtu != 0 && mtu < MTU_MIN) {
-            throw new ConfigException(given(configuration, CLUSTER_MTU) + " is too short for a datagram: use " + MTU_MIN +
+            throw new ConfigException(describeSetting(configuration, CLUSTER_MTU) + " is too short for a datagram: use " + MTU_MIN +
                 " or more, or 0 for the default");
         }
         if (mtu % MTU_UNIT != 0) {
-            throw new ConfigException(given(configuration, CLUSTER_MTU) + " is no multiple of " + MTU_UNIT + ": " +
+            throw new ConfigException(describeSetting(configuration, CLUSTER_MTU) + " is no multiple of " + MTU_UNIT + ": " +
                 mtu / MTU_UNIT * MTU_UNIT + " is");
         }
     }
 
     private static ConfigException contradiction(
         final EffectiveConfiguration configuration, final ConfigKey left, final ConfigKey right, final String wayOut) {
-        return new ConfigException(given(configuration, left) + " contradicts " + given(configuration, right) + ": " + wayOut);
+        return new ConfigException(describeSetting(configuration, left) + " contradicts " + describeSetting(configuration, right) + ": " + wayOut);
     }
 
-    private static String given(final EffectiveConfiguration configuration, final ConfigKey key) {
+    private static String describeSetting(final EffectiveConfiguration configuration, final ConfigKey key) {
         return key.name() + "=" + configuration.text(key) + " (" + configuration.setting(key).origin() + ")";
     }
 

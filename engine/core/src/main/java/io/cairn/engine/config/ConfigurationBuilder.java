@@ -23,12 +23,12 @@ public final class ConfigurationBuilder {
 
     private static final String PROFILE = "profile";
     private static final String CONFIG = "config";
-    private static final List<String> FOREIGN = List.of("test.", "bench.");
+    private static final List<String> IGNORED_PREFIXES = List.of("test.", "bench.");
 
-    private final Map<String, String> code = new LinkedHashMap<>();
+    private final Map<String, String> overrides = new LinkedHashMap<>();
     private String profileName;
     private Path file;
-    private Properties system = System.getProperties();
+    private Properties jvmProperties = System.getProperties();
     private ProcessLimits limits;
 
     ConfigurationBuilder() {
@@ -52,7 +52,7 @@ public final class ConfigurationBuilder {
 
     /** Replaces the system properties. Only those with the prefix {@code cairn.} are used. */
     public ConfigurationBuilder systemProperties(final Properties properties) {
-        system = properties;
+        jvmProperties = properties;
         return this;
     }
 
@@ -78,7 +78,7 @@ public final class ConfigurationBuilder {
 
     /** Overrides a choice key with one of its enum constants. */
     public ConfigurationBuilder set(final ConfigKey key, final Enum<?> value) {
-        return set(key.name(), ConfigKey.word(value));
+        return set(key.name(), ConfigKey.canonicalName(value));
     }
 
     /**
@@ -88,9 +88,9 @@ public final class ConfigurationBuilder {
      */
     public ConfigurationBuilder set(final String name, final String value) {
         if (value == null) {
-            code.remove(name);
+            overrides.remove(name);
         } else {
-            code.put(name, value);
+            overrides.put(name, value);
         }
         return this;
     }
@@ -101,7 +101,7 @@ public final class ConfigurationBuilder {
      * @throws ConfigException if a setting is invalid.
      */
     public EffectiveConfiguration conclude() {
-        final String systemConfig = system.getProperty(PREFIX + CONFIG);
+        final String systemConfig = jvmProperties.getProperty(PREFIX + CONFIG);
         final Path path = file == null && systemConfig != null ? Path.of(systemConfig) : file;
         final ConfigurationFile fromFile = path == null ? ConfigurationFile.NONE : ConfigurationFile.read(path);
         final Profile profile = Profile.named(chooseProfile(fromFile));
@@ -116,11 +116,11 @@ public final class ConfigurationBuilder {
         final Map<ConfigKey, Setting> unset = Map.copyOf(settings);
         for (final String name : fromFile.names()) {
             if (!PROFILE.equals(name) && !name.startsWith(NODE_PREFIX)) {
-                put(settings, name, new Setting(fromFile.written(name), "file " + path, Layer.FILE));
+                put(settings, name, new Setting(fromFile.rawValue(name), "file " + path, Layer.FILE));
             }
         }
         final List<String> warnings = putSystemProperties(settings);
-        code.forEach((name, value) -> put(settings, name, new Setting(value.strip(), "code", Layer.CODE)));
+        overrides.forEach((name, value) -> put(settings, name, new Setting(value.strip(), "code", Layer.CODE)));
 
         // A key set to auto behaves as if the user had not set it in any layer.
         settings.replaceAll((key, setting) -> key.isAuto(setting.value()) ? unset.get(key) : setting);
@@ -131,8 +131,8 @@ public final class ConfigurationBuilder {
         final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings);
         ProfileFit.apply(configuration, settings);
         ThreadChoice.explain(configuration, settings);
-        ConfigValidator.refuse(configuration);
-        warnings.addAll(ConfigValidator.doubts(configuration));
+        ConfigValidator.validate(configuration);
+        warnings.addAll(ConfigValidator.warnings(configuration));
         return configuration;
     }
 
@@ -143,13 +143,13 @@ public final class ConfigurationBuilder {
     private List<String> putSystemProperties(final Map<ConfigKey, Setting> settings) {
         final List<String> names = Stream.concat(ConfigKeys.all().stream().map(ConfigKey::name), Stream.of(PROFILE, CONFIG)).toList();
         final List<String> warnings = new ArrayList<>();
-        for (final String property : new TreeSet<>(system.stringPropertyNames())) {
+        for (final String property : new TreeSet<>(jvmProperties.stringPropertyNames())) {
             if (!isKey(property)) {
                 continue;
             }
             final String name = property.substring(PREFIX.length());
             if (Spelling.isNearMiss(name, names)) {
-                put(settings, name, new Setting(system.getProperty(property).strip(), "system property " + property, Layer.SYSTEM));
+                put(settings, name, new Setting(jvmProperties.getProperty(property).strip(), "system property " + property, Layer.SYSTEM));
             } else {
                 warnings.add(EffectiveConfiguration.PROPERTY_WARNING + property + " is not a key of Cairn, and is ignored" +
                     Spelling.suggestion(name, names));
@@ -160,7 +160,7 @@ public final class ConfigurationBuilder {
 
     private String chooseProfile(final ConfigurationFile fromFile) {
         final String inFile = fromFile.word(PROFILE);
-        return profileName != null ? profileName : system.getProperty(PREFIX + PROFILE, inFile == null ? Profile.DEFAULT_NAME : inFile);
+        return profileName != null ? profileName : jvmProperties.getProperty(PREFIX + PROFILE, inFile == null ? Profile.DEFAULT_NAME : inFile);
     }
 
     private static boolean isKey(final String property) {
@@ -168,7 +168,7 @@ public final class ConfigurationBuilder {
             return false;
         }
         final String name = property.substring(PREFIX.length());
-        return !PROFILE.equals(name) && !CONFIG.equals(name) && FOREIGN.stream().noneMatch(name::startsWith);
+        return !PROFILE.equals(name) && !CONFIG.equals(name) && IGNORED_PREFIXES.stream().noneMatch(name::startsWith);
     }
 
     private static void put(final Map<ConfigKey, Setting> settings, final String name, final Setting setting) {
@@ -184,7 +184,7 @@ public final class ConfigurationBuilder {
         } catch (final IllegalArgumentException ex) {
             throw new ConfigException(setting.origin() + ": " + name + "=" + setting.value() + " " + ex.getMessage());
         }
-        final String problem = key.problem(value);
+        final String problem = key.validate(value);
         if (problem != null) {
             throw new ConfigException(setting.origin() + ": " + name + "=" + value + " " + problem);
         }

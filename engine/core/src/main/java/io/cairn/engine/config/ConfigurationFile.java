@@ -61,13 +61,13 @@ public final class ConfigurationFile {
     }
 
     /** Returns the raw value, including any quotes and comment, or null if the key is absent. */
-    String written(final String name) {
+    String rawValue(final String name) {
         final String value = properties.getProperty(name);
         if (value == null) {
             return null;
         }
         final String former = unescaped.getProperty(name, "").strip().replaceAll("^[\"']|[\"']$", "");
-        final String hint = former.isEmpty() || value.equals(unescaped.getProperty(name)) ? "" : WrittenValue.earlier(former);
+        final String hint = former.isEmpty() || value.equals(unescaped.getProperty(name)) ? "" : WrittenValue.literalPathHint(former);
         if (!hint.isEmpty()) {
             throw new ConfigException("file " + path + ": " + name + "=" + value.strip() + " was read as " + former + " so far" + hint);
         }
@@ -89,7 +89,7 @@ public final class ConfigurationFile {
     }
 
     private String value(final String name, final boolean isText) {
-        final String written = written(name);
+        final String written = rawValue(name);
         try {
             return written == null ? null : WrittenValue.read(written, isText);
         } catch (final IllegalArgumentException ex) {

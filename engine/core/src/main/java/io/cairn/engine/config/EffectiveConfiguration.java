@@ -144,7 +144,7 @@ public final class EffectiveConfiguration {
      * @throws ConfigException if there is such a setting; the message names the key, its origin and the remedy.
      */
     public void checkForMember() {
-        ConfigValidator.refuseForMember(this);
+        ConfigValidator.validateForMember(this);
     }
 
     /** Returns a human-readable report of the chosen threads, and of every key with its value, origin, meaning and cost. */
@@ -174,8 +174,8 @@ public final class EffectiveConfiguration {
     private String inEffect(final ConfigKey key, final Setting setting) {
         if (key == ConfigKeys.STATE_CACHE_SIZE && sizeBytes(key) == 0) {
             final long heapBytes = Runtime.getRuntime().maxMemory();
-            return AutoValues.written(limits.cacheBytes(heapBytes)) + "  (" + setting.origin() + ": auto, for " +
-                AutoValues.written(limits.usableBytes()) + " of memory and this JVM's heap of " + AutoValues.written(heapBytes);
+            return AutoValues.formatSize(limits.cacheBytes(heapBytes)) + "  (" + setting.origin() + ": auto, for " +
+                AutoValues.formatSize(limits.usableBytes()) + " of memory and this JVM's heap of " + AutoValues.formatSize(heapBytes);
         }
         final boolean isAuto = key == ConfigKeys.CLUSTER_MTU && integer(key) == 0;
         return (isAuto ? "auto" : setting.value().isEmpty() ? "\"\"" : setting.value()) + "  (" + setting.origin();

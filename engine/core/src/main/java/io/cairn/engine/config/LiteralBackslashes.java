@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 final class LiteralBackslashes {
     private static final Pattern LINE = Pattern.compile("[^\r\n]+");
     private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|[tnrf]|[^\\p{L}\\p{N}])");
-    private static final Pattern STRAY = Pattern.compile("\\\\[\\p{L}\\p{N}]");
+    private static final Pattern STRAY_BACKSLASH = Pattern.compile("\\\\[\\p{L}\\p{N}]");
     private static final Pattern DRIVE = Pattern.compile("[=:\\s\"'][A-Za-z]:\\\\(?!\\\\)");
 
     private LiteralBackslashes() {
@@ -24,6 +24,6 @@ final class LiteralBackslashes {
     }
 
     private static boolean isLiteral(final String line) {
-        return DRIVE.matcher(line).find() || STRAY.matcher(ESCAPE.matcher(line).replaceAll("")).find();
+        return DRIVE.matcher(line).find() || STRAY_BACKSLASH.matcher(ESCAPE.matcher(line).replaceAll("")).find();
     }
 }

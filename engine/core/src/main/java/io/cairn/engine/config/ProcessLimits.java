@@ -25,7 +25,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
 
     private static final int TEXT_BYTES_MAX = 1 << 20;
     private static final int ROOT_FIELD = 3;
-    private static final int POINT_FIELD = 4;
+    private static final int MOUNT_POINT_FIELD = 4;
     private static final long KIB = 1_024;
     private static final int DIGITS_MAX = 18;
     private static final String TOTAL = "MemTotal:";
@@ -59,7 +59,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         final List<String> memberships = lines(system.resolve("proc/self/cgroup"));
         final List<String> mounts = lines(system.resolve("proc/self/mountinfo"));
         double quota = Double.POSITIVE_INFINITY;
-        for (final Path group : groups(system, memberships, mounts, "cpu")) {
+        for (final Path group : cgroupDirectories(system, memberships, mounts, "cpu")) {
             quota = Math.min(quota, quotaCores(group));
         }
         // Round down only if the JVM's count came from the quota, and not from the affinity mask or -XX:ActiveProcessorCount.
@@ -70,8 +70,8 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         }
         final long total = totalBytes(system);
         ProcessLimits limits = none(cores);
-        for (final Path group : groups(system, memberships, mounts, "memory")) {
-            limits = limits.narrowed(group);
+        for (final Path group : cgroupDirectories(system, memberships, mounts, "memory")) {
+            limits = limits.limitedBy(group);
         }
         final boolean isLimited = limits.memoryBytes < total;
         return new ProcessLimits(
@@ -102,12 +102,13 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     /** Returns the directories of the process's cgroups that may have this controller, and of their ancestors. */
-    private static List<Path> groups(final Path system, final List<String> memberships, final List<String> mounts, final String controller) {
+    private static List<Path> cgroupDirectories(
+        final Path system, final List<String> memberships, final List<String> mounts, final String controller) {
         final List<Path> groups = new ArrayList<>();
         for (final String group : memberships) {
             final String[] fields = group.split(":", 3);
             if (fields.length == 3 && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains(controller))) {
-                groups.addAll(ancestry(system, mounts, controller, fields[1].isEmpty(), fields[2]));
+                groups.addAll(cgroupAndAncestors(system, mounts, controller, fields[1].isEmpty(), fields[2]));
             }
         }
         return groups;
@@ -117,17 +118,17 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
      * Returns the directories of a cgroup and its visible ancestors. In a container, either the path or the mount is rooted at the container's own
      * cgroup.
      */
-    private static List<Path> ancestry(
+    private static List<Path> cgroupAndAncestors(
         final Path system, final List<String> mounts, final String controller, final boolean isUnified, final String path) {
         final List<Path> groups = new ArrayList<>();
         for (final String mount : mounts) {
             final String[] fields = mount.split(" ");
             final int dash = List.of(fields).indexOf("-");
-            final boolean isMeant = dash > POINT_FIELD && fields.length > dash + 3 && (isUnified ? "cgroup2".equals(fields[dash + 1]) :
+            final boolean isMeant = dash > MOUNT_POINT_FIELD && fields.length > dash + 3 && (isUnified ? "cgroup2".equals(fields[dash + 1]) :
                 "cgroup".equals(fields[dash + 1]) && List.of(fields[dash + 3].split(",")).contains(controller));
             if (isMeant) {
                 final String root = "/".equals(fields[ROOT_FIELD]) ? "" : fields[ROOT_FIELD];
-                final Path top = system.resolve(fields[POINT_FIELD].substring(1));
+                final Path top = system.resolve(fields[MOUNT_POINT_FIELD].substring(1));
                 final Path group = path.startsWith(root) ? top.resolve("./" + path.substring(root.length())).normalize() : top;
                 for (Path at = group.startsWith(top) ? group : top; at.startsWith(top); at = at.getParent()) {
                     groups.add(at);
@@ -142,25 +143,25 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
      */
     private static double quotaCores(final Path group) {
         final String[] both = String.join("", lines(group.resolve("cpu.max"))).split(" ");
-        final long quota = both.length == 2 ? number(both[0]) : first(group.resolve("cpu.cfs_quota_us"));
+        final long quota = both.length == 2 ? number(both[0]) : readFirstNumber(group.resolve("cpu.cfs_quota_us"));
         if (quota == UNLIMITED) {
             return Double.POSITIVE_INFINITY;
         }
-        final long period = both.length == 2 ? number(both[1]) : first(group.resolve("cpu.cfs_period_us"));
+        final long period = both.length == 2 ? number(both[1]) : readFirstNumber(group.resolve("cpu.cfs_period_us"));
         return period == UNLIMITED ? Double.POSITIVE_INFINITY : (double)quota / period;
     }
 
-    private ProcessLimits narrowed(final Path group) {
+    private ProcessLimits limitedBy(final Path group) {
         final List<String> statistics = lines(group.resolve("memory.stat"));
         // In cgroup v1, hierarchical_memory_limit also covers ancestors that are not visible.
         final long limit = Math.min(
-            Math.min(first(group.resolve("memory.max")), first(group.resolve("memory.high"))),
-            Math.min(first(group.resolve("memory.limit_in_bytes")), statistic(statistics, "hierarchical_memory_limit", UNLIMITED)));
+            Math.min(readFirstNumber(group.resolve("memory.max")), readFirstNumber(group.resolve("memory.high"))),
+            Math.min(readFirstNumber(group.resolve("memory.limit_in_bytes")), statistic(statistics, "hierarchical_memory_limit", UNLIMITED)));
         if (limit >= memoryBytes) {
             return this;
         }
-        final long current = first(group.resolve("memory.current"));
-        final long used = current == UNLIMITED ? first(group.resolve("memory.usage_in_bytes")) : current;
+        final long current = readFirstNumber(group.resolve("memory.current"));
+        final long used = current == UNLIMITED ? readFirstNumber(group.resolve("memory.usage_in_bytes")) : current;
         final boolean isFirst = current == UNLIMITED;
         final long cached = statistic(statistics, isFirst ? "total_inactive_file" : "inactive_file", 0) +
             statistic(statistics, isFirst ? "total_active_file" : "active_file", 0);
@@ -177,7 +178,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return otherwise;
     }
 
-    private static long first(final Path file) {
+    private static long readFirstNumber(final Path file) {
         final List<String> lines = lines(file);
         return lines.isEmpty() ? UNLIMITED : number(lines.get(0));
     }

@@ -41,7 +41,7 @@ public final class Profile {
      * @throws ConfigException if there is no such profile.
      */
     public static Profile named(final String written) {
-        final String name = ConfigKey.word(String.valueOf(written));
+        final String name = ConfigKey.canonicalName(String.valueOf(written));
         if (!NAMES.contains(name)) {
             throw new ConfigException(
                 "unknown profile '" + written + "'" + Spelling.suggestion(name, NAMES) + "; shipped are " + String.join(", ", NAMES));

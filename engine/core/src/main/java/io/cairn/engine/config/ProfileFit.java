@@ -44,8 +44,8 @@ final class ProfileFit {
         // idle.applier has an effect in dedicated mode only.
         final boolean userSpinsApplier = !isFromProfile(IDLE_APPLIER) && wanted.spins(IDLE_APPLIER);
         if (wanted.mode() == ThreadingMode.DEDICATED && isFromProfile(THREADING_MODE) && limits.cores() < DEDICATED_CORES_MIN && !userSpinsApplier) {
-            giveUp(THREADING_MODE, DEDICATED_CORES_MIN);
-            BACKGROUND_KEYS.stream().filter(this::isFromProfile).forEach(key -> giveUp(key, DEDICATED_CORES_MIN));
+            revertToDefault(THREADING_MODE, DEDICATED_CORES_MIN);
+            BACKGROUND_KEYS.stream().filter(this::isFromProfile).forEach(key -> revertToDefault(key, DEDICATED_CORES_MIN));
         }
     }
 
@@ -57,11 +57,11 @@ final class ProfileFit {
         final int agentCores = Math.max(wanted.spinningThreads() - driverThreads + 1, coresMinForSpinning());
         if (agentCores > limits.cores()) {
             ThreadChoice.IDLE_KEYS.stream().filter(key -> key != IDLE_DRIVER && isFromProfile(key) && wanted.spins(key))
-                .forEach(key -> giveUp(key, agentCores));
+                .forEach(key -> revertToDefault(key, agentCores));
         }
         final int allCores = agentCores + Math.max(1, driverThreads);
         if (isDriverOpen && allCores > limits.cores()) {
-            giveUp(IDLE_DRIVER, allCores);
+            revertToDefault(IDLE_DRIVER, allCores);
         }
     }
 
@@ -82,7 +82,7 @@ final class ProfileFit {
         return settings.get(key).layer() == Layer.PROFILE;
     }
 
-    private void giveUp(final ConfigKey key, final int coresNeeded) {
+    private void revertToDefault(final ConfigKey key, final int coresNeeded) {
         final Setting wanted = settings.get(key);
         if (!wanted.value().equals(key.defaultValue())) {
             final String origin = wanted.origin() + " uses " + wanted.value() + " from " + coresNeeded + " cores on, but " +

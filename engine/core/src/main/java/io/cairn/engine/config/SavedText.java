@@ -32,7 +32,7 @@ public final class SavedText extends InputStream {
     private static final int HEAD_BYTES = 4096;
     private static final int TEXT_BYTES_MAX = 64 << 20;
     private static final int SHOWN_BYTES_MAX = 40;
-    private static final int LAYERS_MAX = 2;
+    private static final int GZIP_DEPTH_MAX = 2;
     private static final byte[] UTF_8_MARK = {(byte)0xEF, (byte)0xBB, (byte)0xBF};
     private static final byte[] GZIP = {0x1F, (byte)0x8B, 8};
     private static final Map<String, String> UNREADABLE = Map.of(
@@ -52,8 +52,8 @@ public final class SavedText extends InputStream {
     }
 
     private final InputStream source;
-    private final Charset unmarked;
-    private final int layers;
+    private final Charset defaultCharset;
+    private final int gzipDepth;
     private final byte[] head = new byte[HEAD_BYTES];
     private int headLength;
     private boolean isEnded;
@@ -62,16 +62,16 @@ public final class SavedText extends InputStream {
     /**
      * Creates a stream that detects the source's format on the first read, and closes the source when it is closed.
      *
-     * @param unmarked the charset of input without a byte-order mark; null for UTF-8 or binary data.
+     * @param defaultCharset the charset of input without a byte-order mark; null for UTF-8 or binary data.
      */
-    public SavedText(final InputStream source, final Charset unmarked) {
-        this(source, unmarked, 0);
+    public SavedText(final InputStream source, final Charset defaultCharset) {
+        this(source, defaultCharset, 0);
     }
 
-    private SavedText(final InputStream source, final Charset unmarked, final int layers) {
+    private SavedText(final InputStream source, final Charset defaultCharset, final int gzipDepth) {
         this.source = source;
-        this.unmarked = unmarked;
-        this.layers = layers;
+        this.defaultCharset = defaultCharset;
+        this.gzipDepth = gzipDepth;
     }
 
     /**
@@ -98,12 +98,12 @@ public final class SavedText extends InputStream {
                     start = i + 1;
                 }
             }
-            throw new UnreadableException("line " + number + " is not valid UTF-8: '" + shown(bytes, start) + "'; save the file as UTF-8");
+            throw new UnreadableException("line " + number + " is not valid UTF-8: '" + printablePrefix(bytes, start) + "'; save the file as UTF-8");
         }
         return text.flip().toString();
     }
 
-    private static String shown(final byte[] bytes, final int start) {
+    private static String printablePrefix(final byte[] bytes, final int start) {
         final StringBuilder shown = new StringBuilder();
         for (int i = start; i < bytes.length && bytes[i] != '\n' && bytes[i] != '\r'; i++) {
             if (i - start == SHOWN_BYTES_MAX) {
@@ -114,34 +114,35 @@ public final class SavedText extends InputStream {
         return shown.toString();
     }
 
-    private InputStream recognised() throws IOException {
-        if (begins(UTF_8_MARK)) {
-            return from(UTF_8_MARK.length);
+    private InputStream detectEncoding() throws IOException {
+        if (startsWith(UTF_8_MARK)) {
+            return streamFrom(UTF_8_MARK.length);
         }
-        if (begins(GZIP)) {
-            if (layers == LAYERS_MAX) {
-                throw new UnreadableException("it is compressed more than " + LAYERS_MAX + " times: unpack it first");
+        if (startsWith(GZIP)) {
+            if (gzipDepth == GZIP_DEPTH_MAX) {
+                throw new UnreadableException("it is compressed more than " + GZIP_DEPTH_MAX + " times: unpack it first");
             }
-            return new SavedText(new GZIPInputStream(from(0), HEAD_BYTES), unmarked, layers + 1);
+            return new SavedText(new GZIPInputStream(streamFrom(0), HEAD_BYTES), defaultCharset, gzipDepth + 1);
         }
         for (final Map.Entry<String, String> form : UNREADABLE.entrySet()) {
-            if (begins(form.getKey().getBytes(StandardCharsets.ISO_8859_1))) {
+            if (startsWith(form.getKey().getBytes(StandardCharsets.ISO_8859_1))) {
                 throw new UnreadableException("it is " + form.getValue());
             }
         }
         for (final Charset wide : new Charset[] {StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE}) {
             final byte[] mark = "\uFEFF".getBytes(wide);
-            if (begins(mark) && isTextIn(wide, mark.length)) {
-                return new Transcoded(from(mark.length), wide);
+            if (startsWith(mark) && isTextIn(wide, mark.length)) {
+                return new Transcoded(streamFrom(mark.length), wide);
             }
-            if (unmarked == null && looksLike(wide)) {
+            if (defaultCharset == null && looksLikeUtf16(wide)) {
                 throw new UnreadableException("it looks like " + wide + " without a byte-order mark: save it as UTF-8");
             }
         }
-        return unmarked == null || StandardCharsets.UTF_8.equals(unmarked) ? from(0) : new Transcoded(from(0), unmarked);
+        return defaultCharset == null || StandardCharsets.UTF_8.equals(defaultCharset) ? streamFrom(0) : new Transcoded(
+            streamFrom(0), defaultCharset);
     }
 
-    private InputStream from(final int offset) {
+    private InputStream streamFrom(final int offset) {
         final InputStream rest = new FilterInputStream(source) {
             @Override
             public void close() {
@@ -156,7 +157,7 @@ public final class SavedText extends InputStream {
      * Returns true if the input starts with the given bytes. Blocks only for the bytes needed to decide, because an interactive writer may be waiting
      * for a response to its first line.
      */
-    private boolean begins(final byte[] mark) throws IOException {
+    private boolean startsWith(final byte[] mark) throws IOException {
         for (int i = 0; i < mark.length; i++) {
             if (i == headLength && !readMore() || head[i] != mark[i]) {
                 return false;
@@ -194,7 +195,7 @@ public final class SavedText extends InputStream {
     }
 
     /** Returns true if the first eight bytes alternate between printable ASCII and zero, as UTF-16 does. */
-    private boolean looksLike(final Charset wide) {
+    private boolean looksLikeUtf16(final Charset wide) {
         final int zero = StandardCharsets.UTF_16LE.equals(wide) ? 1 : 0;
         for (int i = 0; i < 8; i++) {
             if (i >= headLength) {
@@ -211,7 +212,7 @@ public final class SavedText extends InputStream {
 
     private InputStream content() throws IOException {
         if (content == null) {
-            content = recognised();
+            content = detectEncoding();
         }
         return content;
     }

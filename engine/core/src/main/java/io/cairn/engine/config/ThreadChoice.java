@@ -149,9 +149,9 @@ public final class ThreadChoice {
     /** Describes the threads, for example {@code dedicated, media driver shared, 3 spinning threads (sequencer, applier, driver)}. */
     @Override
     public String toString() {
-        final List<String> parts = new ArrayList<>(List.of(ConfigKey.word(mode)));
+        final List<String> parts = new ArrayList<>(List.of(ConfigKey.canonicalName(mode)));
         if (isMember) {
-            parts.add("media driver " + ConfigKey.word(driver()));
+            parts.add("media driver " + ConfigKey.canonicalName(driver()));
         }
         final int count = spinningThreads();
         final String agents = spinningKeys().stream().map(key -> key.name().substring("idle.".length())).collect(Collectors.joining(", "));
@@ -203,12 +203,12 @@ public final class ThreadChoice {
         final ThreadChoice member = of(configuration, true, true);
         final String onCores = "; on " + coresText(node.cores()) + ": ";
         if (configuration.choice(CLUSTER_DRIVER, DriverMode.class) == DriverMode.AUTO) {
-            append(settings, CLUSTER_DRIVER, onCores + ConfigKey.word(member.driver()));
+            append(settings, CLUSTER_DRIVER, onCores + ConfigKey.canonicalName(member.driver()));
         }
         if (configuration.choice(THREADING_MODE, ThreadingMode.class) == ThreadingMode.AUTO) {
-            final String others = member.mode == node.mode ? "" : "; in a cluster " + ConfigKey.word(member.mode) +
-                ", with a state machine of one's own " + ConfigKey.word(of(configuration, false, false).mode);
-            append(settings, THREADING_MODE, onCores + ConfigKey.word(node.mode) + others);
+            final String others = member.mode == node.mode ? "" : "; in a cluster " + ConfigKey.canonicalName(member.mode) +
+                ", with a state machine of one's own " + ConfigKey.canonicalName(of(configuration, false, false).mode);
+            append(settings, THREADING_MODE, onCores + ConfigKey.canonicalName(node.mode) + others);
         }
     }
 

@@ -10,7 +10,7 @@ import java.nio.file.Path;
  */
 final class WrittenValue {
     private static final String PLAIN_QUOTES = "\"'";
-    private static final String OTHER_QUOTES = "\u201C\u201D\u201E\u2018\u2019\u201A\u00AB\u00BB`";
+    private static final String TYPOGRAPHIC_QUOTES = "\u201C\u201D\u201E\u2018\u2019\u201A\u00AB\u00BB`";
 
     private WrittenValue() {
     }
@@ -51,28 +51,28 @@ final class WrittenValue {
     }
 
     private static boolean isQuote(final char c) {
-        return PLAIN_QUOTES.indexOf(c) >= 0 || OTHER_QUOTES.indexOf(c) >= 0;
+        return PLAIN_QUOTES.indexOf(c) >= 0 || TYPOGRAPHIC_QUOTES.indexOf(c) >= 0;
     }
 
     private static String unquoted(final String value) {
         final String opening = value.substring(0, 1);
-        final String closing = PLAIN_QUOTES.contains(opening) ? opening : OTHER_QUOTES;
+        final String closing = PLAIN_QUOTES.contains(opening) ? opening : TYPOGRAPHIC_QUOTES;
         int end = 1;
         while (end < value.length() && closing.indexOf(value.charAt(end)) < 0) {
             end++;
         }
         final String rest = end < value.length() ? trim(value.substring(end + 1)) : "";
-        if (end == value.length() || !rest.isEmpty() && comment(" " + rest) != 1) {
+        if (end == value.length() || !rest.isEmpty() && commentPosition(" " + rest) != 1) {
             throw new IllegalArgumentException("does not end with the quote that it begins with; write all of it between two quotes, or none");
         }
         return value.substring(1, end);
     }
 
     private static String uncommented(final String value, final boolean isText) {
-        final int comment = comment(value);
+        final int comment = commentPosition(value);
         if (comment >= 0 && isText) {
             throw new IllegalArgumentException(
-                "may end with a comment; write that on a line of its own, or quotes around the value if all of it is meant" + earlier(value));
+                "may end with a comment; write that on a line of its own, or quotes around the value if all of it is meant" + literalPathHint(value));
         }
         if (isText && isQuote(value.charAt(value.length() - 1))) {
             throw new IllegalArgumentException("ends with a quote that it does not begin with; write all of it between two quotes, or none");
@@ -81,7 +81,7 @@ final class WrittenValue {
     }
 
     /** Returns the position of a comment marker at the start or after white space; -1 if there is none. */
-    private static int comment(final String value) {
+    private static int commentPosition(final String value) {
         for (int i = 0; i < value.length(); i++) {
             final char c = value.charAt(i);
             final boolean isTrailingMark = i > 0 && (c == '!' || value.startsWith("//", i));
@@ -97,7 +97,7 @@ final class WrittenValue {
         if (meant.startsWith("~")) {
             final boolean isOwn = meant.length() == 1 || meant.charAt(1) == '/';
             throw new IllegalArgumentException("begins with ~, which only a shell replaces; write the whole path" +
-                (isOwn ? ", such as " + System.getProperty("user.home") + meant.substring(1) : "") + earlier(written));
+                (isOwn ? ", such as " + System.getProperty("user.home") + meant.substring(1) : "") + literalPathHint(written));
         }
         for (int i = 0; i < meant.length(); i++) {
             final int c = meant.codePointAt(i);
@@ -110,7 +110,7 @@ final class WrittenValue {
             i += Character.charCount(c) - 1;
         }
         try {
-            final String earlier = Path.of(meant).toString().equals(written) ? "" : earlier(written);
+            final String earlier = Path.of(meant).toString().equals(written) ? "" : literalPathHint(written);
             if (!earlier.isEmpty() && isQuote(written.charAt(0))) {
                 throw new IllegalArgumentException("has quotes that were a part of the name so far" + earlier);
             }
@@ -121,7 +121,7 @@ final class WrittenValue {
     }
 
     /** Returns a hint if a file exists under the literal, unparsed name, so that the user can move its data. Otherwise returns an empty string. */
-    static String earlier(final String written) {
+    static String literalPathHint(final String written) {
         try {
             final Path path = Path.of(written);
             return Files.exists(path) ? "; data written under that literal name is in " + path.toAbsolutePath() + ": move it first" : "";

@@ -45,7 +45,7 @@ public final class EffectHash implements WriteListener {
     public void endEntry(final Reply reply) {
         if (reply != null) {
             begin(REPLY | Integer.toUnsignedLong(reply.status()));
-            field(reply.buffer(), reply.offset(), reply.length());
+            addField(reply.buffer(), reply.offset(), reply.length());
             end();
         }
         index = 0;
@@ -69,25 +69,25 @@ public final class EffectHash implements WriteListener {
         final DirectBuffer value,
         final int valueOffset,
         final int valueLength) {
-        if (counts(table)) {
+        if (isHashedTable(table)) {
             begin(PUT | Integer.toUnsignedLong(table.hashCode()));
-            field(key, keyOffset, keyLength);
-            field(value, valueOffset, valueLength);
+            addField(key, keyOffset, keyLength);
+            addField(value, valueOffset, valueLength);
             end();
         }
     }
 
     @Override
     public void onRemove(final String table, final DirectBuffer key, final int keyOffset, final int keyLength, final long rows) {
-        if (counts(table)) {
+        if (isHashedTable(table)) {
             begin(REMOVE | Integer.toUnsignedLong(table.hashCode()));
-            field(key, keyOffset, keyLength);
+            addField(key, keyOffset, keyLength);
             hash.add(rows);
             end();
         }
     }
 
-    private boolean counts(final String table) {
+    private boolean isHashedTable(final String table) {
         return index != 0 && table != null && !SessionTable.TABLE_NAME.equals(table);
     }
 
@@ -96,7 +96,7 @@ public final class EffectHash implements WriteListener {
         hash.add(kind);
     }
 
-    private void field(final DirectBuffer buffer, final int offset, final int length) {
+    private void addField(final DirectBuffer buffer, final int offset, final int length) {
         hash.add(buffer, offset, length);
         hash.endField();
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class HashVote {
     /** How long to wait for the other voters' hashes before a disagreement is reported as having no majority. */
-    private static final long SETTLE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long MAJORITY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
     /**
      * How long a diverged member stays excluded. If it agrees with the majority after this time, it must have been restarted with a different state.
      */
@@ -21,16 +21,16 @@ public final class HashVote {
 
     private final RangeHashes[] reports = new RangeHashes[Membership.MEMBERS_MAX];
     private final long[] incarnations = new long[Membership.MEMBERS_MAX];
-    private final long[] differedNs = new long[Membership.MEMBERS_MAX];
-    private final String[] differences = new String[Membership.MEMBERS_MAX];
+    private final long[] divergedNs = new long[Membership.MEMBERS_MAX];
+    private final String[] divergenceTexts = new String[Membership.MEMBERS_MAX];
     private final RangeHashes majorities = new RangeHashes(RangeHashes.HISTORY);
-    private final RangeHash disputed = new RangeHash();
-    private long differing;
-    private long disputedNs;
-    private int disputant;
-    private int opponent;
-    private String dispute = "";
-    private String unreported;
+    private final RangeHash conflictingHash = new RangeHash();
+    private long divergedMembers;
+    private long conflictSinceNs;
+    private int conflictFirstId;
+    private int conflictSecondId;
+    private String conflictText = "";
+    private String pendingFinding;
 
     /** Records the recent hashes that a peer or this member reports. Hashes that are already known are skipped. */
     public void onReport(final int id, final long incarnation, final RangeHashes hashes, final Membership membership, final long nowNs) {
@@ -38,41 +38,41 @@ public final class HashVote {
             return;
         }
         if (reports[id] == null || incarnations[id] != incarnation) {
-            replace(id, incarnation);
+            onNewIncarnation(id, incarnation);
         }
         for (int position = 0; position < hashes.size(); position++) {
             final RangeHash hash = hashes.get(position);
             if (reports[id].find(hash) == null) {
                 reports[id].add().set(hash);
-                count(hash, membership, nowNs);
+                tally(hash, membership, nowNs);
             }
         }
     }
 
     /** Discards a member's reports and any open dispute, because the member has a new data directory. */
-    private void replace(final int id, final long incarnation) {
+    private void onNewIncarnation(final int id, final long incarnation) {
         if (reports[id] != null) {
-            dispute = "";
-            disputed.markIndex = 0;
+            conflictText = "";
+            conflictingHash.markIndex = 0;
         }
         reports[id] = new RangeHashes(RangeHashes.HISTORY);
         incarnations[id] = incarnation;
-        differing &= ~(1L << id);
+        divergedMembers &= ~(1L << id);
     }
 
-    private void count(final RangeHash hash, final Membership membership, final long nowNs) {
+    private void tally(final RangeHash hash, final Membership membership, final long nowNs) {
         final RangeHash known = majorities.find(hash);
         final RangeHash majority = known == null ? findMajority(hash, membership) : known;
-        if (majority != null && majority.hasMarkOf(disputed)) {
-            disputed.markIndex = 0;
+        if (majority != null && majority.hasMarkOf(conflictingHash)) {
+            conflictingHash.markIndex = 0;
         }
         for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             final RangeHash report = report(id, hash, membership);
             if (report != null && majority != null) {
                 compare(id, report, majority, nowNs);
-            } else if (report != null && (differing & 1L << id) == 0) {
-                lookForDispute(id, report, membership, nowNs);
+            } else if (report != null && (divergedMembers & 1L << id) == 0) {
+                findConflict(id, report, membership, nowNs);
             }
         }
     }
@@ -88,7 +88,7 @@ public final class HashVote {
     private RangeHash findMajority(final RangeHash hash, final Membership membership) {
         int votes = 0;
         long afterIndex = 0;
-        for (long rest = membership.voters() & ~differing; rest != 0; rest &= rest - 1) {
+        for (long rest = membership.voters() & ~divergedMembers; rest != 0; rest &= rest - 1) {
             final RangeHash report = report(Long.numberOfTrailingZeros(rest), hash, membership);
             if (report != null && report.agreesWith(hash)) {
                 votes++;
@@ -106,55 +106,58 @@ public final class HashVote {
 
     private void compare(final int id, final RangeHash report, final RangeHash majority, final long nowNs) {
         if (report.contradicts(majority)) {
-            if ((differing & 1L << id) == 0) {
-                differences[id] = "member " + id + " has diverged: its state machine gave other results than a majority for " +
+            if ((divergedMembers & 1L << id) == 0) {
+                divergenceTexts[id] = "member " + id + " has diverged: its state machine gave other results than a majority for " +
                     report.rangeWith(majority) + "; it stops and keeps its data: make the machine deterministic, then replace the member's directory";
-                unreported = differences[id];
+                pendingFinding = divergenceTexts[id];
             }
-            differing |= 1L << id;
-            differedNs[id] = nowNs;
-        } else if (report.agreesWith(majority) && nowNs - differedNs[id] >= EXCLUSION_NS) {
-            differing &= ~(1L << id);
+            divergedMembers |= 1L << id;
+            divergedNs[id] = nowNs;
+        } else if (report.agreesWith(majority) && nowNs - divergedNs[id] >= EXCLUSION_NS) {
+            divergedMembers &= ~(1L << id);
         }
     }
 
-    private void lookForDispute(final int id, final RangeHash report, final Membership membership, final long nowNs) {
-        for (long rest = membership.members() & ~differing; rest != 0 && disputed.markIndex == 0 && dispute.isEmpty(); rest &= rest - 1) {
+    private void findConflict(final int id, final RangeHash report, final Membership membership, final long nowNs) {
+        for (long rest =
+            membership.members() & ~divergedMembers; rest != 0 && conflictingHash.markIndex == 0 && conflictText.isEmpty(); rest &= rest - 1) {
             final int other = Long.numberOfTrailingZeros(rest);
             final RangeHash opposed = report(other, report, membership);
             if (opposed != null && opposed.contradicts(report)) {
-                disputed.set(report);
-                disputed.firstIndex = Math.min(report.firstIndex, opposed.firstIndex);
-                disputedNs = nowNs;
-                disputant = id;
-                opponent = other;
+                conflictingHash.set(report);
+                conflictingHash.firstIndex = Math.min(report.firstIndex, opposed.firstIndex);
+                conflictSinceNs = nowNs;
+                conflictFirstId = id;
+                conflictSecondId = other;
             }
         }
     }
 
     /** Returns a one-line description of a divergence found since the last call, or null if there is none. */
     public String pollFinding(final long nowNs) {
-        if (unreported == null && disputed.markIndex != 0 && nowNs - disputedNs >= SETTLE_NS) {
-            dispute = "members " + disputant + " and " + opponent + " have diverged: their state machines gave different results for " +
-                disputed.rangeWith(disputed) + "; no majority agrees, so all keep serving: make the machine deterministic, choose the right " +
+        if (pendingFinding == null && conflictingHash.markIndex != 0 && nowNs - conflictSinceNs >= MAJORITY_TIMEOUT_NS) {
+            conflictText =
+                "members " + conflictFirstId + " and " + conflictSecondId + " have diverged: their state machines gave different results for " +
+                conflictingHash.rangeWith(
+                conflictingHash) + "; no majority agrees, so all keep serving: make the machine deterministic, choose the right " +
                 "state, and replace the directories of the other members";
-            disputed.markIndex = 0;
-            return dispute;
+            conflictingHash.markIndex = 0;
+            return conflictText;
         }
-        final String finding = unreported;
-        unreported = null;
+        final String finding = pendingFinding;
+        pendingFinding = null;
         return finding;
     }
 
     /** Returns a description of an unresolved divergence among the members in the given bit mask, or an empty string if there is none. */
     public String notice(final long members) {
-        if ((differing & members) != 0) {
-            return differences[Long.numberOfTrailingZeros(differing & members)];
+        if ((divergedMembers & members) != 0) {
+            return divergenceTexts[Long.numberOfTrailingZeros(divergedMembers & members)];
         }
-        if ((members & 1L << disputant) == 0 || (members & 1L << opponent) == 0) {
-            dispute = "";
+        if ((members & 1L << conflictFirstId) == 0 || (members & 1L << conflictSecondId) == 0) {
+            conflictText = "";
         }
-        return dispute;
+        return conflictText;
     }
 
     /** Returns true if every member has reported a hash for the same mark entry as {@code mark}. */

@@ -6,26 +6,26 @@ package io.cairn.engine.divergence;
  */
 public final class OwnHashes {
     private final RangeHashes hashes = new RangeHashes(RangeHashes.HISTORY);
-    private volatile long unmarkedIndex;
-    private volatile long settledMarkIndex;
+    private volatile long firstUnmarkedIndex;
+    private volatile long agreedMarkIndex;
 
     synchronized void add(final RangeHash hash) {
         hashes.add().set(hash);
-        unmarkedIndex = 0;
+        firstUnmarkedIndex = 0;
     }
 
     void onFirstEffect(final long index) {
-        unmarkedIndex = index;
+        firstUnmarkedIndex = index;
     }
 
     /** Returns the first entry after the last applied mark that had an effect, or 0 if none had, in which case no new mark is needed. */
-    public long unmarkedIndex() {
-        return unmarkedIndex;
+    public long firstUnmarkedIndex() {
+        return firstUnmarkedIndex;
     }
 
     /** Returns the index of the newest mark entry whose majority hash this member has applied from the log. */
-    public long settledMarkIndex() {
-        return settledMarkIndex;
+    public long agreedMarkIndex() {
+        return agreedMarkIndex;
     }
 
     /** Copies the newest hashes into {@code target}, up to its capacity. */
@@ -39,7 +39,7 @@ public final class OwnHashes {
      * @return a description of the range of entries that differs, or null if the hashes agree or cannot be compared.
      */
     public synchronized String compare(final RangeHash majority) {
-        settledMarkIndex = Math.max(settledMarkIndex, majority.markIndex);
+        agreedMarkIndex = Math.max(agreedMarkIndex, majority.markIndex);
         final RangeHash own = hashes.find(majority);
         return own != null && own.contradicts(majority) ? own.rangeWith(majority) : null;
     }

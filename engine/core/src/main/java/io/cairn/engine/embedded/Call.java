@@ -52,7 +52,7 @@ final class Call<T> {
         T decode(int status, long index, KeyValueReplies replies);
 
         /** Returns true if a reply with this status is decoded; false if it fails the call. */
-        default boolean admits(final int status) {
+        default boolean acceptsStatus(final int status) {
             return status >= 0;
         }
 
@@ -68,7 +68,7 @@ final class Call<T> {
                 }
 
                 @Override
-                public boolean admits(final int status) {
+                public boolean acceptsStatus(final int status) {
                     return status >= 0 || status == oldStatus;
                 }
             };
@@ -81,7 +81,7 @@ final class Call<T> {
     byte[] encoded;
     int attempts;
     /** The window's count of unexecuted commands when this call was sent. If the count has grown by the reply, a query may have missed a command. */
-    int notExecutedBefore;
+    int notExecutedCountAtSend;
     /** The next call in the list of those whose callers must be unparked. */
     Call<?> nextToWake;
     /**
@@ -139,7 +139,7 @@ final class Call<T> {
     /** Decodes the reply. Catches errors such as {@link OutOfMemoryError}, because this may run on an engine thread, which must survive them. */
     void complete(final int status, final long index, final KeyValueReplies replies) {
         try {
-            if (decoder.admits(status)) {
+            if (decoder.acceptsStatus(status)) {
                 result = decoder.decode(status, index, replies);
             } else {
                 failure = new KeyValueException(status);

@@ -171,7 +171,7 @@ final class CallWindow implements ReplyHandler {
         if (call.kind == Call.Kind.CLOSE_SESSION) {
             sessionState = SessionState.NONE;
         }
-        call.notExecutedBefore = notExecutedCount;
+        call.notExecutedCountAtSend = notExecutedCount;
         call.isSent = true;
         if (call.waiter != null && call.isBlocking()) {
             // The caller is parked and cannot run the engine, so wake the engine's thread.
@@ -241,7 +241,7 @@ final class CallWindow implements ReplyHandler {
         if (status == ReplyStatus.BACK_PRESSURED) {
             return call.kind.isQuery() && ++call.attempts < ATTEMPTS_MAX;
         }
-        return call.kind == Call.Kind.QUERY && status >= 0 && call.notExecutedBefore != notExecutedCount;
+        return call.kind == Call.Kind.QUERY && status >= 0 && call.notExecutedCountAtSend != notExecutedCount;
     }
 
     /** Starts using the new session. Returns false if the heap is full; the next command then opens another session, and this one expires. */
@@ -257,14 +257,14 @@ final class CallWindow implements ReplyHandler {
     private void complete(final Call<?> call, final int status, final long index) {
         final boolean hasCause = (status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN) && client.channel().cause() != null;
         if (hasCause || status == ReplyStatus.NO_SPACE) {
-            call.fail(explained(status));
+            call.fail(toException(status));
         } else {
             call.complete(status, index, replies);
         }
         wakeLater(call);
     }
 
-    private Throwable explained(final int status) {
+    private Throwable toException(final int status) {
         try {
             return new KeyValueException(status, client.explain(status));
         } catch (final VirtualMachineError | LinkageError ex) {

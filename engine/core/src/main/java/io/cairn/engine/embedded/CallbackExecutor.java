@@ -149,7 +149,7 @@ public final class CallbackExecutor implements AutoCloseable {
             if (worker == null) {
                 worker = tryStart();
             } else if (isWorkerBusy) {
-                callWatcher();
+                wakeWatcher();
             } else if (backlog == 1) {
                 toWake = worker;
             }
@@ -157,7 +157,7 @@ public final class CallbackExecutor implements AutoCloseable {
         LockSupport.unpark(toWake);
     }
 
-    private void callWatcher() {
+    private void wakeWatcher() {
         if (watcher == null) {
             watcher = tryStart();
         } else if (!isWatching) {
@@ -188,16 +188,16 @@ public final class CallbackExecutor implements AutoCloseable {
 
     private void run() {
         final Thread self = Thread.currentThread();
-        while (hasRole(self)) {
+        while (isWorkerOrWatcher(self)) {
             if (worker == self) {
-                work(self);
+                runWorker(self);
             } else {
                 watch(self);
             }
         }
     }
 
-    private boolean hasRole(final Thread self) {
+    private boolean isWorkerOrWatcher(final Thread self) {
         synchronized (lock) {
             final boolean hasRole = worker == self || watcher == self;
             threadCount -= hasRole ? 0 : 1;
@@ -205,10 +205,10 @@ public final class CallbackExecutor implements AutoCloseable {
         }
     }
 
-    private void work(final Thread self) {
+    private void runWorker(final Thread self) {
         Callback task = takeTask(self);
         while (task != null) {
-            runToEnd(task);
+            runRetryingOnFullHeap(task);
             Thread.interrupted();
             task = takeTask(self);
         }
@@ -242,13 +242,13 @@ public final class CallbackExecutor implements AutoCloseable {
             }
             final boolean isNestedTurn = startedCount++ % 2 == 0;
             if (--backlog > 0) {
-                callWatcher();
+                wakeWatcher();
             }
             return (tasks.isEmpty() || isNestedTurn && !nestedTasks.isEmpty() ? nestedTasks : tasks).poll();
         }
     }
 
-    private static void runToEnd(final Callback task) {
+    private static void runRetryingOnFullHeap(final Callback task) {
         while (true) {
             try {
                 task.run();

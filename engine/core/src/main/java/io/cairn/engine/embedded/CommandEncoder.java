@@ -16,9 +16,9 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class CommandEncoder {
     private static final byte[] EMPTY = new byte[0];
-    private static final int OWN_BYTES_MIN = 512;
+    private static final int PRIVATE_BYTES_MIN = 512;
     /** An engine has an encoder for each writing thread, so longer commands use one array that they all share. */
-    private static final int OWN_BYTES_MAX = 16 << 10;
+    private static final int PRIVATE_BYTES_MAX = 16 << 10;
 
     private final KeyValueCommands commands = new KeyValueCommands();
     private final UnsafeBuffer key = new UnsafeBuffer(EMPTY);
@@ -29,8 +29,8 @@ final class CommandEncoder {
     private final Bytes expectedBytes = new Bytes();
     private final AtomicReference<byte[]> sharedArray;
     private final int bytesMax;
-    private byte[] ownArray = new byte[OWN_BYTES_MIN];
-    private final UnsafeBuffer buffer = new UnsafeBuffer(ownArray);
+    private byte[] privateArray = new byte[PRIVATE_BYTES_MIN];
+    private final UnsafeBuffer buffer = new UnsafeBuffer(privateArray);
     private int length;
 
     /** @param sharedArray holds the array for long commands while no encoder uses it. */
@@ -113,9 +113,9 @@ final class CommandEncoder {
         if (needed <= buffer.capacity()) {
             return;
         }
-        if (needed <= OWN_BYTES_MAX) {
-            ownArray = new byte[BitUtil.findNextPositivePowerOfTwo(needed)];
-            buffer.wrap(ownArray);
+        if (needed <= PRIVATE_BYTES_MAX) {
+            privateArray = new byte[BitUtil.findNextPositivePowerOfTwo(needed)];
+            buffer.wrap(privateArray);
         } else {
             final byte[] shared = sharedArray.getAndSet(null);
             buffer.wrap(shared != null && shared.length >= needed ? shared : new byte[needed + needed / 8]);
@@ -124,9 +124,9 @@ final class CommandEncoder {
 
     /** Returns the array of a long command for others to use, and lets go of the caller's long arrays. */
     void release() {
-        if (buffer.byteArray() != ownArray) {
+        if (buffer.byteArray() != privateArray) {
             final byte[] shared = buffer.byteArray();
-            buffer.wrap(ownArray);
+            buffer.wrap(privateArray);
             sharedArray.set(shared);
             key.wrap(EMPTY);
             value.wrap(EMPTY);

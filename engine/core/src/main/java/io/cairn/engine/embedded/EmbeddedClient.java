@@ -54,12 +54,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private final BooleanSupplier hasEnded;
     private final Runnable onIngress;
     private final Runnable driver;
-    private final IntSupplier lender;
+    private final IntSupplier callerCycle;
     private final Runnable onClose;
     private final int inFlightMax;
     private final int requestBytesMax;
-    private final long[] serials;
-    private final long[] outstanding;
+    private final long[] sequenceNumbers;
+    private final long[] outstandingIds;
     private final int[] freeSlots;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final KeyValueLookup lookup = new KeyValueLookup();
@@ -72,8 +72,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private ReplyHandler handler;
     private long nextSequence;
     private int inFlight;
-    private boolean closed;
-    private boolean isAwaited;
+    private boolean isClosed;
+    private boolean isBlockingCall;
     private int queryFlags;
     private boolean isStackChecked;
     private Call<?> copyTarget;
@@ -101,14 +101,14 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         this.hasEnded = link.hasEnded();
         this.onIngress = link.onIngress();
         this.driver = link.driver();
-        this.lender = link.lender();
+        this.callerCycle = link.lender();
         this.onClose = link.onClose();
         this.session = session;
         this.inFlightMax = link.inFlightMax();
         this.requestBytesMax = ingress.maxMsgLength() - IngressDescriptor.HEADER_LENGTH - EntryDescriptor.SESSION_HEADER_LENGTH;
-        this.serials = new long[inFlightMax];
-        this.outstanding = new long[inFlightMax];
-        Arrays.fill(outstanding, ANSWERED);
+        this.sequenceNumbers = new long[inFlightMax];
+        this.outstandingIds = new long[inFlightMax];
+        Arrays.fill(outstandingIds, ANSWERED);
         this.freeSlots = new int[inFlightMax];
         for (int i = 0; i < inFlightMax; i++) {
             freeSlots[i] = i;
@@ -122,7 +122,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Sets the session for subsequent commands; null for none. Requests in flight stay in their original session. */
     public void session(final SessionIdentity value) {
-        Arrays.fill(serials, 0);
+        Arrays.fill(sequenceNumbers, 0);
         session = value;
     }
 
@@ -141,7 +141,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long get(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
-        if (localGet != null && inFlight == 0 && !closed && localGet.tryRead(nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
+        if (localGet != null && inFlight == 0 && !isClosed && localGet.tryRead(nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
             return occupySlot(0);
         }
         return query(scratch, 0, commands.encodeGet(scratch, 0, tableId, key, keyOffset, keyLength));
@@ -231,7 +231,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (session == null) {
             return request(IngressDescriptor.COMMAND, NO_FLAGS, command, offset, length);
         }
-        if (session.nextSerial() - session.acknowledgedSerial() > Limits.SESSION_WINDOW_MAX) {
+        if (session.nextSerial() - session.acknowledgedSequenceNumber() > Limits.SESSION_WINDOW_MAX) {
             // Too many results are unacknowledged, so the session would reject the command.
             channel.onBackPressured();
             return ReplyStatus.BACK_PRESSURED;
@@ -244,8 +244,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
      *
      * @return the correlation id, or a negative status.
      */
-    public long sessionCommand(final long serial, final DirectBuffer command, final int offset, final int length) {
-        return sessionCommand(serial, identity().acknowledgedSerial(), command, offset, length);
+    public long sessionCommand(final long sequenceNumber, final DirectBuffer command, final int offset, final int length) {
+        return sessionCommand(sequenceNumber, identity().acknowledgedSequenceNumber(), command, offset, length);
     }
 
     /**
@@ -256,7 +256,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
      * @return the correlation id, or a negative status.
      */
     public long sessionCommand(
-        final long serial, final long acknowledgedSerial, final DirectBuffer command, final int offset, final int length) {
+        final long sequenceNumber, final long acknowledgedSerial, final DirectBuffer command, final int offset, final int length) {
         // Validate before claiming ring space: an uncommitted claim would block the ring forever.
         final SessionIdentity within = identity();
         command.boundsCheck(offset, length);
@@ -267,9 +267,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
         final AtomicBuffer buffer = ingress.buffer();
         final int payload = claim + IngressDescriptor.HEADER_LENGTH;
-        EntryDescriptor.encodeSessionHeader(buffer, payload, within.sessionId(), serial, acknowledgedSerial);
+        EntryDescriptor.encodeSessionHeader(buffer, payload, within.sessionId(), sequenceNumber, acknowledgedSerial);
         buffer.putBytes(payload + EntryDescriptor.SESSION_HEADER_LENGTH, command, offset, length);
-        return commit(claim, IngressDescriptor.FLAG_SESSION, total, serial);
+        return commit(claim, IngressDescriptor.FLAG_SESSION, total, sequenceNumber);
     }
 
     private SessionIdentity identity() {
@@ -287,9 +287,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Sends a call of a store. The call's request invokes one of this client's public methods, and the options set here last for that one only. */
     long send(final Call<?> call, final CallWindow window) {
-        isAwaited = call.isBlocking();
+        isBlockingCall = call.isBlocking();
         queryFlags = call.kind == Call.Kind.UNORDERED_QUERY ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
-        copyTarget = isAwaited || call.encoded != null ? null : call;
+        copyTarget = isBlockingCall || call.encoded != null ? null : call;
         try {
             return call.encode(window);
         } finally {
@@ -351,7 +351,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     private int claim(final int typeId, final int payloadLength) {
-        if (closed || !isOpen.getAsBoolean()) {
+        if (isClosed || !isOpen.getAsBoolean()) {
             return ReplyStatus.CLOSED;
         }
         if (payloadLength > requestBytesMax) {
@@ -363,7 +363,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
         // Probe the stack first: an overflow between claim and commit would block the ring forever.
         if (!isStackChecked) {
-            StackGuard.require(nextSequence);
+            StackGuard.requireForRequest(nextSequence);
         }
         final int claim = ingress.tryClaim(typeId, IngressDescriptor.HEADER_LENGTH + payloadLength);
         if (claim < 0) {
@@ -373,13 +373,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return claim;
     }
 
-    private long commit(final int claim, final int flags, final int payloadLength, final long serial) {
+    private long commit(final int claim, final int flags, final int payloadLength, final long sequenceNumber) {
         final AtomicBuffer buffer = ingress.buffer();
-        final long correlationId = occupySlot(serial);
+        final long correlationId = occupySlot(sequenceNumber);
         final int crc = Crc32c.compute(buffer, claim + IngressDescriptor.HEADER_LENGTH, payloadLength);
         IngressDescriptor.encodeHeader(buffer, claim, correlationId, channel.id(), crc, flags);
         ingress.commit(claim);
-        if (!isAwaited || lender == null) {
+        if (!isBlockingCall || callerCycle == null) {
             onIngress.run();
         }
         return correlationId;
@@ -389,15 +389,15 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return nextSequence << SLOT_BITS | freeSlots[inFlight];
     }
 
-    /** Assigns the next free slot to a request and returns its correlation id. {@code serial} is 0 outside a session. */
-    private long occupySlot(final long serial) {
+    /** Assigns the next free slot to a request and returns its correlation id. {@code sequenceNumber} is 0 outside a session. */
+    private long occupySlot(final long sequenceNumber) {
         final long correlationId = nextCorrelationId();
-        serials[slotOf(correlationId)] = serial;
-        outstanding[slotOf(correlationId)] = correlationId;
+        sequenceNumbers[slotOf(correlationId)] = sequenceNumber;
+        outstandingIds[slotOf(correlationId)] = correlationId;
         nextSequence++;
         inFlight++;
-        if (serial != 0 && serial == session.nextSerial()) {
-            session.takeSerial();
+        if (sequenceNumber != 0 && sequenceNumber == session.nextSerial()) {
+            session.takeSequenceNumber();
         }
         return correlationId;
     }
@@ -405,22 +405,22 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     /**
      * Runs a duty cycle of the engine if the threading mode lets callers do so, and returns the amount of work done. Any waiting thread may call it.
      */
-    int lend() {
-        return lender == null ? 0 : lender.getAsInt();
+    int runEngineOnCaller() {
+        return callerCycle == null ? 0 : callerCycle.getAsInt();
     }
 
     @Override
     public int poll(final ReplyHandler replyHandler, final int limit) {
-        if (isAwaited && inFlight > 0) {
+        if (isBlockingCall && inFlight > 0) {
             wakeEngine();
         }
-        isAwaited = false;
+        isBlockingCall = false;
         return takeReplies(replyHandler, limit);
     }
 
     @Override
     public int poll(final ReplyHandler replyHandler, final int limit, final long timeoutNs) {
-        isAwaited = true;
+        isBlockingCall = true;
         int count = takeReplies(replyHandler, limit);
         if (count > 0 || inFlight == 0) {
             return count;
@@ -428,19 +428,19 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final long startNs = timeoutNs == 0 ? 0 : System.nanoTime();
         int idleCount = 0;
         do {
-            idleCount = lend() == 0 && timeoutNs != 0 ? Backoff.pause(idleCount) : 0;
+            idleCount = runEngineOnCaller() == 0 && timeoutNs != 0 ? Backoff.pause(idleCount) : 0;
             count = takeReplies(replyHandler, limit);
         } while (count == 0 && timeoutNs != 0 && System.nanoTime() - startNs < timeoutNs);
         return count;
     }
 
-    /** Like {@link #poll(ReplyHandler, int)}, but leaves {@link #isAwaited} unchanged. */
+    /** Like {@link #poll(ReplyHandler, int)}, but leaves {@link #isBlockingCall} unchanged. */
     private int takeReplies(final ReplyHandler replyHandler, final int limit) {
         drive();
         if (!hasLocalReply() || limit <= 0) {
             return readReplies(replyHandler, limit);
         }
-        free(slotOf(localGet.correlationId()));
+        freeSlot(slotOf(localGet.correlationId()));
         localGet.deliver(replyHandler);
         return 1 + (inFlight == 0 ? 0 : readReplies(replyHandler, limit - 1));
     }
@@ -456,7 +456,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Wakes the engine's thread, because the caller is about to stop running the engine. Thread-safe. */
     void wakeEngine() {
-        if (lender != null) {
+        if (callerCycle != null) {
             onIngress.run();
         }
     }
@@ -501,16 +501,16 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         handler = replyHandler;
         final int count = channel.replies().controlledRead(this, limit);
         // Check the size too: an empty read may just have reached the point where the ring wraps.
-        return count == 0 && isLast && inFlight > 0 && channel.replies().size() == 0 ? answerUnknown(limit) : count;
+        return count == 0 && isLast && inFlight > 0 && channel.replies().size() == 0 ? failOutstanding(limit) : count;
     }
 
     /** Completes outstanding requests with {@code UNKNOWN}, after the engine has stopped. */
-    private int answerUnknown(final int limit) {
+    private int failOutstanding(final int limit) {
         int count = 0;
         for (int slot = 0; slot < inFlightMax && count < limit; slot++) {
-            final long correlationId = outstanding[slot];
+            final long correlationId = outstandingIds[slot];
             if (correlationId != ANSWERED) {
-                free(slot);
+                freeSlot(slot);
                 count++;
                 handler.onReply(correlationId, ReplyStatus.UNKNOWN, NO_INDEX, scratch, 0, 0);
             }
@@ -518,8 +518,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return count;
     }
 
-    private void free(final int slot) {
-        outstanding[slot] = ANSWERED;
+    private void freeSlot(final int slot) {
+        outstandingIds[slot] = ANSWERED;
         freeSlots[--inFlight] = slot;
     }
 
@@ -528,7 +528,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final long correlationId = ReplyDescriptor.correlationId(buffer, offset);
         final long index = ReplyDescriptor.index(buffer, offset);
         final int status = ReplyDescriptor.status(buffer, offset);
-        if (settle(correlationId, status, index)) {
+        if (completeRequest(correlationId, status, index)) {
             handler.onReply(correlationId, status, index, buffer, offset + ReplyDescriptor.HEADER_LENGTH, length - ReplyDescriptor.HEADER_LENGTH);
         }
         // If the handler made a local get, stop here so that its reply is delivered before those of later requests.
@@ -536,21 +536,21 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     /** Frees a request's slot and updates the session. Returns false if the request already had a reply. */
-    private boolean settle(final long correlationId, final int status, final long index) {
+    private boolean completeRequest(final long correlationId, final int status, final long index) {
         final int slot = slotOf(correlationId);
-        if (outstanding[slot] != correlationId) {
+        if (outstandingIds[slot] != correlationId) {
             // A late reply from a failed engine: the request was already completed with UNKNOWN.
             return false;
         }
-        free(slot);
-        final long serial = serials[slot];
-        serials[slot] = 0;
+        freeSlot(slot);
+        final long sequenceNumber = sequenceNumbers[slot];
+        sequenceNumbers[slot] = 0;
         // An unknown outcome consumes its sequence number. If the next command reused it, that command could be treated as a duplicate.
-        if (serial != 0 && status != ReplyStatus.UNKNOWN) {
+        if (sequenceNumber != 0 && status != ReplyStatus.UNKNOWN) {
             if (isPassedOver(status, index)) {
-                onNotExecuted(serial);
+                onNotExecuted(sequenceNumber);
             } else {
-                session.onExecuted(serial);
+                session.onExecuted(sequenceNumber);
             }
         }
         return true;
@@ -567,11 +567,11 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return (int)correlationId & SLOT_MASK;
     }
 
-    private void onNotExecuted(final long serial) {
-        if (session.windBack(serial)) {
+    private void onNotExecuted(final long sequenceNumber) {
+        if (session.rewindTo(sequenceNumber)) {
             for (int slot = 0; slot < inFlightMax; slot++) {
-                if (serials[slot] > serial) {
-                    serials[slot] = 0;
+                if (sequenceNumbers[slot] > sequenceNumber) {
+                    sequenceNumbers[slot] = 0;
                 }
             }
         }
@@ -584,8 +584,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
+        if (!isClosed) {
+            isClosed = true;
             onClose.run();
         }
     }

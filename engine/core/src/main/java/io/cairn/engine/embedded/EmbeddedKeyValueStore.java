@@ -57,7 +57,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     EmbeddedKeyValueStore(final StoreGroup group) {
         this.group = group;
-        calls = group.joinAsStore();
+        calls = group.newStoreCalls();
         defaultTable = new EmbeddedTable(group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
     }
 

@@ -26,7 +26,7 @@ public final class EmbeddedMachineClient implements MachineClient {
      * @param isInvoker true if waiting callers must drive the engine.
      */
     public EmbeddedMachineClient(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker) {
-        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, null).join());
+        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, null).newMachineCalls());
     }
 
     EmbeddedMachineClient(final StoreCalls calls) {
@@ -80,7 +80,7 @@ public final class EmbeddedMachineClient implements MachineClient {
         }
 
         @Override
-        public boolean admits(final int status) {
+        public boolean acceptsStatus(final int status) {
             return status >= 0 || status <= ApplyStatus.USER_ERROR_FIRST;
         }
     }

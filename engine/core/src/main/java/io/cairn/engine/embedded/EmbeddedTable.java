@@ -37,17 +37,17 @@ final class EmbeddedTable implements KeyValueTable {
     private final StoreCalls calls;
     private final String name;
     private final int id;
-    private final boolean isAwaited;
+    private final boolean isBlocking;
     /** The blocking view of this table, whose methods return futures that are already complete. */
-    private final EmbeddedTable awaited;
+    private final EmbeddedTable blockingView;
 
     EmbeddedTable(final StoreGroup group, final StoreCalls calls, final String name, final int id) {
         this.group = group;
         this.calls = calls;
         this.name = name;
         this.id = id;
-        isAwaited = false;
-        awaited = new EmbeddedTable(this);
+        isBlocking = false;
+        blockingView = new EmbeddedTable(this);
     }
 
     private EmbeddedTable(final EmbeddedTable table) {
@@ -55,12 +55,12 @@ final class EmbeddedTable implements KeyValueTable {
         calls = table.calls;
         name = table.name;
         id = table.id;
-        isAwaited = true;
-        awaited = this;
+        isBlocking = true;
+        blockingView = this;
     }
 
     private <T> CompletableFuture<T> command(final Call.Command command, final Call.Decoder<T> decoder) {
-        return calls.command(isAwaited, command, decoder);
+        return calls.command(isBlocking, command, decoder);
     }
 
     private void preload(final byte[] key) {
@@ -69,13 +69,13 @@ final class EmbeddedTable implements KeyValueTable {
 
     /** Loads a key's pages into the cache before a blocking write. Asynchronous callers skip this, because it may wait for the disk. */
     private void preload(final byte[] key, final byte[] plainValue) {
-        if (isAwaited) {
+        if (isBlocking) {
             calls.preload(id, key, plainValue);
         }
     }
 
     <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
-        return calls.query(isAwaited, request, decoder);
+        return calls.query(isBlocking, request, decoder);
     }
 
     /** Sends a query without waiting for the reply, even on the blocking view. */
@@ -95,12 +95,12 @@ final class EmbeddedTable implements KeyValueTable {
 
     @Override
     public long put(final byte[] key, final byte[] value) {
-        return calls.put(id, key, value, awaited.preparePut(key, value, Duration.ZERO));
+        return calls.put(id, key, value, blockingView.preparePut(key, value, Duration.ZERO));
     }
 
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return calls.put(id, key, value, awaited.preparePut(key, value, timeToLive));
+        return calls.put(id, key, value, blockingView.preparePut(key, value, timeToLive));
     }
 
     /** Checks the arguments of a put and loads its leaf. Returns its time to live in milliseconds. */
@@ -129,7 +129,7 @@ final class EmbeddedTable implements KeyValueTable {
     private LocalReads localReads() {
         final LocalReads reads = calls.localReads();
         if (reads != null && reads.needsReadIndex()) {
-            if (!isAwaited) {
+            if (!isBlocking) {
                 return null;
             }
             awaitReadIndex();
@@ -142,19 +142,19 @@ final class EmbeddedTable implements KeyValueTable {
      * round.
      */
     private long awaitReadIndex() {
-        return await(awaited.get(ANY_KEY, (status, index, answer) -> index));
+        return await(blockingView.get(ANY_KEY, (status, index, answer) -> index));
     }
 
     @Override
     public byte[] get(final byte[] key) {
-        final byte[] value = awaited.getLocally(key);
-        return value != LocalReads.DECLINED ? value : await(awaited.queryValue(key));
+        final byte[] value = blockingView.getLocally(key);
+        return value != LocalReads.DECLINED ? value : await(blockingView.queryValue(key));
     }
 
     @Override
     public CompletableFuture<byte[]> getAsync(final byte[] key) {
         final byte[] value = getLocally(key);
-        return value != LocalReads.DECLINED ? calls.result(isAwaited, value) : queryValue(key);
+        return value != LocalReads.DECLINED ? calls.result(isBlocking, value) : queryValue(key);
     }
 
     private byte[] getLocally(final byte[] key) {
@@ -191,7 +191,7 @@ final class EmbeddedTable implements KeyValueTable {
     private CompletableFuture<Row> getRow(final byte[] key, final ReadSpan span) {
         final List<Row> rows = readLocally(span, reads -> reads.rows(id, List.of(key)));
         if (rows != null) {
-            return calls.result(isAwaited, rows.get(0));
+            return calls.result(isBlocking, rows.get(0));
         }
         return get(key, (status, index, answer) -> {
             span.add(index);
@@ -210,11 +210,11 @@ final class EmbeddedTable implements KeyValueTable {
         final List<byte[]> given = List.copyOf(keys);
         final List<Row> rows = readLocally(span, reads -> reads.rows(id, given));
         if (rows != null) {
-            return calls.result(isAwaited, values(rows));
+            return calls.result(isBlocking, values(rows));
         }
         final List<byte[]> asked = given.stream().map(byte[]::clone).toList();
-        return new ManyKeys(this, asked).read().thenApply(EmbeddedTable::values).exceptionallyCompose(failure ->
-            isUnknown(failure) ? KeyValueTable.super.multiGetAsync(asked) : CompletableFuture.failedFuture(failure));
+        return new MultiGet(this, asked).read().thenApply(EmbeddedTable::values).exceptionallyCompose(failure ->
+            isUnsupportedQuery(failure) ? KeyValueTable.super.multiGetAsync(asked) : CompletableFuture.failedFuture(failure));
     }
 
     private static List<byte[]> values(final List<Row> rows) {
@@ -222,7 +222,7 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     /** Returns true if the member rejected the multi-key query, which older releases do not support. */
-    private static boolean isUnknown(final Throwable failure) {
+    private static boolean isUnsupportedQuery(final Throwable failure) {
         final Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof KeyValueException refused && refused.status() == ApplyStatus.MALFORMED;
     }
@@ -283,9 +283,9 @@ final class EmbeddedTable implements KeyValueTable {
     private CompletableFuture<Page> page(final KeyRange range, final ReadSpan span) {
         final LocalReads.IndexedPage local = readLocally(span, reads -> reads.page(id, range, Integer.MAX_VALUE));
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
-            return calls.result(isAwaited, local.page());
+            return calls.result(isBlocking, local.page());
         }
-        return query(out -> out.client().scan(id, fill(out, range)), (status, index, answer) -> {
+        return query(out -> out.client().scan(id, toScanRange(out, range)), (status, index, answer) -> {
             span.add(index);
             return page(answer);
         });
@@ -293,16 +293,16 @@ final class EmbeddedTable implements KeyValueTable {
 
     /** Reads a row, blocking, and records its version in the span. The caller must not modify the key afterwards. */
     Row readRow(final byte[] key, final ReadSpan span) {
-        return await(awaited.getRow(key, span));
+        return await(blockingView.getRow(key, span));
     }
 
     List<Row> readRows(final List<byte[]> keys, final ReadSpan span) {
-        final List<Row> rows = awaited.readLocally(span, reads -> reads.rows(id, keys));
-        return rows != null ? rows : new ManyKeys(awaited, keys).readLive(span);
+        final List<Row> rows = blockingView.readLocally(span, reads -> reads.rows(id, keys));
+        return rows != null ? rows : new MultiGet(blockingView, keys).readLive(span);
     }
 
     Page readPage(final KeyRange range, final ReadSpan span) {
-        return await(awaited.page(range, span));
+        return await(blockingView.page(range, span));
     }
 
     /** Pins a version of all tables that is at least as recent as a read that begins now. Returns null if no version can be pinned. */
@@ -311,9 +311,9 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     /** Looks up another table of the same store, blocking. Returns null if it does not exist. */
-    EmbeddedTable sibling(final String tableName) {
+    EmbeddedTable findTable(final String tableName) {
         final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);
-        return await(awaited.query(out -> out.client().tableByName(out.wrap(KEY, bytes)),
+        return await(blockingView.query(out -> out.client().tableByName(out.wrap(KEY, bytes)),
             (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null : new EmbeddedTable(group, calls, tableName, answer.tableId())));
     }
 
@@ -337,7 +337,7 @@ final class EmbeddedTable implements KeyValueTable {
     @Override
     public RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
-        final LocalReads reads = awaited.localReads();
+        final LocalReads reads = blockingView.localReads();
         final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX);
         if (local != null && !local.page().hasMore()) {
             return new VersionRows(local.index(), local.page().rows(), range);
@@ -345,7 +345,7 @@ final class EmbeddedTable implements KeyValueTable {
         return new VersionRows(calls.version(local == null ? awaitReadIndex() : local.index()), id, range);
     }
 
-    private static ScanRange fill(final CallWindow out, final KeyRange range) {
+    private static ScanRange toScanRange(final CallWindow out, final KeyRange range) {
         final ScanRange filled = out.range();
         filled.from().wrap(out.wrap(KEY, range.from()));
         filled.to().wrap(out.wrap(VALUE, range.to()));
@@ -370,7 +370,7 @@ final class EmbeddedTable implements KeyValueTable {
 
     @Override
     public <T> T call(final Function<KeyValueTable, CompletableFuture<T>> request) {
-        return await(request.apply(awaited));
+        return await(request.apply(blockingView));
     }
 
     @Override

@@ -34,7 +34,7 @@ final class KeyQueues {
     private long lastTicket;
 
     /** How a transaction uses a key. */
-    enum Use {
+    enum Access {
         /** The transaction read the key, and conflicts if the key changes. */
         READ,
         /**
@@ -62,8 +62,8 @@ final class KeyQueues {
     }
 
     private static final class Queue {
-        private final NavigableSet<Turn> waiters = new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
-        private Turn holder;
+        private final NavigableSet<Locker> waiters = new TreeSet<>(Comparator.comparingLong(turn -> turn.ticket));
+        private Locker holder;
         /** The number of readers among the holder and the waiters. */
         private int readers;
     }
@@ -78,19 +78,19 @@ final class KeyQueues {
     }
 
     /** Returns queues with zero-length leases, for invoker mode. A holder is then further up the waiter's own stack, so waiting would deadlock. */
-    static KeyQueues forOneThread() {
+    static KeyQueues forInvokerMode() {
         return new KeyQueues(0, WAIT_MAX_NS);
     }
 
-    Turn newTurn() {
-        return new Turn();
+    Locker newLocker() {
+        return new Locker();
     }
 
     /** One transaction's place in the queues, across all its attempts. Used by the transaction's thread; the fields are guarded by the lock. */
-    final class Turn implements AutoCloseable {
+    final class Locker implements AutoCloseable {
         private final Condition wakeup = lock.newCondition();
         /** The keys that the transaction holds or is waiting for. */
-        private final Map<Key, Use> joined = new HashMap<>();
+        private final Map<Key, Access> requestedKeys = new HashMap<>();
         /** The transaction's age, where lower is older; 0 until it first requests keys. Written only by the transaction's thread. */
         private long ticket;
         private long leaseEndNs;
@@ -99,42 +99,42 @@ final class KeyQueues {
         private long waitedNs;
 
         /** Returns true if the attempt may commit: either it now holds the keys, or it lost its lease and would probably lose it again on a retry. */
-        boolean tryAcquire(final Map<Key, Use> keys) {
+        boolean tryAcquire(final Map<Key, Access> keys) {
             lock.lock();
             try {
-                return hasLostLease || acquireIfFree(needed(keys));
+                return hasLostLease || acquireIfFree(keysToLock(keys));
             } finally {
                 lock.unlock();
             }
         }
 
         /** Blocks until the transaction holds the keys. */
-        void acquire(final Map<Key, Use> keys) {
+        void acquire(final Map<Key, Access> keys) {
             lock.lock();
             try {
                 hasLostLease = false;
-                final Map<Key, Use> needed = needed(keys);
+                final Map<Key, Access> needed = keysToLock(keys);
                 if (!acquireIfFree(needed)) {
-                    leave();
-                    needed.forEach((key, use) -> join(key, use).waiters.add(this));
-                    awaitTurn();
+                    releaseAll();
+                    needed.forEach((key, use) -> joinQueue(key, use).waiters.add(this));
+                    awaitLocks();
                 }
             } finally {
                 lock.unlock();
             }
         }
 
-        private Map<Key, Use> needed(final Map<Key, Use> keys) {
-            final Map<Key, Use> needed = new HashMap<>();
+        private Map<Key, Access> keysToLock(final Map<Key, Access> keys) {
+            final Map<Key, Access> needed = new HashMap<>();
             keys.forEach((key, use) -> {
-                if (use == Use.READ || queues.containsKey(key) && queues.get(key).readers > 0) {
+                if (use == Access.READ || queues.containsKey(key) && queues.get(key).readers > 0) {
                     needed.put(key, use);
                 }
             });
             return needed;
         }
 
-        private boolean acquireIfFree(final Map<Key, Use> keys) {
+        private boolean acquireIfFree(final Map<Key, Access> keys) {
             if (ticket == 0) {
                 ticket = ++lastTicket;
             }
@@ -147,25 +147,25 @@ final class KeyQueues {
                     return false;
                 }
             }
-            if (joined.isEmpty()) {
+            if (requestedKeys.isEmpty()) {
                 startLease();
             }
             keys.forEach((key, use) -> {
-                if (!joined.containsKey(key)) {
-                    join(key, use).holder = this;
+                if (!requestedKeys.containsKey(key)) {
+                    joinQueue(key, use).holder = this;
                 }
             });
             return true;
         }
 
-        private Queue join(final Key key, final Use use) {
+        private Queue joinQueue(final Key key, final Access use) {
             final Queue queue = queues.computeIfAbsent(key, absent -> new Queue());
-            joined.put(key, use);
-            queue.readers += use == Use.READ ? 1 : 0;
+            requestedKeys.put(key, use);
+            queue.readers += use == Access.READ ? 1 : 0;
             return queue;
         }
 
-        private void awaitTurn() {
+        private void awaitLocks() {
             final long startNs = System.nanoTime();
             while (!isNext()) {
                 final long leftNs = waitMaxNs - waitedNs - (System.nanoTime() - startNs);
@@ -182,7 +182,7 @@ final class KeyQueues {
             }
             waitedNs += System.nanoTime() - startNs;
             startLease();
-            for (final Key key : joined.keySet()) {
+            for (final Key key : requestedKeys.keySet()) {
                 final Queue queue = queues.get(key);
                 queue.waiters.remove(this);
                 queue.holder = this;
@@ -192,13 +192,13 @@ final class KeyQueues {
         /** Returns true if all keys are free and this transaction is first in each queue. Also revokes expired leases on those keys. */
         private boolean isNext() {
             boolean isNext = true;
-            for (final Key key : joined.keySet()) {
+            for (final Key key : requestedKeys.keySet()) {
                 final Queue queue = queues.get(key);
-                final Turn holder = queue.holder;
+                final Locker holder = queue.holder;
                 if (holder != null && System.nanoTime() - holder.leaseEndNs >= 0) {
                     holder.hasLostLease = true;
                     holder.leasesLost++;
-                    holder.leave();
+                    holder.releaseAll();
                 }
                 isNext &= queue.holder == null && queue.waiters.first() == this;
             }
@@ -210,10 +210,10 @@ final class KeyQueues {
             leaseEndNs = System.nanoTime() + (leaseFirstNs << Math.min(leasesLost, LEASE_DOUBLINGS_MAX));
         }
 
-        private void leave() {
-            joined.forEach((key, use) -> {
+        private void releaseAll() {
+            requestedKeys.forEach((key, use) -> {
                 final Queue queue = queues.get(key);
-                queue.readers -= use == Use.READ ? 1 : 0;
+                queue.readers -= use == Access.READ ? 1 : 0;
                 queue.waiters.remove(this);
                 if (queue.holder == this) {
                     queue.holder = null;
@@ -224,7 +224,7 @@ final class KeyQueues {
                     queue.waiters.first().wakeup.signal();
                 }
             });
-            joined.clear();
+            requestedKeys.clear();
         }
 
         /** Releases the keys, or leaves their queues after a failed wait. */
@@ -233,7 +233,7 @@ final class KeyQueues {
             if (ticket != 0) {
                 lock.lock();
                 try {
-                    leave();
+                    releaseAll();
                 } finally {
                     lock.unlock();
                 }

@@ -60,7 +60,7 @@ final class LocalGet {
         correlationId = id;
         index = state.indexOf(version);
         length = copied == OptimisticTree.ABSENT || StoredValue.isExpired(body, 0, timeMs) ? 0 : copied;
-        reads.onAnswered();
+        reads.countRead();
         hasReply = true;
         return true;
     }

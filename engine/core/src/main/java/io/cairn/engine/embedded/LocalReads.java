@@ -47,7 +47,7 @@ public final class LocalReads {
     private final Supplier<LiveState> states;
     private final boolean needsReadIndex;
     private final int pageBytesMax;
-    private final LongAdder answered;
+    private final LongAdder readCount;
 
     /** A page of rows, and the index of the last entry that it reflects. */
     record IndexedPage(long index, Page page) {
@@ -59,13 +59,13 @@ public final class LocalReads {
      * @param states supplies the live state, or null if there is none or the engine is not serving.
      * @param needsReadIndex true on a cluster member.
      * @param pageBytesMax the maximum length of a pipeline reply, so that local pages end at the same rows.
-     * @param answered incremented for each read served.
+     * @param readCount incremented for each read served.
      */
-    public LocalReads(final Supplier<LiveState> states, final boolean needsReadIndex, final int pageBytesMax, final LongAdder answered) {
+    public LocalReads(final Supplier<LiveState> states, final boolean needsReadIndex, final int pageBytesMax, final LongAdder readCount) {
         this.states = states;
         this.needsReadIndex = needsReadIndex;
         this.pageBytesMax = pageBytesMax;
-        this.answered = answered;
+        this.readCount = readCount;
     }
 
     boolean isAvailable() {
@@ -77,8 +77,8 @@ public final class LocalReads {
         return states.get();
     }
 
-    void onAnswered() {
-        answered.increment();
+    void countRead() {
+        readCount.increment();
     }
 
     boolean needsReadIndex() {
@@ -101,7 +101,7 @@ public final class LocalReads {
             final byte[] buffered = state.bufferedValue(version, tableId, key);
             final byte[] value = buffered != null ? buffered : find(tree, version, key, timeMs, null);
             if (value != DECLINED) {
-                answered.increment();
+                readCount.increment();
                 return value;
             }
             version = awaitNewer(state, version);
@@ -191,7 +191,7 @@ public final class LocalReads {
             final NavigableMap<byte[], byte[]> buffered = state.bufferedRows(version, tableId, isWanted);
             final T result = buffered == null ? null : attempt.read(state, tree, buffered, version, timeMs);
             if (result != null) {
-                answered.increment();
+                readCount.increment();
                 return result;
             }
             version = awaitNewer(state, version);

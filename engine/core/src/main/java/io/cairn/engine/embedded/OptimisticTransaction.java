@@ -31,15 +31,15 @@ final class OptimisticTransaction {
     private final EmbeddedTable defaultTable;
     /** Null if the attempt reads the live state. */
     private final PinnedReads pinned;
-    private final ReadSpan span = new ReadSpan();
+    private final ReadSpan readSpan = new ReadSpan();
     private final Map<Integer, TransactionTable> tables = new TreeMap<>();
     private final Map<String, EmbeddedTable> tablesByName = new HashMap<>();
     /** The enclosing attempt on this thread, or null. */
     private final OptimisticTransaction outer = CURRENT.get();
     /** Null until the body writes past its transaction. */
     private OutsideWrites outsideWrites;
-    private boolean hasContradictoryReads;
-    private boolean isOver;
+    private boolean hasInconsistentReads;
+    private boolean isEnded;
 
     /** @param pinned the version to read, which is closed when the body ends; null to read the live state. */
     OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned) {
@@ -101,7 +101,7 @@ final class OptimisticTransaction {
             CURRENT.set(this);
             return body.apply(table(defaultTable));
         } finally {
-            isOver = true;
+            isEnded = true;
             CURRENT.set(outer);
             if (pinned != null) {
                 pinned.close();
@@ -113,7 +113,7 @@ final class OptimisticTransaction {
         checkActive();
         // Unwrap the table: a store or an application's wrapper passes its underlying table to call().
         final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
-        final EmbeddedTable own = inner instanceof EmbeddedTable embedded ? embedded : ownTableLike(inner);
+        final EmbeddedTable own = inner instanceof EmbeddedTable embedded ? embedded : findWrappedTable(inner);
         if (own == null || !defaultTable.sharesStateWith(own)) {
             throw new IllegalArgumentException(
                 "table '" + table.name() + "' belongs to another engine or cluster; open it through the store that runs the transaction");
@@ -122,37 +122,37 @@ final class OptimisticTransaction {
     }
 
     /** Finds the table by name and id, for a wrapper that does not delegate {@code call} and so hides its engine. Returns null if none matches. */
-    private EmbeddedTable ownTableLike(final KeyValueTable wrapper) {
-        final EmbeddedTable own = tablesByName.computeIfAbsent(wrapper.name(), defaultTable::sibling);
+    private EmbeddedTable findWrappedTable(final KeyValueTable wrapper) {
+        final EmbeddedTable own = tablesByName.computeIfAbsent(wrapper.name(), defaultTable::findTable);
         return own != null && own.id() == wrapper.id() ? own : null;
     }
 
     void checkActive() {
-        if (isOver) {
+        if (isEnded) {
             throw new IllegalStateException("the transaction is over: use it only inside its body");
         }
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {
-        return pinned == null ? table.readRow(key, span) : pinned.row(table.id(), key);
+        return pinned == null ? table.readRow(key, readSpan) : pinned.row(table.id(), key);
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {
-        return pinned == null ? table.readPage(range, span) : pinned.page(table.id(), range);
+        return pinned == null ? table.readPage(range, readSpan) : pinned.page(table.id(), range);
     }
 
     /** Records that two reads of the same key returned different values. */
-    void onContradiction() {
-        hasContradictoryReads = true;
+    void onInconsistentRead() {
+        hasInconsistentReads = true;
     }
 
-    boolean hasContradictoryReads() {
-        return hasContradictoryReads;
+    boolean hasInconsistentReads() {
+        return hasInconsistentReads;
     }
 
     /** Returns the error with which the pinned version was lost while the body ran, or null if it was not lost. */
-    KeyValueException versionLoss() {
-        return pinned == null ? null : pinned.loss();
+    KeyValueException versionFailure() {
+        return pinned == null ? null : pinned.versionFailure();
     }
 
     /**
@@ -160,10 +160,11 @@ final class OptimisticTransaction {
      * together, which is much cheaper than pinning a version.
      */
     boolean hasConsistentReads() {
-        if (span.isOneVersion()) {
+        if (readSpan.isOneVersion()) {
             return true;
         }
-        if (hasContradictoryReads || sum(TransactionTable::scanCount) > 0 || sum(TransactionTable::conditionCount) > ManyKeys.KEYS_MAX) {
+        if (hasInconsistentReads || sumOverTables(TransactionTable::scanCount) > 0 || sumOverTables(
+            TransactionTable::conditionCount) > MultiGet.KEYS_MAX) {
             return false;
         }
         final ReadSpan again = new ReadSpan();
@@ -172,7 +173,7 @@ final class OptimisticTransaction {
 
     /** Returns the conditional batch to commit, or null if the body wrote nothing. */
     WriteBatch toBatch() {
-        final int writes = sum(TransactionTable::writeCount);
+        final int writes = sumOverTables(TransactionTable::writeCount);
         if (writes == 0) {
             return null;
         }
@@ -187,7 +188,8 @@ final class OptimisticTransaction {
 
     /** Returns a batch with a condition for each read, or null if the reads exceed the limits of a batch. */
     WriteBatch toConditions() {
-        if (sum(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX || sum(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
+        if (sumOverTables(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX || sumOverTables(
+            TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
             return null;
         }
         final WriteBatch batch = new WriteBatch();
@@ -196,17 +198,17 @@ final class OptimisticTransaction {
     }
 
     /** Returns the keys that the attempt wrote, and the scanned ranges that contain any of them. */
-    Map<KeyQueues.Key, KeyQueues.Use> writtenKeys() {
-        final Map<KeyQueues.Key, KeyQueues.Use> keys = new HashMap<>();
+    Map<KeyQueues.Key, KeyQueues.Access> writtenKeys() {
+        final Map<KeyQueues.Key, KeyQueues.Access> keys = new HashMap<>();
         tables.values().forEach(table -> table.addWrittenKeys(keys));
         return keys;
     }
 
-    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Use> keys) {
+    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
         tables.values().forEach(table -> table.addReadKeys(keys));
     }
 
-    private int sum(final ToIntFunction<TransactionTable> count) {
+    private int sumOverTables(final ToIntFunction<TransactionTable> count) {
         return tables.values().stream().mapToInt(count).sum();
     }
 }

@@ -43,14 +43,14 @@ final class OutsideWrites {
     private static String describeCall() {
         final List<StackFrame> frames = StackWalker.getInstance().walk(stack -> stack.toList());
         int caller = 1;
-        while (caller < frames.size() - 1 && isOfStore(frames.get(caller).getClassName())) {
+        while (caller < frames.size() - 1 && isStoreFrame(frames.get(caller).getClassName())) {
             caller++;
         }
         final String method = frames.get(caller - 1).getMethodName();
         return REPEATABLE.contains(method) ? null : method + " at " + frames.get(caller).toStackTraceElement();
     }
 
-    private static boolean isOfStore(final String className) {
+    private static boolean isStoreFrame(final String className) {
         return FACADE.equals(className) || STORE_PACKAGES.contains(className.substring(0, Math.max(0, className.lastIndexOf('.'))));
     }
 }

@@ -34,7 +34,7 @@ final class PinnedReads implements AutoCloseable {
     private final Version version;
     /** Null if no permit was acquired. */
     private final Semaphore permits;
-    private KeyValueException loss;
+    private KeyValueException versionFailure;
 
     private PinnedReads(final Version version, final Semaphore permits) {
         this.version = version;
@@ -109,36 +109,36 @@ final class PinnedReads implements AutoCloseable {
         if (key.length > Limits.KEY_BYTES_MAX) {
             throw new KeyValueException(ApplyStatus.KEY_TOO_LONG);
         }
-        final Version.Answer answer = ask(new KeyValueCommands().encodeGet(query, 0, tableId, new UnsafeBuffer(key), 0, key.length));
-        return EmbeddedTable.row(key, answer.status(), replies(answer));
+        final Version.Answer answer = executeQuery(new KeyValueCommands().encodeGet(query, 0, tableId, new UnsafeBuffer(key), 0, key.length));
+        return EmbeddedTable.row(key, answer.status(), decodeReply(answer));
     }
 
     /** Returns the rows of the keys that exist, as many as fit in one reply. */
     KeyValueReplies rows(final int tableId, final List<byte[]> keys) {
         final KeyValueLookup lookup = new KeyValueLookup().begin(query, 0, tableId, 0);
         keys.forEach(key -> lookup.add(new UnsafeBuffer(key), 0, key.length));
-        return replies(ask(lookup.length()));
+        return decodeReply(executeQuery(lookup.length()));
     }
 
     long count(final int tableId) {
-        return replies(ask(new KeyValueCommands().encodeCount(query, 0, tableId))).number();
+        return decodeReply(executeQuery(new KeyValueCommands().encodeCount(query, 0, tableId))).number();
     }
 
     Page page(final int tableId, final KeyRange range) {
-        return EmbeddedTable.page(replies(ask(VersionRows.encodeScan(query, tableId, range))));
+        return EmbeddedTable.page(decodeReply(executeQuery(VersionRows.encodeScan(query, tableId, range))));
     }
 
     /** Returns the error with which the version was lost, for example because its member failed; null if it is still available. */
-    KeyValueException loss() {
-        return loss;
+    KeyValueException versionFailure() {
+        return versionFailure;
     }
 
-    private Version.Answer ask(final int length) {
+    private Version.Answer executeQuery(final int length) {
         final Version.Answer answer;
         try {
             answer = version.query(Arrays.copyOf(query.byteArray(), length));
         } catch (final KeyValueException ex) {
-            loss = ex.status() == ReplyStatus.UNAVAILABLE ? ex : loss;
+            versionFailure = ex.status() == ReplyStatus.UNAVAILABLE ? ex : versionFailure;
             throw ex;
         } catch (final EngineException ex) {
             throw asReadFailure(ex);
@@ -149,7 +149,7 @@ final class PinnedReads implements AutoCloseable {
         return answer;
     }
 
-    private static KeyValueReplies replies(final Version.Answer answer) {
+    private static KeyValueReplies decodeReply(final Version.Answer answer) {
         return new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity());
     }
 

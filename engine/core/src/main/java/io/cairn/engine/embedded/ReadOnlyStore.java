@@ -68,12 +68,12 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
 
     @Override
     public CompletableFuture<Boolean> dropTableAsync(final String name) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
     public CompletableFuture<BatchResult> writeAsync(final WriteBatch batch) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
@@ -95,7 +95,7 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
 
     @Override
     public ExportSummary importFrom(final InputStream in, final boolean merge) {
-        throw refusal();
+        throw readOnlyError();
     }
 
     @Override
@@ -149,17 +149,17 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
 
         @Override
         public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-            throw refusal();
+            throw readOnlyError();
         }
 
         @Override
         public void putKeepingExpiry(final byte[] key, final byte[] value) {
-            throw refusal();
+            throw readOnlyError();
         }
 
         @Override
         public void delete(final byte[] key) {
-            throw refusal();
+            throw readOnlyError();
         }
     }
 }

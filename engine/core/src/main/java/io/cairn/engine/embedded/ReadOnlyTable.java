@@ -29,12 +29,12 @@ class ReadOnlyTable implements KeyValueTable {
         this.id = id;
     }
 
-    static KeyValueException refusal() {
+    static KeyValueException readOnlyError() {
         return new KeyValueException(ReplyStatus.READ_ONLY, "the store was opened read-only; close all its readers and use Cairn.open to write");
     }
 
-    static <T> CompletableFuture<T> refused() {
-        return CompletableFuture.failedFuture(refusal());
+    static <T> CompletableFuture<T> readOnlyFuture() {
+        return CompletableFuture.failedFuture(readOnlyError());
     }
 
     static <T> CompletableFuture<T> completed(final Supplier<T> result) {
@@ -111,33 +111,33 @@ class ReadOnlyTable implements KeyValueTable {
 
     @Override
     public final CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
     public final CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
     public final CompletableFuture<Boolean> deleteAsync(final byte[] key) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
     public final CompletableFuture<RangeRemoval> deleteRangeAsync(final byte[] from, final byte[] to, final int keysMax) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
     public final CompletableFuture<Boolean> compareAndSetAsync(
         final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override
     public final CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
-        return refused();
+        return readOnlyFuture();
     }
 
     @Override

@@ -13,22 +13,22 @@ package io.cairn.engine.embedded;
  */
 public final class SessionIdentity {
     private final long sessionId;
-    private final boolean resumed;
+    private final boolean isResumed;
     private long nextSerial;
-    private long acknowledgedSerial;
+    private long acknowledgedSequenceNumber;
 
     /**
      * Creates the identity of an open session.
      *
      * @param sessionId the id from the reply that opened the session.
      * @param nextSerial the sequence number of the next command.
-     * @param resumed true if a session with this name already existed.
+     * @param isResumed true if a session with this name already existed.
      */
-    public SessionIdentity(final long sessionId, final long nextSerial, final boolean resumed) {
+    public SessionIdentity(final long sessionId, final long nextSerial, final boolean isResumed) {
         this.sessionId = sessionId;
-        this.resumed = resumed;
+        this.isResumed = isResumed;
         this.nextSerial = nextSerial;
-        this.acknowledgedSerial = nextSerial - 1;
+        this.acknowledgedSequenceNumber = nextSerial - 1;
     }
 
     /** Returns the session id. */
@@ -38,7 +38,7 @@ public final class SessionIdentity {
 
     /** Returns true if an existing named session was resumed; false if a new one was opened. */
     public boolean isResumed() {
-        return resumed;
+        return isResumed;
     }
 
     /** Returns the sequence number that the next command will get. */
@@ -46,28 +46,28 @@ public final class SessionIdentity {
         return nextSerial;
     }
 
-    long acknowledgedSerial() {
-        return acknowledgedSerial;
+    long acknowledgedSequenceNumber() {
+        return acknowledgedSequenceNumber;
     }
 
-    long takeSerial() {
+    long takeSequenceNumber() {
         return nextSerial++;
     }
 
-    void onExecuted(final long serial) {
-        acknowledgedSerial = Math.max(acknowledgedSerial, serial);
-        nextSerial = Math.max(nextSerial, serial + 1);
+    void onExecuted(final long sequenceNumber) {
+        acknowledgedSequenceNumber = Math.max(acknowledgedSequenceNumber, sequenceNumber);
+        nextSerial = Math.max(nextSerial, sequenceNumber + 1);
     }
 
     /**
      * Rewinds so that the next command reuses this sequence number. Returns false, and changes nothing, if the number is already acknowledged or has
      * not been issued.
      */
-    boolean windBack(final long serial) {
-        if (serial <= acknowledgedSerial || serial >= nextSerial) {
+    boolean rewindTo(final long sequenceNumber) {
+        if (sequenceNumber <= acknowledgedSequenceNumber || sequenceNumber >= nextSerial) {
             return false;
         }
-        nextSerial = serial;
+        nextSerial = sequenceNumber;
         return true;
     }
 }

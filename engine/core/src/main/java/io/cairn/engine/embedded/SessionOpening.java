@@ -19,10 +19,10 @@ import java.util.function.BooleanSupplier;
 public final class SessionOpening {
     private static final long WAIT_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
-    private boolean done;
+    private boolean isDone;
     private int status;
     private long sessionId;
-    private long lastSerial;
+    private long lastSequenceNumber;
 
     private SessionOpening() {
     }
@@ -49,13 +49,13 @@ public final class SessionOpening {
         if (correlationId < 0) {
             throw new KeyValueException((int)correlationId);
         }
-        while (!opening.done) {
+        while (!opening.isDone) {
             pause(client, opening, isServing);
         }
         if (opening.status < 0) {
             throw new KeyValueException(opening.status, client.explain(opening.status));
         }
-        return new SessionIdentity(opening.sessionId, opening.lastSerial + 1, opening.status == ApplyStatus.SESSION_RESUMED);
+        return new SessionIdentity(opening.sessionId, opening.lastSequenceNumber + 1, opening.status == ApplyStatus.SESSION_RESUMED);
     }
 
     private static long send(final EmbeddedClient client, final long timeoutNs, final byte[] name) {
@@ -73,11 +73,11 @@ public final class SessionOpening {
 
     private void onReply(
         final long correlationId, final int replyStatus, final long index, final DirectBuffer buffer, final int offset, final int length) {
-        done = true;
+        isDone = true;
         status = replyStatus;
         if (replyStatus >= 0) {
             sessionId = buffer.getLong(offset);
-            lastSerial = buffer.getLong(offset + Long.BYTES);
+            lastSequenceNumber = buffer.getLong(offset + Long.BYTES);
         }
     }
 }

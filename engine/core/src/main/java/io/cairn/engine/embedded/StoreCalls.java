@@ -30,7 +30,7 @@ final class StoreCalls {
     private final StoreGroup group;
     private final StoreConnection commands;
     /** Null if commands use the connection. */
-    private final LocalCommands local;
+    private final LocalCommands localCommands;
     private final LocalReads localReads;
     private final boolean isInvoker;
     private final AtomicInteger asyncCommands = new AtomicInteger();
@@ -40,8 +40,9 @@ final class StoreCalls {
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     StoreCalls(
-        final StoreGroup group, final StoreConnection commands, final LocalCommands local, final LocalReads localReads, final boolean isInvoker) {
-        this.local = local;
+        final StoreGroup group, final StoreConnection commands, final LocalCommands localCommands, final LocalReads localReads,
+        final boolean isInvoker) {
+        this.localCommands = localCommands;
         this.group = group;
         this.commands = commands;
         this.localReads = localReads;
@@ -72,21 +73,21 @@ final class StoreCalls {
 
     /** Runs a blocking put, and returns its log index. With a local writer it allocates nothing. */
     long put(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
-        if (local == null) {
+        if (localCommands == null) {
             return await(command(true, to -> to.put(tableId, key, value, ttlMs), (status, index, answer) -> index));
         }
         OptimisticTransaction.onCommand(group);
-        if (!enter(Call.Kind.COMMAND)) {
+        if (!tryBeginCall(Call.Kind.COMMAND)) {
             throw new KeyValueException(ReplyStatus.CLOSED);
         }
         try {
-            final WriteSlots.Slot slot = local.slots.take();
+            final WriteSlots.Slot slot = localCommands.slots.take();
             try {
                 slot.encoder.put(tableId, key, value, ttlMs);
-                local.writer.write(slot.write.prepare(slot.encoder.length()), slot.waiter, slot.useCount++);
+                localCommands.writer.write(slot.write.prepare(slot.encoder.length()), slot.waiter, slot.useCount++);
                 return indexOf(slot.write);
             } finally {
-                local.slots.release(slot);
+                localCommands.slots.release(slot);
             }
         } finally {
             openCalls.getAndDecrement();
@@ -95,10 +96,10 @@ final class StoreCalls {
 
     private long indexOf(final LocalWrite write) {
         if (!write.isDone()) {
-            throw unknown();
+            throw unknownOutcome();
         }
         if (write.status() < 0) {
-            throw local.failure(write);
+            throw localCommands.failure(write);
         }
         return write.index();
     }
@@ -137,35 +138,35 @@ final class StoreCalls {
             return submitAsync(connection, kind, request, decoder);
         }
         final Call<T> call = new Call<>(kind, request, decoder, null);
-        if (!enter(kind)) {
-            return closed();
+        if (!tryBeginCall(kind)) {
+            return closedFuture();
         }
         try {
-            return route(connection, call) ? call.toFuture() : CompletableFuture.failedFuture(unknown());
+            return route(connection, call) ? call.toFuture() : CompletableFuture.failedFuture(unknownOutcome());
         } finally {
             openCalls.getAndDecrement();
         }
     }
 
     private boolean route(final StoreConnection connection, final Call<?> call) {
-        return local != null && call.kind == Call.Kind.COMMAND ? local.submit(call) : connection.submit(call);
+        return localCommands != null && call.kind == Call.Kind.COMMAND ? localCommands.submit(call) : connection.submit(call);
     }
 
     /** Counts a call as open. Returns false if the store is closed. */
-    private boolean enter(final Call.Kind kind) {
+    private boolean tryBeginCall(final Call.Kind kind) {
         // Increment first: either close() waits for this call, or this call sees that the store is closed.
         openCalls.getAndIncrement();
         if (isClosed.get()) {
             openCalls.getAndDecrement();
             return false;
         }
-        if (kind == Call.Kind.COMMAND && local == null && !usesSession.get() && !usesSession.getAndSet(true)) {
+        if (kind == Call.Kind.COMMAND && localCommands == null && !usesSession.get() && !usesSession.getAndSet(true)) {
             group.useSession();
         }
         return true;
     }
 
-    private static <T> CompletableFuture<T> closed() {
+    private static <T> CompletableFuture<T> closedFuture() {
         return CompletableFuture.failedFuture(new KeyValueException(ReplyStatus.CLOSED));
     }
 
@@ -173,15 +174,15 @@ final class StoreCalls {
     private <T> CompletableFuture<T> submitAsync(
         final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
         if (isClosed.get()) {
-            return closed();
+            return closedFuture();
         }
         group.callbacks().throttle();
         final CallResult<T> result = new CallResult<>();
         final Call<T> call = new Call<>(kind, request, decoder, result);
         commands.reserve();
-        if (!enter(kind)) {
+        if (!tryBeginCall(kind)) {
             commands.release();
-            return closed();
+            return closedFuture();
         }
         asyncCommands.addAndGet(kind == Call.Kind.COMMAND ? 1 : 0);
         route(connection, call);
@@ -282,7 +283,7 @@ final class StoreCalls {
         int idleCount = 0;
         while (!future.isDone()) {
             if (caller.isInterrupted()) {
-                throw interrupted();
+                throw interruptedError();
             }
             if (isInvoker) {
                 idleCount = commands.drive(idleCount);
@@ -293,11 +294,11 @@ final class StoreCalls {
     }
 
     /** Returns the failure of a call whose caller stopped waiting, because of an interrupt or because the engine failed. */
-    private static KeyValueException unknown() {
-        return Thread.currentThread().isInterrupted() ? interrupted() : new KeyValueException(ReplyStatus.UNKNOWN);
+    private static KeyValueException unknownOutcome() {
+        return Thread.currentThread().isInterrupted() ? interruptedError() : new KeyValueException(ReplyStatus.UNKNOWN);
     }
 
-    private static KeyValueException interrupted() {
+    private static KeyValueException interruptedError() {
         return new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited; the request may take effect");
     }
 
@@ -318,7 +319,7 @@ final class StoreCalls {
         while (incompleteFutures.get() > 0 && !CallbackExecutor.isCallbackThread() && System.nanoTime() - startNs < CALLBACKS_WAIT_NS) {
             idleCount = commands.drive(idleCount);
         }
-        group.leave(usesSession.get());
+        group.onStoreClosed(usesSession.get());
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }

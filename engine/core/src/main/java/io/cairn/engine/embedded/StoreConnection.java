@@ -29,13 +29,13 @@ final class StoreConnection {
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
-    private final Outlined<Call<?>> submission = (call, unused) -> admit(call);
-    private final Outlined<Call<?>> rounds = (own, unused) -> run(own);
-    private final Outlined<Call<?>> idling = this::idle;
+    private final Outlined<Call<?>> admitFunction = (call, unused) -> sendOrEnqueue(call);
+    private final Outlined<Call<?>> roundFunction = (own, unused) -> run(own);
+    private final Outlined<Call<?>> idleFunction = this::idle;
     private final EmbeddedClient client;
     private final CallWindow window;
     /** Null unless callers run the fsync on their own threads. */
-    private final BlockedCallers blocked;
+    private final BlockedCallers blockedCallers;
     private final CallbackExecutor callbacks;
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
@@ -52,7 +52,7 @@ final class StoreConnection {
             combine();
         }
     };
-    private final AtomicInteger round = new AtomicInteger();
+    private final AtomicInteger combinerState = new AtomicInteger();
     private final Backoff yieldBackoff = new Backoff();
     private volatile boolean isRetryScheduled;
     private volatile boolean isClosing;
@@ -77,7 +77,7 @@ final class StoreConnection {
         this.areRepliesSlow = areRepliesSlow;
         this.isRemote = isRemote;
         window = new CallWindow(client, sessionTimeoutNs);
-        blocked = client.channel().blockedCallers();
+        blockedCallers = client.channel().blockedCallers();
         client.skipStackCheck();
         if (!isInvoker) {
             client.channel().listener(this::combine);
@@ -90,7 +90,7 @@ final class StoreConnection {
 
     /** Probes the stack, so that an overflow happens here and not in the middle of a round that other callers depend on. */
     void requireStack() {
-        StackGuard.requireForRound(submittedCount++);
+        StackGuard.requireForBatch(submittedCount++);
     }
 
     /**
@@ -101,7 +101,7 @@ final class StoreConnection {
      */
     boolean submit(final Call<?> call) {
         try {
-            Outlined.call(submission, call, 0);
+            Outlined.call(admitFunction, call, 0);
             return await(call);
         } finally {
             if (!call.isDone && (call.isBlocking() || !call.isSent)) {
@@ -110,9 +110,9 @@ final class StoreConnection {
         }
     }
 
-    private long admit(final Call<?> call) {
-        if (round.compareAndSet(IDLE, RUNNING)) {
-            Outlined.call(rounds, call, 0);
+    private long sendOrEnqueue(final Call<?> call) {
+        if (combinerState.compareAndSet(IDLE, RUNNING)) {
+            Outlined.call(roundFunction, call, 0);
         } else {
             enqueue(call);
             combine();
@@ -130,9 +130,9 @@ final class StoreConnection {
     }
 
     private void combine() {
-        if (round.getAndSet(RUN_AGAIN) == IDLE) {
-            round.set(RUNNING);
-            Outlined.call(rounds, null, 0);
+        if (combinerState.getAndSet(RUN_AGAIN) == IDLE) {
+            combinerState.set(RUNNING);
+            Outlined.call(roundFunction, null, 0);
         }
     }
 
@@ -146,19 +146,19 @@ final class StoreConnection {
                 step(unqueued);
                 toWake = window.takeToWake();
             } finally {
-                isAgain = round.getAndSet(IDLE) == RUN_AGAIN;
+                isAgain = combinerState.getAndSet(IDLE) == RUN_AGAIN;
             }
             unqueued = null;
             for (Call<?> call = toWake; call != null; call = call.nextToWake) {
                 LockSupport.unpark(call.waiter);
             }
-        } while (isAgain && round.compareAndSet(IDLE, RUNNING));
+        } while (isAgain && combinerState.compareAndSet(IDLE, RUNNING));
         return 0;
     }
 
     private void step(final Call<?> own) {
         try {
-            exchange(own);
+            receiveAndSend(own);
         } catch (final OutOfMemoryError ex) {
             // Even allocation-free code can run out of memory, because the JVM allocates when it runs code for the first time.
             if (own != null && !own.isSent && !own.isDone) {
@@ -168,7 +168,7 @@ final class StoreConnection {
         }
     }
 
-    private void exchange(final Call<?> own) {
+    private void receiveAndSend(final Call<?> own) {
         window.receive();
         Call<?> next = queued.peek();
         // Skip calls that are already sent or done: an error can end a round between sending a call and dequeuing it.
@@ -224,9 +224,9 @@ final class StoreConnection {
 
     /** Waits for a submitted call. An interrupt ends the wait only after the call has been sent, which a full window can delay. */
     private boolean await(final Call<?> call) {
-        final boolean isCounted = isCounted(call);
+        final boolean isCounted = countsAsBlocked(call);
         if (isCounted) {
-            blocked.enter();
+            blockedCallers.enter();
         }
         boolean isInterrupted = false;
         try {
@@ -236,22 +236,22 @@ final class StoreConnection {
                 if (call.isSent && (isInterrupted || !call.isBlocking())) {
                     break;
                 }
-                idleCount = (int)Outlined.call(idling, call, idleCount);
+                idleCount = (int)Outlined.call(idleFunction, call, idleCount);
             }
             return !isInterrupted;
         } finally {
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
             }
-            final boolean areOthersWaiting = isCounted && blocked.leave(client.inFlight());
+            final boolean areOthersWaiting = isCounted && blockedCallers.leave(client.inFlight());
             if (areOthersWaiting || isInterrupted && call.isBlocking()) {
                 client.wakeEngine();
             }
         }
     }
 
-    private boolean isCounted(final Call<?> call) {
-        return blocked != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
+    private boolean countsAsBlocked(final Call<?> call) {
+        return blockedCallers != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
     }
 
     private int idle(final Call<?> call, final int idleCount) {
@@ -263,9 +263,9 @@ final class StoreConnection {
             if (!call.isDone) {
                 combine();
             }
-        } else if (isCounted(call) && call.isSent && blocked.tryDefer(client.inFlight())) {
+        } else if (countsAsBlocked(call) && call.isSent && blockedCallers.tryDefer(client.inFlight())) {
             call.waiter = Thread.currentThread();
-        } else if (mayRunEngineOnCaller(call) && client.lend() > 0) {
+        } else if (mayRunEngineOnCaller(call) && client.runEngineOnCaller() > 0) {
             return 0;
         } else if (shouldPark(call, idleCount)) {
             call.waiter = Thread.currentThread();
@@ -279,7 +279,7 @@ final class StoreConnection {
     }
 
     private boolean mayRunEngineOnCaller(final Call<?> call) {
-        return call.isBlocking() && (call.isSent || round.get() == IDLE);
+        return call.isBlocking() && (call.isSent || combinerState.get() == IDLE);
     }
 
     private boolean shouldPark(final Call<?> call, final int idleCount) {

@@ -82,11 +82,11 @@ public final class StoreGroup implements AutoCloseable {
         this.areRepliesSlow = areRepliesSlow;
         this.localReads = localReads;
         this.versions = versions;
-        keyQueues = isInvoker ? KeyQueues.forOneThread() : new KeyQueues();
+        keyQueues = isInvoker ? KeyQueues.forInvokerMode() : new KeyQueues();
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
-    /** Creates a group for a single store that owns the client. The store must then call {@link #join}. */
+    /** Creates a group for a single store that owns the client. The store must then call {@link #newMachineCalls}. */
     static StoreGroup single(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
         return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions);
     }
@@ -131,7 +131,7 @@ public final class StoreGroup implements AutoCloseable {
 
     /** Returns a new client of a custom state machine. */
     public MachineClient machineClient() {
-        return new EmbeddedMachineClient(join());
+        return new EmbeddedMachineClient(newMachineCalls());
     }
 
     /** Returns the executor that completes the futures given to the application. */
@@ -140,11 +140,11 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     /** Returns the calls of a new machine client, whose replies can have any length and therefore need the connection. */
-    synchronized StoreCalls join() {
+    synchronized StoreCalls newMachineCalls() {
         return new StoreCalls(this, commands(), null, localReads, isInvoker);
     }
 
-    synchronized StoreCalls joinAsStore() {
+    synchronized StoreCalls newStoreCalls() {
         if (localWriter != null && localCommands == null) {
             localCommands = new LocalCommands(localWriter, commands().client());
         }
@@ -163,7 +163,7 @@ public final class StoreGroup implements AutoCloseable {
         sessionUsers.incrementAndGet();
     }
 
-    void leave(final boolean usedSession) {
+    void onStoreClosed(final boolean usedSession) {
         if (usedSession && sessionUsers.decrementAndGet() == 0) {
             commands.closeSession();
         }

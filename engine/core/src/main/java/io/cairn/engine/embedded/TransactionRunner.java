@@ -33,33 +33,33 @@ final class TransactionRunner {
 
     private final EmbeddedKeyValueStore store;
     private final EmbeddedTable defaultTable;
-    private final KeyQueues.Turn turn;
+    private final KeyQueues.Locker locker;
     /** The keys of all attempts so far, so that a body whose keys vary eventually holds all that it needs. */
-    private final Map<KeyQueues.Key, KeyQueues.Use> wanted = new HashMap<>();
+    private final Map<KeyQueues.Key, KeyQueues.Access> keysToLock = new HashMap<>();
     private int conflicts;
     private int versionsLost;
     private boolean canPin = true;
 
-    private enum Next { LIVE, PINNED, DONE }
+    private enum NextStep { LIVE, PINNED, DONE }
 
-    private TransactionRunner(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final KeyQueues.Turn turn) {
+    private TransactionRunner(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final KeyQueues.Locker locker) {
         this.store = store;
         this.defaultTable = defaultTable;
-        this.turn = turn;
+        this.locker = locker;
     }
 
     static <T> T run(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final Function<Transaction, T> body) {
         Objects.requireNonNull(body, "body");
         OptimisticTransaction.checkNotNested(defaultTable);
-        try (KeyQueues.Turn turn = defaultTable.group().keyQueues().newTurn()) {
-            return new TransactionRunner(store, defaultTable, turn).run(body);
+        try (KeyQueues.Locker locker = defaultTable.group().keyQueues().newLocker()) {
+            return new TransactionRunner(store, defaultTable, locker).run(body);
         }
     }
 
     private <T> T run(final Function<Transaction, T> body) {
-        Next next = Next.LIVE;
+        NextStep next = NextStep.LIVE;
         for (int count = 0; count < ATTEMPTS_MAX; count++) {
-            final OptimisticTransaction attempt = new OptimisticTransaction(defaultTable, next == Next.PINNED ? pin() : null);
+            final OptimisticTransaction attempt = new OptimisticTransaction(defaultTable, next == NextStep.PINNED ? pin() : null);
             final T result;
             final WriteBatch batch;
             try {
@@ -68,32 +68,32 @@ final class TransactionRunner {
             } catch (final Throwable thrown) {
                 if (attempt.outsideWrite() != null) {
                     ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
-                    if (thrown instanceof Exception && !isOutage(thrown) && !finishLast(attempt, null)) {
-                        throw cannotRepeat(attempt, thrown);
+                    if (thrown instanceof Exception && !isOutage(thrown) && !finishUnrepeatable(attempt, null)) {
+                        throw unrepeatableError(attempt, thrown);
                     }
                     throw thrown;
                 }
-                if (!hasLostVersion(attempt) && !mayStemFromMixedReads(attempt, thrown)) {
+                if (!hasLostVersion(attempt) && !mayStemFromInconsistentReads(attempt, thrown)) {
                     throw thrown;
                 }
-                next = Next.PINNED;
+                next = NextStep.PINNED;
                 continue;
             }
             if (attempt.outsideWrite() != null) {
                 ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
-                if (!finishLast(attempt, batch)) {
-                    throw cannotRepeat(attempt, null);
+                if (!finishUnrepeatable(attempt, batch)) {
+                    throw unrepeatableError(attempt, null);
                 }
                 return result;
             }
             if (hasLostVersion(attempt)) {
-                next = Next.PINNED;
+                next = NextStep.PINNED;
             } else if (batch == null) {
-                next = hasValidReads(attempt) ? Next.DONE : Next.PINNED;
+                next = hasValidReads(attempt) ? NextStep.DONE : NextStep.PINNED;
             } else {
                 next = commit(attempt, batch);
             }
-            if (next == Next.DONE) {
+            if (next == NextStep.DONE) {
                 return result;
             }
         }
@@ -105,12 +105,12 @@ final class TransactionRunner {
      * Commits an attempt that cannot be repeated, or validates its reads if the batch is null. Returns false on a conflict. It does not queue for its
      * keys: the queues only prevent conflicts, and the batch's conditions alone make it serializable.
      */
-    private boolean finishLast(final OptimisticTransaction attempt, final WriteBatch batch) {
-        if (attempt.versionLoss() != null || attempt.hasContradictoryReads()) {
+    private boolean finishUnrepeatable(final OptimisticTransaction attempt, final WriteBatch batch) {
+        if (attempt.versionFailure() != null || attempt.hasInconsistentReads()) {
             return false;
         }
         try {
-            return batch == null ? attempt.hasConsistentReads() || readsHoldInLog(attempt) : store.write(batch).isApplied();
+            return batch == null ? attempt.hasConsistentReads() || validateReadsInLog(attempt) : store.write(batch).isApplied();
         } catch (final KeyValueException ex) {
             final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
             throw new KeyValueException(status,
@@ -118,7 +118,7 @@ final class TransactionRunner {
         }
     }
 
-    private static IllegalStateException cannotRepeat(final OptimisticTransaction attempt, final Throwable cause) {
+    private static IllegalStateException unrepeatableError(final OptimisticTransaction attempt, final Throwable cause) {
         return new IllegalStateException("the transaction conflicted and did not commit, but " + attempt.outsideWrite() +
             " wrote past it and is not undone, so the body was not run again; write through table.in(tx) or tx.table(table)", cause);
     }
@@ -140,11 +140,11 @@ final class TransactionRunner {
         if (canPin) {
             return false;
         }
-        if (readsHoldInLog(attempt)) {
+        if (validateReadsInLog(attempt)) {
             return true;
         }
         onConflict(attempt);
-        turn.acquire(wanted);
+        locker.acquire(keysToLock);
         return false;
     }
 
@@ -152,8 +152,8 @@ final class TransactionRunner {
      * Validates the reads by logging them as conditions. Also returns false if the members reject the batch, since a later attempt may still see a
      * single version.
      */
-    private boolean readsHoldInLog(final OptimisticTransaction attempt) {
-        final WriteBatch conditions = attempt.hasContradictoryReads() ? null : attempt.toConditions();
+    private boolean validateReadsInLog(final OptimisticTransaction attempt) {
+        final WriteBatch conditions = attempt.hasInconsistentReads() ? null : attempt.toConditions();
         try {
             return conditions != null && store.write(conditions).isApplied();
         } catch (final KeyValueException ex) {
@@ -165,14 +165,14 @@ final class TransactionRunner {
     }
 
     private boolean hasLostVersion(final OptimisticTransaction attempt) {
-        final KeyValueException loss = attempt.versionLoss();
+        final KeyValueException loss = attempt.versionFailure();
         if (loss != null && ++versionsLost > VERSIONS_LOST_MAX) {
             throw loss;
         }
         return loss != null;
     }
 
-    private boolean mayStemFromMixedReads(final OptimisticTransaction attempt, final Throwable thrown) {
+    private boolean mayStemFromInconsistentReads(final OptimisticTransaction attempt, final Throwable thrown) {
         if (isOutage(thrown)) {
             return false;
         }
@@ -184,30 +184,30 @@ final class TransactionRunner {
         }
     }
 
-    private Next commit(final OptimisticTransaction attempt, final WriteBatch batch) {
-        final Map<KeyQueues.Key, KeyQueues.Use> written = attempt.writtenKeys();
-        if (attempt.hasContradictoryReads()) {
+    private NextStep commit(final OptimisticTransaction attempt, final WriteBatch batch) {
+        final Map<KeyQueues.Key, KeyQueues.Access> written = attempt.writtenKeys();
+        if (attempt.hasInconsistentReads()) {
             onConflict(attempt);
-        } else if (turn.tryAcquire(written)) {
+        } else if (locker.tryAcquire(written)) {
             try {
                 if (store.write(batch).isApplied()) {
-                    return Next.DONE;
+                    return NextStep.DONE;
                 }
             } catch (final KeyValueException ex) {
                 if (ex.status() == ApplyStatus.MALFORMED) {
                     // Older releases reject the condition types that they do not support as malformed.
                     throw new KeyValueException(ReplyStatus.UNSUPPORTED);
                 }
-                if (!isInvalidBatch(ex.status()) || !mayStemFromMixedReads(attempt, ex)) {
+                if (!isInvalidBatch(ex.status()) || !mayStemFromInconsistentReads(attempt, ex)) {
                     throw ex;
                 }
-                return Next.PINNED;
+                return NextStep.PINNED;
             }
             onConflict(attempt);
         }
-        written.forEach((key, use) -> wanted.merge(key, use, (before, now) -> before == KeyQueues.Use.READ ? before : now));
-        turn.acquire(wanted);
-        return Next.LIVE;
+        written.forEach((key, use) -> keysToLock.merge(key, use, (before, now) -> before == KeyQueues.Access.READ ? before : now));
+        locker.acquire(keysToLock);
+        return NextStep.LIVE;
     }
 
     /**
@@ -217,7 +217,7 @@ final class TransactionRunner {
      */
     private void onConflict(final OptimisticTransaction attempt) {
         if (++conflicts > 1) {
-            attempt.addReadKeys(wanted);
+            attempt.addReadKeys(keysToLock);
         }
         if (conflicts % 2 == 0) {
             LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(BACKOFF_FIRST_NS << Math.min(conflicts, BACKOFF_DOUBLINGS_MAX)));

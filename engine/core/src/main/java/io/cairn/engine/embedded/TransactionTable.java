@@ -38,7 +38,7 @@ final class TransactionTable implements Transaction {
     }
 
     /** A scanned range and its row count, for detecting phantoms: if the rows read and the count are unchanged, no key was inserted. */
-    private record ScannedRange(KeyBounds asked, KeyBounds covered, int rowCount) {
+    private record ScannedRange(KeyBounds requested, KeyBounds covered, int rowCount) {
     }
 
     TransactionTable(final OptimisticTransaction transaction, final EmbeddedTable table) {
@@ -55,14 +55,14 @@ final class TransactionTable implements Transaction {
     public byte[] get(final byte[] key) {
         final byte[] own = copy(key, "key");
         final Write write = writes.get(own);
-        final byte[] value = write == null ? valueOf(stored(own)) : write.value();
+        final byte[] value = write == null ? valueOf(storedRow(own)) : write.value();
         return value == null ? null : value.clone();
     }
 
     @Override
     public Row getRow(final byte[] key) {
         final byte[] own = copy(key, "key");
-        final Write current = current(own);
+        final Write current = visibleRow(own);
         if (!current.timeToLive().isZero()) {
             throw new IllegalStateException("this transaction gave the key a time to live, so its expiry is unknown until the commit; use get");
         }
@@ -70,17 +70,17 @@ final class TransactionTable implements Transaction {
     }
 
     /** Returns the transaction's own write of the key if there is one, and otherwise the stored row as a {@code Write}. */
-    private Write current(final byte[] key) {
+    private Write visibleRow(final byte[] key) {
         final Write write = writes.get(key);
         if (write != null) {
             return write;
         }
-        final Row row = stored(key);
+        final Row row = storedRow(key);
         expiriesRead.add(key);
         return new Write(valueOf(row), Duration.ZERO, row == null ? NEVER : row.expiryMs());
     }
 
-    private Row stored(final byte[] key) {
+    private Row storedRow(final byte[] key) {
         if (!reads.containsKey(key)) {
             reads.put(key, transaction.row(table, key));
         }
@@ -104,7 +104,7 @@ final class TransactionTable implements Transaction {
             if (!reads.containsKey(row.key())) {
                 reads.put(row.key(), row);
             } else if (!Arrays.equals(valueOf(reads.get(row.key())), row.value())) {
-                transaction.onContradiction();
+                transaction.onInconsistentRead();
             }
             merged.put(row.key(), row.value());
         }
@@ -142,7 +142,7 @@ final class TransactionTable implements Transaction {
     public void putKeepingExpiry(final byte[] key, final byte[] value) {
         final byte[] ownKey = copy(key, "key");
         final byte[] ownValue = copy(value, "value");
-        final Write current = current(ownKey);
+        final Write current = visibleRow(ownKey);
         writes.put(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
     }
 
@@ -221,19 +221,19 @@ final class TransactionTable implements Transaction {
         });
     }
 
-    void addWrittenKeys(final Map<KeyQueues.Key, KeyQueues.Use> keys) {
-        writes.keySet().forEach(key -> keys.put(queueKey(key), reads.containsKey(key) ? KeyQueues.Use.READ : KeyQueues.Use.BLIND_WRITE));
+    void addWrittenKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
+        writes.keySet().forEach(key -> keys.put(queueKey(key), reads.containsKey(key) ? KeyQueues.Access.READ : KeyQueues.Access.BLIND_WRITE));
         for (final ScannedRange scan : scans) {
             final byte[] firstWritten = writes.ceilingKey(scan.covered().low());
             if (firstWritten != null && scan.covered().contains(firstWritten)) {
-                keys.put(queueKey(scan), KeyQueues.Use.READ);
+                keys.put(queueKey(scan), KeyQueues.Access.READ);
             }
         }
     }
 
-    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Use> keys) {
-        reads.keySet().forEach(key -> keys.put(queueKey(key), KeyQueues.Use.READ));
-        scans.forEach(scan -> keys.put(queueKey(scan), KeyQueues.Use.READ));
+    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
+        reads.keySet().forEach(key -> keys.put(queueKey(key), KeyQueues.Access.READ));
+        scans.forEach(scan -> keys.put(queueKey(scan), KeyQueues.Access.READ));
     }
 
     private KeyQueues.Key queueKey(final byte[] key) {
@@ -241,6 +241,6 @@ final class TransactionTable implements Transaction {
     }
 
     private KeyQueues.Key queueKey(final ScannedRange scan) {
-        return new KeyQueues.Key(table.id(), scan.asked().low(), scan.asked().high());
+        return new KeyQueues.Key(table.id(), scan.requested().low(), scan.requested().high());
     }
 }

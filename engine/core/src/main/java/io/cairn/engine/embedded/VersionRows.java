@@ -40,7 +40,7 @@ final class VersionRows implements RowIterator {
     private final Runnable release;
     private Iterator<Row> page;
     /** The part of the range after the current page; null on the last page. */
-    private KeyRange rest;
+    private KeyRange remainingRange;
     private long rowsLeft;
     private int pageRows = Integer.MAX_VALUE;
     private boolean hasSought;
@@ -50,7 +50,7 @@ final class VersionRows implements RowIterator {
     /** The cleaner's action. It must not reference the iterator, which would then never be collected. */
     private static final class Release implements Runnable {
         private final Version version;
-        private final String opener = Thread.currentThread().getName();
+        private final String openingThreadName = Thread.currentThread().getName();
         private volatile boolean isLeaked = true;
 
         Release(final Version version) {
@@ -61,7 +61,7 @@ final class VersionRows implements RowIterator {
         public void run() {
             version.close();
             if (isLeaked) {
-                LeakEvents.onIteratorLeaked(opener, version.index());
+                LeakEvents.onIteratorLeaked(openingThreadName, version.index());
             }
         }
     }
@@ -110,7 +110,7 @@ final class VersionRows implements RowIterator {
         final KeyValueTable.Page fetched = pages.apply(part.atMost((int)Math.min(rowsLeft, pageRows)));
         pageRows = (int)Math.min(4L * pageRows, Integer.MAX_VALUE);
         page = fetched.rows().iterator();
-        rest = fetched.hasMore() ? part.after(fetched.rows().get(fetched.rows().size() - 1).key()) : null;
+        remainingRange = fetched.hasMore() ? part.after(fetched.rows().get(fetched.rows().size() - 1).key()) : null;
         Reference.reachabilityFence(this);
     }
 
@@ -143,7 +143,7 @@ final class VersionRows implements RowIterator {
         if (isClosed || rowsLeft <= 0) {
             return false;
         }
-        return page.hasNext() || rest != null;
+        return page.hasNext() || remainingRange != null;
     }
 
     @Override
@@ -152,7 +152,7 @@ final class VersionRows implements RowIterator {
             throw new NoSuchElementException(isClosed ? "the iterator is closed" : "there are no more rows");
         }
         if (!page.hasNext()) {
-            fetch(rest);
+            fetch(remainingRange);
         }
         final Row row = page.next();
         rowsLeft--;

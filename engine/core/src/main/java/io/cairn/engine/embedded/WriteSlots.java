@@ -26,7 +26,7 @@ final class WriteSlots {
         final LocalWrite write;
         final WriterLock.Waiter waiter = new WriterLock.Waiter();
         long useCount;
-        private final AtomicBoolean isTaken = new AtomicBoolean(true);
+        private final AtomicBoolean isInUse = new AtomicBoolean(true);
         private final int position;
 
         private Slot(final CommandEncoder encoder, final int position) {
@@ -52,7 +52,7 @@ final class WriteSlots {
                 slots.compareAndSet(position, null, created);
                 return created;
             }
-            if (!slot.isTaken.get() && slot.isTaken.compareAndSet(false, true)) {
+            if (!slot.isInUse.get() && slot.isInUse.compareAndSet(false, true)) {
                 return slot;
             }
         }
@@ -67,7 +67,7 @@ final class WriteSlots {
     void release(final Slot slot) {
         if (!slot.write.isAccepted() || slot.write.isDone()) {
             slot.encoder.release();
-            slot.isTaken.setRelease(false);
+            slot.isInUse.setRelease(false);
         } else if (slot.position != NOT_POOLED) {
             slots.compareAndSet(slot.position, slot, null);
         }

@@ -37,7 +37,7 @@ public final class Exporter {
                 writer.table(name);
                 final boolean isCodecs = KeyValueStore.CODECS_TABLE.equals(name);
                 VersionScan.rows(version, tables.get(name), new ScanRange(), row -> {
-                    if (!isCodecs || !isOfDroppedTable(row, tables)) {
+                    if (!isCodecs || !belongsToDroppedTable(row, tables)) {
                         write(writer, row);
                         onRow.run();
                     }
@@ -51,7 +51,7 @@ public final class Exporter {
         return new ExportSummary(tables.size(), writer.rows(), version.index());
     }
 
-    private static boolean isOfDroppedTable(final Row row, final Map<String, Integer> tables) {
+    private static boolean belongsToDroppedTable(final Row row, final Map<String, Integer> tables) {
         final CodecRow codecs = CodecRow.parse(row);
         return codecs != null && !codecs.tableId().equals(String.valueOf(tables.get(new String(row.key(), UTF_8))));
     }

@@ -29,7 +29,7 @@ public final class Importer implements ExportReader.Visitor {
     private static final int BATCH_BYTES_MAX = 256 << 10;
 
     private final KeyValueStore store;
-    private final Consumer<String> onFilledTable;
+    private final Consumer<String> onNonEmptyTable;
     private final Runnable onRow;
     private final List<Row> rows = new ArrayList<>();
     /** The codecs of the tables that are still to come, by table name. */
@@ -43,12 +43,12 @@ public final class Importer implements ExportReader.Visitor {
     private long writtenRows;
 
     /**
-     * @param onFilledTable called with the name of a table that has keys, before anything is written to it; throws unless they are to be merged.
+     * @param onNonEmptyTable called with the name of a table that has keys, before anything is written to it; throws unless they are to be merged.
      * @param onRow called for each row; may throw to abort.
      */
-    public Importer(final KeyValueStore store, final Consumer<String> onFilledTable, final Runnable onRow) {
+    public Importer(final KeyValueStore store, final Consumer<String> onNonEmptyTable, final Runnable onRow) {
         this.store = store;
-        this.onFilledTable = onFilledTable;
+        this.onNonEmptyTable = onNonEmptyTable;
         this.onRow = onRow;
     }
 
@@ -69,7 +69,7 @@ public final class Importer implements ExportReader.Visitor {
     }
 
     /** Returns true if an existing table has keys that only a merge may replace. */
-    public static boolean isFilled(final KeyValueTable table) {
+    public static boolean isNonEmpty(final KeyValueTable table) {
         return !KeyValueStore.CODECS_TABLE.equals(table.name()) && !table.scan(KeyRange.all().atMost(1)).isEmpty();
     }
 
@@ -77,8 +77,8 @@ public final class Importer implements ExportReader.Visitor {
     public void onTable(final String name) {
         flush();
         final KeyValueTable table = KeyValueStore.DEFAULT_TABLE.equals(name) ? store : store.createTable(name);
-        if (isFilled(table)) {
-            onFilledTable.accept(name);
+        if (isNonEmpty(table)) {
+            onNonEmptyTable.accept(name);
         }
         final CodecRow names = codecs.remove(name);
         if (names != null) {

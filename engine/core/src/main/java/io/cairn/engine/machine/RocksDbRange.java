@@ -15,7 +15,7 @@ final class RocksDbRange {
     /** Positions the iterator at the first candidate key, which may itself be outside the range. */
     static void seek(final RocksIterator iterator, final ScanRange range) {
         if (!range.isReverse()) {
-            iterator.seek(highest(highest(range.from(), range.prefix()), range.startAfter()).toArray());
+            iterator.seek(max(max(range.from(), range.prefix()), range.startAfter()).toArray());
             return;
         }
         final byte[] prefixEnd = prefixEnd(range.prefix());
@@ -41,7 +41,7 @@ final class RocksDbRange {
     }
 
     /** Returns true if the key is past the end of the range in the direction of the scan. */
-    static boolean isBehind(final DirectBuffer key, final ScanRange range) {
+    static boolean isPastEnd(final DirectBuffer key, final ScanRange range) {
         if (range.isReverse()) {
             return order(key, range.from()) < 0 || order(key, range.prefix()) < 0;
         }
@@ -51,7 +51,7 @@ final class RocksDbRange {
         return order(key, range.prefix()) > 0 && !startsWith(key, range.prefix());
     }
 
-    static boolean admits(final DirectBuffer key, final ScanRange range) {
+    static boolean contains(final DirectBuffer key, final ScanRange range) {
         if (!startsWith(key, range.prefix()) || order(key, range.from()) < 0) {
             return false;
         }
@@ -70,7 +70,7 @@ final class RocksDbRange {
             Bytes.compare(key, 0, prefix.length(), prefix.buffer(), prefix.offset(), prefix.length()) == 0;
     }
 
-    private static Bytes highest(final Bytes a, final Bytes b) {
+    private static Bytes max(final Bytes a, final Bytes b) {
         return a.compareTo(b) >= 0 ? a : b;
     }
 

@@ -82,12 +82,12 @@ public final class RocksDbStateMachine implements StateMachine {
 
     @Override
     public void apply(final LogEntry entry, final Reply reply) {
-        takeIndex(entry);
+        advanceAppliedIndex(entry);
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
         try {
             if (templateId == PutDecoder.TEMPLATE_ID && isSupported(reader)) {
                 final Bytes value = reader.value();
-                valueBytes = fitting(valueBytes, value.length());
+                valueBytes = ensureCapacity(valueBytes, value.length());
                 value.buffer().getBytes(value.offset(), valueBytes, 0, value.length());
                 store.put(keyBytes, copyKey(reader.key()), valueBytes, value.length());
             } else if (templateId == DeleteDecoder.TEMPLATE_ID && isSupported(reader)) {
@@ -111,10 +111,10 @@ public final class RocksDbStateMachine implements StateMachine {
 
     @Override
     public void tick(final LogEntry entry) {
-        takeIndex(entry);
+        advanceAppliedIndex(entry);
     }
 
-    private void takeIndex(final LogEntry entry) {
+    private void advanceAppliedIndex(final LogEntry entry) {
         if (entry.index() <= appliedIndex) {
             throw new IllegalStateException("entry " + entry.index() + " is in the state already, which is as of entry " + appliedIndex);
         }
@@ -127,12 +127,12 @@ public final class RocksDbStateMachine implements StateMachine {
     }
 
     private int copyKey(final Bytes source) {
-        keyBytes = fitting(keyBytes, source.length());
+        keyBytes = ensureCapacity(keyBytes, source.length());
         source.buffer().getBytes(source.offset(), keyBytes, 0, source.length());
         return source.length();
     }
 
-    private static byte[] fitting(final byte[] array, final int length) {
+    private static byte[] ensureCapacity(final byte[] array, final int length) {
         return length <= array.length ? array : new byte[Integer.highestOneBit(length) * 2];
     }
 
@@ -179,10 +179,10 @@ public final class RocksDbStateMachine implements StateMachine {
             while (iterator.isValid() && !hasMore) {
                 final byte[] found = iterator.key();
                 key.wrap(found);
-                if (RocksDbRange.isBehind(key, range)) {
+                if (RocksDbRange.isPastEnd(key, range)) {
                     break;
                 }
-                if (RocksDbRange.admits(key, range)) {
+                if (RocksDbRange.contains(key, range)) {
                     final byte[] value = iterator.value();
                     final long rowEnd = length + KeyValueReplies.ROW_HEADER + found.length + value.length;
                     hasMore = rows == rowsMax || rowEnd > bytesMax;

@@ -110,7 +110,7 @@ final class RocksDbStore implements AutoCloseable {
             live = newLive();
             for (final String name : source.names()) {
                 if (!INDEX_FILE.equals(name)) {
-                    place(Path.of(source.path(name)), live.resolve(name));
+                    linkOrCopy(Path.of(source.path(name)), live.resolve(name));
                 }
             }
             database = RocksDB.open(options, live.toString());
@@ -138,7 +138,7 @@ final class RocksDbStore implements AutoCloseable {
     }
 
     /** Hard-links an immutable SST file if the file system allows. Copies all other files, because RocksDB modifies them. */
-    private static void place(final Path source, final Path target) throws IOException {
+    private static void linkOrCopy(final Path source, final Path target) throws IOException {
         if (source.toString().endsWith(TABLE_SUFFIX)) {
             try {
                 Files.createLink(target, source);

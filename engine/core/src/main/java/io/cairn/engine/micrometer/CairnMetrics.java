@@ -31,7 +31,7 @@ import java.util.function.ToDoubleFunction;
  */
 public final class CairnMetrics implements MeterBinder, AutoCloseable {
     /** How long a copy of the counters is cached, so that all meters of one scrape share it. */
-    private static final long STATUS_KEPT_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long STATUS_CACHE_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final double NS_PER_SECOND = 1e9;
 
     private final StorageEngine engine;
@@ -55,7 +55,7 @@ public final class CairnMetrics implements MeterBinder, AutoCloseable {
     }
 
     private synchronized NodeStatus status() {
-        if (status == null || System.nanoTime() - readNs > STATUS_KEPT_NS) {
+        if (status == null || System.nanoTime() - readNs > STATUS_CACHE_NS) {
             status = engine.status();
             readNs = System.nanoTime();
         }
@@ -79,7 +79,7 @@ public final class CairnMetrics implements MeterBinder, AutoCloseable {
         for (int i = 0; i < first.histograms().size(); i++) {
             final int at = i;
             bind(registry, earlier, FunctionTimer.builder(
-                    dotted(first.histograms().get(at).histogram().metricName(), "_seconds"), engine,
+                    toDottedName(first.histograms().get(at).histogram().metricName(), "_seconds"), engine,
                     unused -> status().histograms().get(at).count(), unused -> status().histograms().get(at).sumNs(), TimeUnit.NANOSECONDS)
                 .tags(tags)::register);
         }
@@ -115,7 +115,7 @@ public final class CairnMetrics implements MeterBinder, AutoCloseable {
 
     private Function<MeterRegistry, Meter> counter(final CounterSample sample, final int at) {
         final EngineCounter counter = sample.counter();
-        final String name = dotted(counter.metricName(), "_total");
+        final String name = toDottedName(counter.metricName(), "_total");
         final Tags all = sample.agent() == null ? tags : tags.and("agent", sample.agent().label());
         final double divisor = counter.unit() == EngineCounter.Unit.NANOSECONDS ? NS_PER_SECOND : 1;
         final ToDoubleFunction<StorageEngine> value = unused -> status().counters().get(at).value() / divisor;
@@ -125,7 +125,7 @@ public final class CairnMetrics implements MeterBinder, AutoCloseable {
         return Gauge.builder(name, engine, value).description(counter.help()).tags(all)::register;
     }
 
-    private static String dotted(final String name, final String suffix) {
+    private static String toDottedName(final String name, final String suffix) {
         return (name.endsWith(suffix) ? name.substring(0, name.length() - suffix.length()) : name).replace('_', '.');
     }
 }

@@ -52,7 +52,7 @@ public final class Endpoints {
     }
 
     /** Returns a suffix for the error message about a rejected endpoint: advice to add brackets if it looks like an IPv6 address, else empty. */
-    public static String hint(final String endpoint) {
+    public static String ipv6Hint(final String endpoint) {
         final String host = host(endpoint);
         return host.indexOf(':') < 0 || host.startsWith("[") ? "" : "; put an IPv6 address in brackets: [" + host + "]" +
             endpoint.substring(host.length());

@@ -74,7 +74,7 @@ final class DiskUsage {
         if (hasListed) {
             final Set<Object> seen = new HashSet<>();
             for (final Entry root : roots) {
-                markRepeats(root, seen);
+                markDuplicates(root, seen);
             }
         }
         snapshotBytes = sum(roots[0]);
@@ -103,22 +103,22 @@ final class DiskUsage {
     }
 
     private void refresh(final Entry entry, final long nowNs) {
-        if (entry.isSealed) {
-            entryCount += entry.sealedCount;
+        if (entry.isImmutable) {
+            entryCount += entry.subtreeCount;
             return;
         }
         final int countBefore = entryCount++;
         statCount++;
         if (entry.key == null) {
             final boolean isMissingRoot = entry.depth == 0 && !entry.file.exists();
-            if (isMissingRoot || !identify(entry)) {
+            if (isMissingRoot || !readFileKey(entry)) {
                 return;
             }
         }
         final long modifiedMs = entry.file.lastModified();
         if (modifiedMs == 0 && !entry.file.exists()) {
             hasMissedAFile = true;
-            entry.forget();
+            entry.reset();
             return;
         }
         if (!entry.isDirectory) {
@@ -131,11 +131,11 @@ final class DiskUsage {
         for (final Entry child : entry.children) {
             refresh(child, nowNs);
         }
-        entry.isSealed = entry.isPublishedSnapshot && !hasMissedAFile;
-        entry.sealedCount = entryCount - countBefore;
+        entry.isImmutable = entry.isPublishedSnapshot && !hasMissedAFile;
+        entry.subtreeCount = entryCount - countBefore;
     }
 
-    private boolean identify(final Entry entry) {
+    private boolean readFileKey(final Entry entry) {
         hasListed = true;
         try {
             final Path path = entry.file.toPath();
@@ -143,8 +143,8 @@ final class DiskUsage {
                 Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
             entry.key = attributes.fileKey() == null ? entry.file : attributes.fileKey();
             entry.isDirectory = attributes.isDirectory();
-            entry.isSealed = !attributes.isDirectory() && !attributes.isRegularFile();
-            return !entry.isSealed;
+            entry.isImmutable = !attributes.isDirectory() && !attributes.isRegularFile();
+            return !entry.isImmutable;
         } catch (final IOException gone) {
             hasMissedAFile = true;
             return false;
@@ -174,15 +174,15 @@ final class DiskUsage {
         hasMissedAFile |= files == null && !dir.file.exists();
     }
 
-    private static void markRepeats(final Entry entry, final Set<Object> seen) {
-        entry.isRepeat = entry.key != null && !seen.add(entry.key);
-        for (int i = 0; i < entry.children.length && !entry.isRepeat; i++) {
-            markRepeats(entry.children[i], seen);
+    private static void markDuplicates(final Entry entry, final Set<Object> seen) {
+        entry.isDuplicate = entry.key != null && !seen.add(entry.key);
+        for (int i = 0; i < entry.children.length && !entry.isDuplicate; i++) {
+            markDuplicates(entry.children[i], seen);
         }
     }
 
     private static long sum(final Entry entry) {
-        if (entry.isRepeat) {
+        if (entry.isDuplicate) {
             return 0;
         }
         long bytes = entry.bytes;
@@ -200,11 +200,11 @@ final class DiskUsage {
         /** The file's device and inode, or null if it is not known to exist. */
         private Object key;
         private boolean isDirectory;
-        /** True if the entry can no longer change, so measurements skip it. {@code sealedCount} is then the number of entries in its subtree. */
-        private boolean isSealed;
-        private int sealedCount;
+        /** True if the entry can no longer change, so measurements skip it. {@code subtreeCount} is then the number of entries in its subtree. */
+        private boolean isImmutable;
+        private int subtreeCount;
         /** True if the same inode is already counted under another name. */
-        private boolean isRepeat;
+        private boolean isDuplicate;
         private long bytes;
         private Entry[] children = NO_ENTRIES;
         private long modifiedMs = Long.MIN_VALUE;
@@ -232,7 +232,7 @@ final class DiskUsage {
             return true;
         }
 
-        void forget() {
+        void reset() {
             key = null;
             bytes = 0;
             children = NO_ENTRIES;

@@ -6,7 +6,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.node.events.ErrorWatch;
 import io.cairn.engine.node.events.EventLog;
-import io.cairn.engine.node.events.LifeEvents;
+import io.cairn.engine.node.events.LifecycleEvents;
 import io.cairn.engine.node.events.NodeWatch;
 import io.cairn.engine.node.events.SnapshotEvents;
 import io.cairn.engine.node.events.StateWatch;
@@ -68,23 +68,23 @@ public final class EngineMonitor implements AutoCloseable {
     private final StateWatch stateWatch;
     private final VolumeWatch volumeWatch;
     private int fallbacksLogged;
-    private NodeWatch watch;
+    private NodeWatch nodeWatch;
     private Thread sampler;
     private Pipeline pipeline;
     private NodeStorage storage;
     private DiskSampler disk;
     private StorageMetrics storageMetrics;
     private EngineFailure failure;
-    private boolean failureRecorded;
+    private boolean isFailureRecorded;
     private long unrepairableRecorded;
     private boolean isClockFar;
-    private volatile boolean running;
-    private MemberTls tls = MemberTls.off();
+    private volatile boolean isRunning;
+    private MemberTls tls = MemberTls.disabled();
     /**
      * Guarded by this object's monitor. Threads that are not joined before the counters are unmapped must also hold that lock whenever they use the
      * counters.
      */
-    private boolean closed;
+    private boolean isClosed;
     private long lastErrorCount;
     private NodeStatus lastStatus;
 
@@ -181,15 +181,15 @@ public final class EngineMonitor implements AutoCloseable {
         pipeline = observedPipeline;
         storage = observedStorage;
         failure = observedFailure;
-        running = settings.backgroundThreads();
-        statistics.upkeep = storage.snapshots().upkeep();
+        isRunning = settings.backgroundThreads();
+        statistics.maintenance = storage.snapshots().upkeep();
         set(EngineCounter.THREADING, pipeline.threadingMode().ordinal());
         set(EngineCounter.CORES, Runtime.getRuntime().availableProcessors());
-        if (!running) {
+        if (!isRunning) {
             return;
         }
-        LibraryVersions.warnings().forEach(new LifeEvents(events)::onDegraded);
-        watch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
+        LibraryVersions.warnings().forEach(new LifecycleEvents(events)::onDegraded);
+        nodeWatch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
         disk = new DiskSampler(settings, storage, countersFile(settings));
         storageMetrics = new StorageMetrics(counters, storage.snapshots(), pipeline.positions(), disk, events);
         sampler = new Thread(this::sample, "cairn-monitor");
@@ -206,10 +206,10 @@ public final class EngineMonitor implements AutoCloseable {
     }
 
     private void sample() {
-        while (running) {
+        while (isRunning) {
             try {
                 sampleOnce();
-                lookForEvents();
+                pollEvents();
                 pollRecording(counters, errorWatch);
             } catch (final OutOfMemoryError ex) {
                 // Survive a temporary lack of heap. The next sample tries again.
@@ -218,15 +218,15 @@ public final class EngineMonitor implements AutoCloseable {
         }
     }
 
-    private void lookForEvents() {
+    private void pollEvents() {
         final long nowNs = System.nanoTime();
         errorWatch.tick(nowNs);
-        if (watch != null) {
+        if (nodeWatch != null) {
             try {
-                watch.tick(nowNs);
+                nodeWatch.tick(nowNs);
             } catch (final RuntimeException ex) {
                 // The counters matter more than the events, so report the error, stop watching for events, and keep sampling.
-                watch = null;
+                nodeWatch = null;
                 onError(ex);
             }
         }
@@ -260,13 +260,13 @@ public final class EngineMonitor implements AutoCloseable {
         storageMetrics.sample(counters.counter(EngineCounter.STATE_LIVE).get(), System.nanoTime());
         volumeWatch.tick(System.nanoTime(), pipeline.positions().space);
         sampleFallbacks();
-        if (failure.isFailed() && !failureRecorded) {
+        if (failure.isFailed() && !isFailureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
             counters.onError(failure.cause());
-            new LifeEvents(events).onFailed(failure.cause());
+            new LifecycleEvents(events).onFailed(failure.cause());
             // Set last, so that the failure is recorded again if an OutOfMemoryError interrupted the calls above.
-            failureRecorded = true;
-        } else if (!failureRecorded) {
+            isFailureRecorded = true;
+        } else if (!isFailureRecorded) {
             set(EngineCounter.NODE_STATE, EngineCounter.STATE_RUNNING);
         }
     }
@@ -305,7 +305,7 @@ public final class EngineMonitor implements AutoCloseable {
 
     private void sampleFallbacks() {
         while (fallbacksLogged < Fallbacks.taken().size()) {
-            new LifeEvents(events).onDegraded(Fallbacks.taken().get(fallbacksLogged++).message());
+            new LifecycleEvents(events).onDegraded(Fallbacks.taken().get(fallbacksLogged++).message());
         }
         set(EngineCounter.FALLBACKS, fallbacksLogged);
     }
@@ -324,7 +324,7 @@ public final class EngineMonitor implements AutoCloseable {
     private void recordClock(final long offsetMs) {
         final boolean isFar = ClockNotice.isFar(offsetMs);
         if (isFar && !isClockFar) {
-            counters.onError(new EngineException(ClockNotice.of(offsetMs)));
+            counters.onError(new EngineException(ClockNotice.describe(offsetMs)));
         }
         isClockFar = isFar;
         set(EngineCounter.CLOCK_OFFSET, offsetMs == ClockFile.UNKNOWN ? 0 : TimeUnit.MILLISECONDS.toNanos(offsetMs));
@@ -338,8 +338,8 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.LEADER_SINCE, TimeUnit.MILLISECONDS.toNanos(counts.leaderSinceMs.get()));
         set(EngineCounter.COMMANDS, counts.commands.get());
         set(EngineCounter.LOG_APPENDED, counts.commandBytes.get());
-        set(EngineCounter.REFUSED, counts.refused.get());
-        set(EngineCounter.LOG_BACK_PRESSURE, counts.stalled.get());
+        set(EngineCounter.REFUSED, counts.refusedRequests.get());
+        set(EngineCounter.LOG_BACK_PRESSURE, counts.stalledAppends.get());
         set(EngineCounter.FAULTY_RANGES, counts.faultyRanges.get());
         recordUnrepairable(counts.unrepairableEntry.get());
         recordClock(counts.clockOffsetMs.get());
@@ -362,10 +362,10 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.DATAGRAMS_REFUSED, counts.datagramsRefused.get());
         publishTls();
         set(EngineCounter.SNAPSHOT_SENT_BYTES, counts.snapshotBytesSent.get());
-        set(EngineCounter.INCREMENTS_SENT, counts.incrementsSent.get());
-        set(EngineCounter.INCREMENT_SENT_BYTES, counts.incrementBytesSent.get());
-        set(EngineCounter.INCREMENTS_INSTALLED, counts.incrementsInstalled.get());
-        set(EngineCounter.INCREMENT_RECEIVED_BYTES, counts.incrementBytesReceived.get());
+        set(EngineCounter.INCREMENTS_SENT, counts.incrementalsSent.get());
+        set(EngineCounter.INCREMENT_SENT_BYTES, counts.incrementalBytesSent.get());
+        set(EngineCounter.INCREMENTS_INSTALLED, counts.incrementalsInstalled.get());
+        set(EngineCounter.INCREMENT_RECEIVED_BYTES, counts.incrementalBytesReceived.get());
         set(EngineCounter.SNAPSHOT_RECEIVED_BYTES, counts.snapshotBytesReceived.get());
         set(EngineCounter.SNAPSHOTS_SENT, counts.snapshotsSent.get());
         set(EngineCounter.SNAPSHOTS_INSTALLED, counts.snapshotsInstalled.get());
@@ -377,7 +377,7 @@ public final class EngineMonitor implements AutoCloseable {
      * thread.
      */
     public synchronized void onError(final Throwable error) {
-        if (!closed) {
+        if (!isClosed) {
             counters.onError(error);
             errorWatch.onError(error);
         }
@@ -385,17 +385,17 @@ public final class EngineMonitor implements AutoCloseable {
 
     /** Returns the number of recorded errors, or the final count after close. May be called from any thread. */
     public synchronized long errorCount() {
-        return closed ? lastErrorCount : counters.counter(EngineCounter.ERRORS).get();
+        return isClosed ? lastErrorCount : counters.counter(EngineCounter.ERRORS).get();
     }
 
     /** Returns the current values of the counters, or their final values after close. */
     public synchronized NodeStatus status() {
-        return closed ? lastStatus : counters.status();
+        return isClosed ? lastStatus : counters.status();
     }
 
     public synchronized List<String> errors() {
         final List<String> errors = new ArrayList<>();
-        if (!closed) {
+        if (!isClosed) {
             ErrorLogReader.read(counters.errorLog().buffer(), (count, first, last, text) -> errors.add(text.lines().findFirst().orElse("")));
         }
         return errors;
@@ -419,7 +419,7 @@ public final class EngineMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        running = false;
+        isRunning = false;
         try {
             stopSampler();
         } finally {
@@ -437,16 +437,16 @@ public final class EngineMonitor implements AutoCloseable {
             disk.stop();
             sampleOnce();
             errorWatch.tick(System.nanoTime());
-            if (!failureRecorded) {
+            if (!isFailureRecorded) {
                 set(EngineCounter.NODE_STATE, EngineCounter.STATE_CLOSED);
             }
         }
     }
 
     private synchronized void closeCounters() {
-        if (!closed) {
+        if (!isClosed) {
             lastErrorCount = counters.counter(EngineCounter.ERRORS).get();
-            closed = true;
+            isClosed = true;
             try {
                 lastStatus = counters.status();
             } finally {
@@ -461,14 +461,14 @@ public final class EngineMonitor implements AutoCloseable {
         private final SnapshotEvents snapshots;
         private final ErrorWatch errors;
         private final VolumeWatch volume;
-        private final AtomicCounter forces;
-        private final AtomicCounter forcedEntries;
-        private final AtomicCounter forceTime;
-        private final AtomicCounter forceTimeMax;
+        private final AtomicCounter fsyncs;
+        private final AtomicCounter syncedEntries;
+        private final AtomicCounter fsyncTime;
+        private final AtomicCounter fsyncTimeMax;
         private final LatencyHistogram fsyncTimes = new LatencyHistogram();
         private final AtomicCounter[] dutyCycleMax = new AtomicCounter[AgentKind.values().length];
         /** Assigned before the agents start, which makes it visible to their threads. */
-        private SnapshotUpkeep upkeep;
+        private SnapshotUpkeep maintenance;
         /** The reason for the snapshot in progress. Owned by the Snapshotter's thread. */
         private Reason snapshotReason = Reason.NONE;
         private long copiedBytesBefore;
@@ -478,21 +478,21 @@ public final class EngineMonitor implements AutoCloseable {
             this.counters = counters;
             this.snapshots = snapshots;
             this.errors = errors;
-            forces = counters.counter(EngineCounter.FORCES);
-            forcedEntries = counters.counter(EngineCounter.FORCED_ENTRIES);
-            forceTime = counters.counter(EngineCounter.FORCE_TIME);
-            forceTimeMax = counters.counter(EngineCounter.FORCE_TIME_MAX);
+            fsyncs = counters.counter(EngineCounter.FORCES);
+            syncedEntries = counters.counter(EngineCounter.FORCED_ENTRIES);
+            fsyncTime = counters.counter(EngineCounter.FORCE_TIME);
+            fsyncTimeMax = counters.counter(EngineCounter.FORCE_TIME_MAX);
             for (final AgentKind agent : AgentKind.values()) {
                 dutyCycleMax[agent.ordinal()] = counters.dutyCycleMax(agent);
             }
         }
 
         @Override
-        public void onForce(final long durationNs, final int entries) {
-            forces.incrementRelease();
-            forcedEntries.getAndAddRelease(entries);
-            forceTime.getAndAddRelease(durationNs);
-            forceTimeMax.proposeMaxRelease(durationNs);
+        public void onSync(final long durationNs, final int entries) {
+            fsyncs.incrementRelease();
+            syncedEntries.getAndAddRelease(entries);
+            fsyncTime.getAndAddRelease(durationNs);
+            fsyncTimeMax.proposeMaxRelease(durationNs);
             fsyncTimes.record(durationNs, 1);
         }
 
@@ -500,12 +500,12 @@ public final class EngineMonitor implements AutoCloseable {
         public void onSnapshotBegun(final Reason reason) {
             counters.counter(EngineCounter.SNAPSHOT_RUNNING).setRelease(1);
             snapshotReason = reason;
-            copiedBytesBefore = upkeep.copiedBytes();
+            copiedBytesBefore = maintenance.copiedBytes();
         }
 
         @Override
         public void onCompactionBegun(final Reason reason) {
-            snapshots.onCompactionBegun(reason, upkeep.wasteBytes());
+            snapshots.onCompactionBegun(reason, maintenance.wasteBytes());
         }
 
         @Override
@@ -531,7 +531,7 @@ public final class EngineMonitor implements AutoCloseable {
             if (snapshotReason != Reason.NONE) {
                 counters.counter(StorageMetrics.snapshotsBy(snapshotReason)).incrementRelease();
             }
-            snapshots.onTaken(durationNs, manifest, snapshotReason, upkeep.copiedBytes() - copiedBytesBefore, System.nanoTime());
+            snapshots.onTaken(durationNs, manifest, snapshotReason, maintenance.copiedBytes() - copiedBytesBefore, System.nanoTime());
         }
 
         @Override

@@ -26,7 +26,7 @@ final class AgentThread implements Runnable {
     /** Null until {@link #start}. */
     private volatile Thread thread;
     /** Set by {@link #stop}, and never cleared. */
-    private volatile boolean stopping;
+    private volatile boolean isStopping;
 
     /** @param priority a {@link Thread} priority. It has an effect only if the JVM passes priorities to the OS (docs/decisions/pipeline.md). */
     AgentThread(final Agent agent, final IdleStrategy idleStrategy, final EngineFailure failure, final int priority) {
@@ -49,7 +49,7 @@ final class AgentThread implements Runnable {
     public void run() {
         try {
             agent.onStart();
-            while (!stopping) {
+            while (!isStopping) {
                 // Clear any interrupt from outside. It would turn parking into spinning, and fail any attempt to open or map a file.
                 Thread.interrupted();
                 idleStrategy.idle(agent.doWork());
@@ -59,11 +59,11 @@ final class AgentThread implements Runnable {
         } catch (final Throwable ex) {
             failure.report(ex);
         } finally {
-            end();
+            closeAgent();
         }
     }
 
-    private void end() {
+    private void closeAgent() {
         try {
             failure.awaitHeap();
             agent.onClose();
@@ -74,7 +74,7 @@ final class AgentThread implements Runnable {
 
     /** Stops the agent after its current duty cycle, and waits for the thread to end. */
     void stop() {
-        stopping = true;
+        isStopping = true;
         LockSupport.unpark(thread);
         ThreadEnd.await(thread);
     }

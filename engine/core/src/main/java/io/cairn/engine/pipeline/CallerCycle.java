@@ -60,11 +60,11 @@ final class CallerCycle implements Agent {
         if (!combinerLock.isFree() || hasEnded()) {
             return 0;
         }
-        if (!StackGuard.isEnough(combinerLock.lentCount())) {
+        if (!StackGuard.hasRoomForCycle(combinerLock.callerCycleCount())) {
             engineWakeup.signal();
             return 0;
         }
-        if (!combinerLock.borrow()) {
+        if (!combinerLock.tryLockForCaller()) {
             return 0;
         }
         final boolean wasInterrupted = Thread.interrupted();
@@ -74,7 +74,7 @@ final class CallerCycle implements Agent {
             failure.report(ex);
             return 0;
         } finally {
-            final boolean isEngineWaiting = combinerLock.giveBack();
+            final boolean isEngineWaiting = combinerLock.unlockForCaller();
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
             }
@@ -86,12 +86,12 @@ final class CallerCycle implements Agent {
     }
 
     private boolean hasWorkLeft() {
-        return !path.isEveryRequestTaken() || !path.isEverythingApplied();
+        return !path.areRequestsDrained() || !path.isEverythingApplied();
     }
 
     /** Returns true if the engine's thread must wake up after a caller has run: to see a new timer, or to stop. */
     boolean isEngineNeeded() {
-        return park.isLong() || hasEnded();
+        return park.isLongPark() || hasEnded();
     }
 
     void wakeEngine() {
@@ -107,10 +107,10 @@ final class CallerCycle implements Agent {
     public int doWork() {
         int work = 0;
         if (syncer != null) {
-            work += append();
+            work += runSequencer();
             work += hasEnded() ? 0 : syncer.doWork();
         }
-        writes.lock.lockFirst();
+        writes.lock.lockForCycle();
         try {
             if (hasEnded()) {
                 return 0;
@@ -126,8 +126,8 @@ final class CallerCycle implements Agent {
         }
     }
 
-    private int append() {
-        writes.lock.lockFirst();
+    private int runSequencer() {
+        writes.lock.lockForCycle();
         try {
             return hasEnded() ? 0 : sequencer.doWork();
         } catch (final Throwable ex) {
@@ -140,7 +140,7 @@ final class CallerCycle implements Agent {
 
     @Override
     public void onClose() {
-        writes.end();
+        writes.finishAll();
         sequencer.onClose();
     }
 

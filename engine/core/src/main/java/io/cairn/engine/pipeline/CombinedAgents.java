@@ -31,7 +31,7 @@ final class CombinedAgents implements Agent {
             work += sequencer.advanceCommit();
         }
         final int applied = applier.doWork();
-        return work + applied + (applied > 0 ? sequencer.answer() : 0);
+        return work + applied + (applied > 0 ? sequencer.sendRemoteReplies() : 0);
     }
 
     @Override

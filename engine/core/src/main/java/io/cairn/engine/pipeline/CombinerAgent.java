@@ -13,16 +13,16 @@ import org.agrona.concurrent.Agent;
  */
 final class CombinerAgent implements Agent {
     /** After this many busy cycles with no caller in between, this thread resumes spinning and yielding before it parks. */
-    private static final int ALONE_MIN = 8;
+    private static final int SOLO_CYCLES_MIN = 8;
 
     private final Agent delegate;
     private final CombinerLock combinerLock;
     private final WakeupIdleStrategy idleStrategy;
     private final IdlePark park;
     /** True while this thread parks without spinning first, because callers have run the engine recently and none has signalled it. */
-    private boolean isResting;
+    private boolean skipsSpinning;
     /** The duty cycles with work that this thread has run since a caller last ran the engine. */
-    private int aloneCount;
+    private int soloCycleCount;
 
     CombinerAgent(final Agent delegate, final CombinerLock combinerLock, final WakeupIdleStrategy idleStrategy, final IdlePark park) {
         this.park = park;
@@ -38,39 +38,39 @@ final class CombinerAgent implements Agent {
 
     @Override
     public int doWork() throws Exception {
-        final boolean isCalled = combinerLock.isWanted();
+        final boolean isSignalled = combinerLock.isEngineSignalled();
         // This method runs twice before each park. If this thread has preempted the callers, the second call sees no activity of theirs, so the
         // first call's decision to stand by is kept until the park.
-        final boolean wasLent = combinerLock.wasLent() || park.isStandingBy();
-        park.standBy(wasLent && !isCalled && idleStrategy.parks());
-        aloneCount = wasLent ? 0 : aloneCount;
-        final boolean wasRecentlyLent = wasLent || isResting && aloneCount < ALONE_MIN;
-        isResting = !isCalled && wasRecentlyLent;
+        final boolean haveCallersRun = combinerLock.haveCallersRun() || park.isStandingBy();
+        park.standBy(haveCallersRun && !isSignalled && idleStrategy.parks());
+        soloCycleCount = haveCallersRun ? 0 : soloCycleCount;
+        final boolean areCallersActive = haveCallersRun || skipsSpinning && soloCycleCount < SOLO_CYCLES_MIN;
+        skipsSpinning = !isSignalled && areCallersActive;
         // Polling would keep taking the lock from callers that apply their own writes.
-        if (isResting || park.areCallersApplying()) {
-            idleStrategy.rest();
+        if (skipsSpinning || park.areCallersApplying()) {
+            idleStrategy.skipToPark();
         }
-        if (wasLent && !isCalled) {
+        if (haveCallersRun && !isSignalled) {
             return 0;
         }
-        if (!combinerLock.takeBack()) {
+        if (!combinerLock.tryLockForEngine()) {
             // The caller that holds the lock signals this thread again if work remains.
-            idleStrategy.rest();
+            idleStrategy.skipToPark();
             return 0;
         }
         try {
             final int work = delegate.doWork();
-            aloneCount += work == 0 ? 0 : 1;
+            soloCycleCount += work == 0 ? 0 : 1;
             return work;
         } finally {
-            combinerLock.leave();
+            combinerLock.unlock();
         }
     }
 
     /** Takes the lock permanently, so that no caller runs the engine after it has closed. */
     @Override
     public void onClose() {
-        combinerLock.keep();
+        combinerLock.lockPermanently();
         delegate.onClose();
     }
 

@@ -22,7 +22,7 @@ final class FailStopAgent implements Agent {
     /** Preallocated, because the failure may be a full heap. */
     private final AgentTerminationException termination = new AgentTerminationException("the engine has failed");
     /** The duty cycles since the last timed one; always below {@link #timedEvery}. */
-    private int untimed;
+    private int untimedCount;
     /** The longest timed duty cycle that did work. It never decreases. */
     private long cycleMaxNs;
 
@@ -59,8 +59,8 @@ final class FailStopAgent implements Agent {
         if (timedEvery == 1) {
             return true;
         }
-        untimed = untimed + 1 < timedEvery ? untimed + 1 : 0;
-        return untimed == 0;
+        untimedCount = untimedCount + 1 < timedEvery ? untimedCount + 1 : 0;
+        return untimedCount == 0;
     }
 
     private int timedWork() throws Exception {

@@ -12,10 +12,10 @@ import java.util.SplittableRandom;
  * interleaving can be reproduced.
  */
 final class HandDrivenAgents implements Agent {
-    private static final int SLOW_ONE_OF = 20;
+    private static final int SLOWDOWN_FACTOR = 20;
 
     private final SplittableRandom random;
-    private final int slow;
+    private final int slowAgent;
     private final SimulationHooks hooks;
     private final LocalWrites localWrites;
     private final Agent[] agents;
@@ -24,7 +24,7 @@ final class HandDrivenAgents implements Agent {
     HandDrivenAgents(final NodeSettings settings, final LocalWrites localWrites, final Agent... agents) {
         this.localWrites = localWrites;
         random = new SplittableRandom(settings.scheduleSeed());
-        slow = settings.slowAgent();
+        slowAgent = settings.slowAgent();
         hooks = settings.hooks();
         this.agents = agents;
     }
@@ -32,9 +32,9 @@ final class HandDrivenAgents implements Agent {
     @Override
     public int doWork() throws Exception {
         final int chosen = random.nextInt(agents.length);
-        final boolean isDelayed = chosen == slow && random.nextInt(SLOW_ONE_OF) != 0;
+        final boolean isDelayed = chosen == slowAgent && random.nextInt(SLOWDOWN_FACTOR) != 0;
         final int work = isDelayed || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
-        localWrites.deliver();
+        localWrites.deliverResults();
         return work;
     }
 
@@ -47,7 +47,7 @@ final class HandDrivenAgents implements Agent {
 
     @Override
     public void onClose() {
-        localWrites.end();
+        localWrites.finishAll();
         for (final Agent agent : agents) {
             agent.onClose();
         }

@@ -15,29 +15,29 @@ import java.util.function.LongSupplier;
  * Computes the park timeout of the Sequencer's or the Applier's thread. On an active node it is one millisecond, because some work arrives without a
  * signal. On an idle single node it grows with each park, up to a limit and never past the next timer. Owner: the parking thread.
  *
- * <p>A caller that runs the engine may set an earlier timer during a long park. The caller finishes its cycle and then checks {@link #isLong()},
+ * <p>A caller that runs the engine may set an earlier timer during a long park. The caller finishes its cycle and then checks {@link #isLongPark()},
  * whereas the parking thread sets that flag and then checks for activity, so at least one sees the other's write.
  */
 final class IdlePark implements LongSupplier {
-    private static final long SHORT_MS = 1;
+    private static final long PARK_MIN_MS = 1;
     /** The timeout while callers apply their own writes, which leaves no work for this thread. Each wake-up takes the lock from them. */
     private static final long STANDBY_MS = 4;
-    private static final long LONG_MS = 250;
-    private static final int GROWTH = 4;
+    private static final long PARK_MAX_MS = 250;
+    private static final int GROWTH_FACTOR = 4;
 
     private final CommandPath path;
     private final PipelineCounts counts;
     private final EpochClock clock;
     private final CombinerLock combinerLock;
     private final long limitMs;
-    /** The last timeout computed outside standby; at least {@link #SHORT_MS}. It grows only while the node stays idle. */
-    private long parkMs = SHORT_MS;
+    /** The last timeout computed outside standby; at least {@link #PARK_MIN_MS}. It grows only while the node stays idle. */
+    private long parkMs = PARK_MIN_MS;
     /** The request counter when {@link #parkMs} was computed. */
     private long seenRequests;
     /** Set by {@link #standBy}, and cleared when the next timeout is computed. */
     private boolean isStandingBy;
     /** True during every park that may outlast a new timer. It is set before the check for idleness, and corrected after it. */
-    private volatile boolean isLong;
+    private volatile boolean isLongPark;
     /** The number of writes that callers had applied themselves when the last park began. */
     private volatile long seenWrites;
 
@@ -48,7 +48,7 @@ final class IdlePark implements LongSupplier {
         clock = settings.epochClock();
         final long tickMs = TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL));
         // A cluster member must wake up for heartbeats and election timeouts.
-        limitMs = settings.member() ? SHORT_MS : Math.min(LONG_MS, tickMs / 8);
+        limitMs = settings.member() ? PARK_MIN_MS : Math.min(PARK_MAX_MS, tickMs / 8);
     }
 
     /** Returns the timeout of the next park, in nanoseconds. */
@@ -58,31 +58,32 @@ final class IdlePark implements LongSupplier {
         seenWrites = path.localWrites().appliedByCallersCount();
         if (isStandingBy || isUnneeded) {
             isStandingBy = false;
-            isLong = false;
-            return TimeUnit.MILLISECONDS.toNanos(isUnneeded ? Math.max(SHORT_MS, Math.min(STANDBY_MS, limitMs)) : SHORT_MS);
+            isLongPark = false;
+            return TimeUnit.MILLISECONDS.toNanos(isUnneeded ? Math.max(PARK_MIN_MS, Math.min(STANDBY_MS, limitMs)) : PARK_MIN_MS);
         }
 
         final PipelinePositions positions = path.positions();
-        isLong = requests() == seenRequests;
+        isLongPark = requestCounter() == seenRequests;
         final boolean isFree = combinerLock.isFree();
-        final long requests = requests();
+        final long requests = requestCounter();
         final boolean isIdle = isFree && requests == seenRequests && isDrained(positions);
         seenRequests = requests;
         final long logTimeMs = Math.max(0, clock.time() + counts.clockOffsetMs.get());
         final long untilTimerMs = Math.max(logTimeMs, positions.nextTimerMs.get()) - logTimeMs;
-        parkMs = isIdle ? Math.max(SHORT_MS, Math.min(Math.min(GROWTH * parkMs, limitMs), untilTimerMs)) : SHORT_MS;
-        isLong = parkMs > SHORT_MS;
+        parkMs = isIdle ? Math.max(PARK_MIN_MS, Math.min(Math.min(GROWTH_FACTOR * parkMs, limitMs), untilTimerMs)) : PARK_MIN_MS;
+        isLongPark = parkMs > PARK_MIN_MS;
         return TimeUnit.MILLISECONDS.toNanos(parkMs);
     }
 
     private boolean isDrained(final PipelinePositions positions) {
-        final boolean hasNoRequests = path.ingress().producerPosition() == positions.taken.get() && path.localWrites().unfinishedCount() == 0;
-        return hasNoRequests && positions.serving.get() != 0 && path.isEverythingApplied();
+        final boolean hasNoRequests =
+            path.ingress().producerPosition() == positions.ingressConsumed.get() && path.localWrites().unfinishedCount() == 0;
+        return hasNoRequests && positions.servingIndex.get() != 0 && path.isEverythingApplied();
     }
 
     /** Returns a counter that grows with every request, including local writes. */
-    private long requests() {
-        return path.ingress().producerPosition() + combinerLock.lentCount() + path.localWrites().finishedCount();
+    private long requestCounter() {
+        return path.ingress().producerPosition() + combinerLock.callerCycleCount() + path.localWrites().finishedCount();
     }
 
     /** Returns true if a caller has applied its own write since the last park began. Any thread may call this. */
@@ -100,7 +101,7 @@ final class IdlePark implements LongSupplier {
     }
 
     /** Returns true if the thread may park for more than a millisecond. Any thread may call this. */
-    boolean isLong() {
-        return isLong;
+    boolean isLongPark() {
+        return isLongPark;
     }
 }

@@ -32,7 +32,7 @@ public final class LocalWriter implements StoreWriter {
     private final EngineFailure failure;
     private final BooleanSupplier isOpen;
     private final boolean commitsWaitForFsync;
-    private final BlockedCallers blocked;
+    private final BlockedCallers blockedCallers;
     private final Scheduler scheduler;
 
     /** How a caller waits. The simulator replaces it, and so runs the same steps without threads. */
@@ -60,21 +60,21 @@ public final class LocalWriter implements StoreWriter {
         void park(long timeoutNs);
     }
 
-    /** @param blocked null unless group commit waits for callers that are waking up. */
+    /** @param blockedCallers null unless group commit waits for callers that are waking up. */
     LocalWriter(
         final CallerCycle cycle,
         final LocalWrites writes,
         final EngineFailure failure,
         final BooleanSupplier isOpen,
         final boolean commitsWaitForFsync,
-        final BlockedCallers blocked,
+        final BlockedCallers blockedCallers,
         final Scheduler scheduler) {
         this.cycle = cycle;
         this.writes = writes;
         this.failure = failure;
         this.isOpen = isOpen;
         this.commitsWaitForFsync = commitsWaitForFsync;
-        this.blocked = blocked;
+        this.blockedCallers = blockedCallers;
         this.scheduler = scheduler;
     }
 
@@ -110,9 +110,9 @@ public final class LocalWriter implements StoreWriter {
 
     /** @param waiter set if this caller should wait for the lock and apply its write. Otherwise it only appends, and only if the lock is free. */
     private void submit(final LocalWrite write, final WriterLock.Waiter waiter, final long call) {
-        final boolean hasStack = StackGuard.isEnough(call);
+        final boolean hasStack = StackGuard.hasRoomForCycle(call);
         if (!hasStack) {
-            StackGuard.requireForRound(call);
+            StackGuard.requireForBatch(call);
         }
         if (!isOpen.getAsBoolean()) {
             write.refuse(ReplyStatus.CLOSED);
@@ -160,7 +160,7 @@ public final class LocalWriter implements StoreWriter {
                 writes.offer(write);
                 // A stopping engine sets its flag and then collects the offered writes, so it sees this write or this thread sees the flag.
                 if (writes.hasEnded()) {
-                    writes.end();
+                    writes.finishAll();
                 }
             }
         }
@@ -168,8 +168,8 @@ public final class LocalWriter implements StoreWriter {
 
     private void beginWait(final LocalWrite write) {
         write.waiter(Thread.currentThread());
-        if (blocked != null) {
-            blocked.enter();
+        if (blockedCallers != null) {
+            blockedCallers.enter();
         }
     }
 
@@ -178,13 +178,14 @@ public final class LocalWriter implements StoreWriter {
             return Scheduler.Step.GIVE_UP;
         }
         final Scheduler.Step step = scheduler.next();
-        final boolean isLeftToOthers = step == Scheduler.Step.RUN_CYCLE && blocked != null && blocked.tryDefer(writes.unfinishedCount());
+        final boolean isLeftToOthers = step == Scheduler.Step.RUN_CYCLE && blockedCallers != null && blockedCallers.tryDefer(
+            writes.unfinishedCount());
         return isLeftToOthers ? Scheduler.Step.PARK : step;
     }
 
     private void endWait(final LocalWrite write) {
         write.waiter(null);
-        final boolean wereOthersDeferred = blocked != null && blocked.leave(writes.unfinishedCount());
+        final boolean wereOthersDeferred = blockedCallers != null && blockedCallers.leave(writes.unfinishedCount());
         if (wereOthersDeferred || !write.isDone()) {
             cycle.wakeEngine();
         }

@@ -75,7 +75,7 @@ public final class Pipeline implements AutoCloseable {
     private final SnapshotterAgent snapshotter;
     private final SequencerAgent sequencer;
     /** The agent that the application runs in invoker mode; null in other modes. */
-    private final FailStopAgent invoked;
+    private final FailStopAgent invokerAgent;
     private final CallerCycle callerCycle;
     /** The stores' callers that group commit waits for; null if it waits for none. */
     private final BlockedCallers localCallers;
@@ -83,7 +83,7 @@ public final class Pipeline implements AutoCloseable {
     private final Shutdown shutdown;
     /** False from the moment that {@link #close} begins. */
     private volatile boolean isOpen = true;
-    /** True once {@link #start} has succeeded. Until then no caller runs the engine through {@link #lend}. */
+    /** True once {@link #start} has succeeded. Until then no caller runs the engine through {@link #runOnCaller}. */
     private volatile boolean isStarted;
     /** True once all agents have stopped; {@link #isOpen} is then false. It is set before the memory of the rings is freed. */
     private volatile boolean hasEnded;
@@ -120,11 +120,11 @@ public final class Pipeline implements AutoCloseable {
         sequencer = new SequencerAgent(settings, core, path, syncerRequests, applierRequests, snapshotter.transferMailbox(), reports);
         final IdlePark park = new IdlePark(settings, path, reports.counts(), combinerLock);
         final ApplierAgent applier = new ApplierAgent(settings, storage, core.stateConfiguration(), path, applierRequests, syncerRequests, reports);
-        localCallers = threading.gathersCallers() && backgroundThreads ? new BlockedCallers() : null;
+        localCallers = threading.waitsForCallers() && backgroundThreads ? new BlockedCallers() : null;
         final SyncerAgent syncer = new SyncerAgent(
             settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded(), this::blockedCallerCount);
         callerCycle = new CallerCycle(sequencer, applier, threading.isSyncerThreaded() ? null : syncer, path, failure, threading, park);
-        invoked = threading.compose(path, park, callerCycle, syncer, snapshotter, storage.log().allocator());
+        invokerAgent = threading.compose(path, park, callerCycle, syncer, snapshotter, storage.log().allocator());
         final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);
         shutdown = new Shutdown(path, storage.log(), snapshotter, failure, member.transport() != null, timeoutNs, this::doWork);
     }
@@ -138,9 +138,9 @@ public final class Pipeline implements AutoCloseable {
         final int replyBytes = (int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         final PageArena arena = storage.state().tables().arena();
         final int admittedPages = storage.admittedPages();
-        final ClientRegistry clients = new ClientRegistry(CLIENTS_MAX, replyBytes, threading.isOneWriter());
+        final ClientRegistry clients = new ClientRegistry(CLIENTS_MAX, replyBytes, threading.isApplierInline());
         final PipelinePositions positions = new PipelinePositions(storage.log().lastIndex(), storage.appliedIndex());
-        positions.committed.set(storage.committedFloor());
+        positions.committed.set(storage.knownCommitIndex());
         return new CommandPath(
             new ManyToOneRingBuffer(newRingMemory(ingressBytes)),
             threading.localWrites,
@@ -164,14 +164,14 @@ public final class Pipeline implements AutoCloseable {
      */
     public void start() {
         if (member.transport() == null) {
-            sequencer.stand();
+            sequencer.campaign();
         }
         if (!backgroundThreads && threading.mode != ThreadingMode.INVOKER) {
             throw new EngineException("without background threads the threading mode must be invoker, not " + threading.mode);
         }
         threading.start();
-        if (invoked != null) {
-            invoked.onStart();
+        if (invokerAgent != null) {
+            invokerAgent.onStart();
         }
         if (member.transport() == null) {
             awaitServing();
@@ -198,8 +198,8 @@ public final class Pipeline implements AutoCloseable {
     }
 
     private void awaitServing() {
-        while (path.positions().serving.get() == 0 || path.positions().applied.get() < path.positions().serving.get()) {
-            if (invoked == null) {
+        while (path.positions().servingIndex.get() == 0 || path.positions().applied.get() < path.positions().servingIndex.get()) {
+            if (invokerAgent == null) {
                 // A replay can take seconds, and frequent polling would take processor time from it.
                 checkRunning();
                 LockSupport.parkNanos(SERVING_WAIT_NS);
@@ -211,7 +211,7 @@ public final class Pipeline implements AutoCloseable {
 
     private void awaitStep() {
         checkRunning();
-        if (doWork() == 0 && lend() == 0) {
+        if (doWork() == 0 && runOnCaller() == 0) {
             pause();
         }
     }
@@ -230,27 +230,27 @@ public final class Pipeline implements AutoCloseable {
      * @return the amount of work done.
      */
     public int doWork() {
-        if (invoked == null || hasEnded() || !combinerLock.take()) {
+        if (invokerAgent == null || hasEnded() || !combinerLock.tryLock()) {
             return 0;
         }
         final boolean interrupted = Thread.interrupted();
         try {
             // Check again: the engine may have been closed and its memory freed before this thread got the lock.
-            return hasEnded ? 0 : invoked.doWork();
+            return hasEnded ? 0 : invokerAgent.doWork();
         } catch (final AgentTerminationException ex) {
             // The failure is already recorded, so isOpen() is false. Fail the pending control requests.
             control().end();
             return 0;
         } finally {
-            combinerLock.leave();
+            combinerLock.unlock();
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    /** Returns true if waiting callers run the engine themselves, through {@link #lend()}. */
-    public boolean isLent() {
+    /** Returns true if waiting callers run the engine themselves, through {@link #runOnCaller()}. */
+    public boolean runsOnCallers() {
         return threading.mode == ThreadingMode.CALLERS;
     }
 
@@ -260,8 +260,8 @@ public final class Pipeline implements AutoCloseable {
      *
      * @return the amount of work done.
      */
-    public int lend() {
-        return isLent() && isStarted ? callerCycle.tryRun() : 0;
+    public int runOnCaller() {
+        return runsOnCallers() && isStarted ? callerCycle.tryRun() : 0;
     }
 
     /**
@@ -278,8 +278,8 @@ public final class Pipeline implements AutoCloseable {
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
         channel.loadGauge(threading.callerGauge());
-        if (isLent()) {
-            channel.blockedCallers(threading.gathersCallers() ? new BlockedCallers() : null);
+        if (runsOnCallers()) {
+            channel.blockedCallers(threading.waitsForCallers() ? new BlockedCallers() : null);
         }
         return channel;
     }
@@ -318,12 +318,12 @@ public final class Pipeline implements AutoCloseable {
 
     /** Returns true if {@link #close()} would wait for the current thread, so that another thread must close the engine. */
     public boolean isOnAgentsThread() {
-        return threading.isCurrent() || combinerLock.isMine() || path.localWrites().lock.isMine();
+        return threading.isCurrent() || combinerLock.isHeldByCurrentThread() || path.localWrites().lock.isHeldByCurrentThread();
     }
 
     /** Returns a bit mask of the members that this leader has not heard from recently. */
-    public long unheard() {
-        return snapshotter.transferMailbox().unheard();
+    public long unreachableMembers() {
+        return snapshotter.transferMailbox().unreachableMembers();
     }
 
     public long appendedIndex() {
@@ -374,7 +374,7 @@ public final class Pipeline implements AutoCloseable {
             return CompletableFuture.failedFuture(new SnapshotException(
                 "the engine " + (failure.isFailed() ? "has failed" : "is closed") + ": no snapshot can be taken"));
         }
-        return snapshotter.demand();
+        return snapshotter.takeSnapshot();
     }
 
     /** Requests a compaction. Any thread may call this, except in invoker mode, where only the thread that runs the engine may. */
@@ -436,15 +436,15 @@ public final class Pipeline implements AutoCloseable {
      * Stops this member from campaigning. A leader also transfers its leadership, and waits up to two election timeouts for that. Call it before
      * {@link #close}; in invoker mode, on the thread that runs the engine.
      */
-    public void handOver() {
+    public void giveUpLeadership() {
         if (member.transport() == null || !backgroundThreads) {
             return;
         }
         control().retire();
         sequencerWakeup.signal();
         final long startNs = nanoClock.nanoTime();
-        final long patienceNs = 2 * configuration.durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX);
-        while (isOpen() && isLeader() && !control().isRetired() && nanoClock.nanoTime() - startNs < patienceNs) {
+        final long waitMaxNs = 2 * configuration.durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX);
+        while (isOpen() && isLeader() && !control().isRetired() && nanoClock.nanoTime() - startNs < waitMaxNs) {
             if (doWork() == 0) {
                 pause();
             }
@@ -460,7 +460,7 @@ public final class Pipeline implements AutoCloseable {
     @Override
     public void close() {
         isOpen = false;
-        path.positions().writeLimit.isLifted = true;
+        path.positions().writeLimit.isDisabled = true;
         sequencerWakeup.signal();
         if (path.remote() != null) {
             path.remote().stop();
@@ -476,7 +476,7 @@ public final class Pipeline implements AutoCloseable {
             }
         } finally {
             try {
-                snapshotter.hurry();
+                snapshotter.unthrottle();
                 storage.log().allocator().hurry();
             } finally {
                 stop();
@@ -487,14 +487,14 @@ public final class Pipeline implements AutoCloseable {
     private void stop() {
         threading.stop();
         try {
-            if (invoked != null) {
-                combinerLock.keep();
-                invoked.onClose();
+            if (invokerAgent != null) {
+                combinerLock.lockPermanently();
+                invokerAgent.onClose();
             }
             control().end();
             applierRequests.digests().close();
-            snapshotter.abandon();
-            shutdown.refuseLate();
+            snapshotter.releaseHandovers();
+            shutdown.refuseLateRequests();
         } finally {
             hasEnded = true;
             path.clients().signalEnd();

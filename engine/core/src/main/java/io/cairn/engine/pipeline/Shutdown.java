@@ -37,7 +37,7 @@ record Shutdown(
     }
 
     private boolean hasFinishedRequests(final boolean isLeader) {
-        if (!path.isEveryRequestTaken()) {
+        if (!path.areRequestsDrained()) {
             return false;
         }
         final boolean isFollower = isMember && !isLeader;
@@ -64,7 +64,7 @@ record Shutdown(
     }
 
     /** Refuses the requests that arrived after the Sequencer's last cycle. The agents have stopped, so this thread may read the ring. */
-    void refuseLate() {
+    void refuseLateRequests() {
         final ReplyPublisher replies = new ReplyPublisher(path.clients());
         final MessageHandler refusal = (typeId, buffer, offset, length) -> replies.refuse(
             IngressDescriptor.clientId(buffer, offset), IngressDescriptor.correlationId(buffer, offset), ReplyStatus.CLOSED);

@@ -47,9 +47,9 @@ final class Threading {
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
     private final AgentReports reports;
-    private final ThreadChoice choice;
+    private final ThreadChoice threadChoice;
     private final Durability durability;
-    private final LoadGauge gauge = new LoadGauge();
+    private final LoadGauge loadGauge = new LoadGauge();
     private final List<AgentThread> threads = new ArrayList<>();
     /** The first this many {@link #threads} have been started and not yet joined. */
     private int startedCount;
@@ -60,12 +60,12 @@ final class Threading {
         this.reports = reports;
         configuration = settings.configuration();
         durability = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
-        choice = settings.threads();
-        mode = choice.mode();
+        threadChoice = settings.threads();
+        mode = threadChoice.mode();
         final boolean isParking = mode != ThreadingMode.INVOKER && parks(ConfigKeys.IDLE_SEQUENCER);
         sequencerWakeup = mode == ThreadingMode.CALLERS && isParking ? new Wakeup(combinerLock, localWrites.lock) :
             new Wakeup(isParking, transport == null ? null : transport.sleeper());
-        applierWakeup = isOneWriter() ? sequencerWakeup : new Wakeup(parks(ConfigKeys.IDLE_APPLIER));
+        applierWakeup = isApplierInline() ? sequencerWakeup : new Wakeup(parks(ConfigKeys.IDLE_APPLIER));
         syncerWakeup = new Wakeup(isSyncerThreaded() && parks(ConfigKeys.IDLE_SYNCER));
     }
 
@@ -74,22 +74,22 @@ final class Threading {
      * take over.
      */
     LoadGauge callerGauge() {
-        return mode == ThreadingMode.CALLERS ? null : gauge;
+        return mode == ThreadingMode.CALLERS ? null : loadGauge;
     }
 
     /** Returns true if the Sequencer and the Applier share a thread. */
-    boolean isOneWriter() {
+    boolean isApplierInline() {
         return mode != ThreadingMode.DEDICATED;
     }
 
     /** Whether group commit waits for blocked callers. Only on a single node: a member's callers also wait for a quorum after their fsync. */
-    boolean gathersCallers() {
+    boolean waitsForCallers() {
         return !settings.member() && !isSyncerThreaded() && durability == Durability.GROUP &&
             configuration.durationNs(ConfigKeys.DURABILITY_GATHER) > 0;
     }
 
     boolean isSyncerThreaded() {
-        return settings.backgroundThreads() && !choice.syncsInline();
+        return settings.backgroundThreads() && !threadChoice.syncsInline();
     }
 
     /**
@@ -108,38 +108,38 @@ final class Threading {
         final SequencerAgent sequencer = callerCycle.sequencer;
         final ApplierAgent applier = callerCycle.applier;
         if (!settings.backgroundThreads()) {
-            return invoked(new HandDrivenAgents(settings, localWrites, sequencer, applier, syncer, allocator, snapshotter));
+            return invokerAgent(new HandDrivenAgents(settings, localWrites, sequencer, applier, syncer, allocator, snapshotter));
         }
-        add(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
+        addThread(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
             new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
-        add(Thread.MIN_PRIORITY, failStop(snapshotter, AgentKind.SNAPSHOTTER), new WakeupIdleStrategy(
+        addThread(Thread.MIN_PRIORITY, failStop(snapshotter, AgentKind.SNAPSHOTTER), new WakeupIdleStrategy(
             snapshotter.wakeup(), configuration.choice(ConfigKeys.IDLE_SNAPSHOTTER, IdleKind.class), snapshotter::parkNs));
         if (isSyncerThreaded()) {
-            add(Thread.NORM_PRIORITY, failStop(syncer, AgentKind.SYNCER), syncerIdle(syncer));
+            addThread(Thread.NORM_PRIORITY, failStop(syncer, AgentKind.SYNCER), syncerIdle(syncer));
         }
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
             sequencerWakeup,
             configuration.choice(ConfigKeys.IDLE_SEQUENCER, IdleKind.class),
             sequencerWakeup.isWokenByMessages() ? sequencer::parkNs : park)
-            .parkingOnLightLoad(gauge);
+            .parkingOnLightLoad(loadGauge);
         // A spinning Sequencer reports no waits, so the load never counts as light.
         final IdleStrategy gauging = sequencerIdle.parks() ?
-            new GaugingIdleStrategy(sequencerIdle, gauge, path.positions(), SystemNanoClock.INSTANCE, settings.member()) : sequencerIdle;
+            new GaugingIdleStrategy(sequencerIdle, loadGauge, path.positions(), SystemNanoClock.INSTANCE, settings.member()) : sequencerIdle;
         final Agent combined = new CombinedAgents(
             mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer, applier, isSyncerThreaded() ? null : syncer);
         switch (mode) {
             case INVOKER -> { }
-            case SINGLE, SHARED -> addReplying(failStop(combined, AgentKind.SEQUENCER), path, gauging);
-            case CALLERS -> addReplying(new CombinerAgent(invoked(callerCycle), combinerLock, sequencerIdle, park), path, gauging);
+            case SINGLE, SHARED -> addReplyingThread(failStop(combined, AgentKind.SEQUENCER), path, gauging);
+            case CALLERS -> addReplyingThread(new CombinerAgent(invokerAgent(callerCycle), combinerLock, sequencerIdle, park), path, gauging);
             default -> {
-                addReplying(failStop(applier, AgentKind.APPLIER), path, new WakeupIdleStrategy(
+                addReplyingThread(failStop(applier, AgentKind.APPLIER), path, new WakeupIdleStrategy(
                     applierWakeup,
                     configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
-                    new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(gauge));
-                addReplying(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
+                    new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(loadGauge));
+                addReplyingThread(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
             }
         }
-        return mode == ThreadingMode.INVOKER ? invoked(combined) : null;
+        return mode == ThreadingMode.INVOKER ? invokerAgent(combined) : null;
     }
 
     void start() {
@@ -167,11 +167,11 @@ final class Threading {
         startedCount = 0;
     }
 
-    private void addReplying(final Agent agent, final CommandPath path, final IdleStrategy idleStrategy) {
-        add(Thread.NORM_PRIORITY, new SignallingAgent(agent, path.clients()), idleStrategy);
+    private void addReplyingThread(final Agent agent, final CommandPath path, final IdleStrategy idleStrategy) {
+        addThread(Thread.NORM_PRIORITY, new SignallingAgent(agent, path.clients()), idleStrategy);
     }
 
-    private void add(final int priority, final Agent agent, final IdleStrategy idleStrategy) {
+    private void addThread(final int priority, final Agent agent, final IdleStrategy idleStrategy) {
         threads.add(new AgentThread(agent, idleStrategy, reports.failure(), priority));
     }
 
@@ -179,7 +179,7 @@ final class Threading {
         return new FailStopAgent(agent, reports, role, settings.nanoClock(), 1);
     }
 
-    private FailStopAgent invoked(final Agent agent) {
+    private FailStopAgent invokerAgent(final Agent agent) {
         return new FailStopAgent(agent, reports, AgentKind.SEQUENCER, settings.nanoClock(), INVOKED_TIMED_EVERY);
     }
 
@@ -195,6 +195,6 @@ final class Threading {
         final IdleKind configured = configuration.choice(ConfigKeys.IDLE_SYNCER, IdleKind.class);
         final boolean isAwaited = durability == Durability.GROUP;
         final IdleKind kind = configured == IdleKind.BACKOFF && !isAwaited ? IdleKind.PARK : configured;
-        return new WakeupIdleStrategy(syncerWakeup, kind, syncer::parkNs, sequencerWakeup.isWokenByMessages()).parkingOnLightLoad(gauge);
+        return new WakeupIdleStrategy(syncerWakeup, kind, syncer::parkNs, sequencerWakeup.isWokenByMessages()).parkingOnLightLoad(loadGauge);
     }
 }

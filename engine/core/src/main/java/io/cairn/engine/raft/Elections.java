@@ -22,13 +22,13 @@ package io.cairn.engine.raft;
  * for a term that its former incarnation cannot have won.
  */
 final class Elections {
-    private static final int HELD_BACK = 4;
+    private static final int CAMPAIGN_DELAY_TIMEOUTS = 4;
     private static final long GOLDEN_GAMMA = 0x9E37_79B9_7F4A_7C15L;
 
     private final RaftState state;
     private final Outbox outbox;
     /** The state of the generator of election timeouts. It depends only on the seed and the number of timeouts drawn. */
-    private long random;
+    private long randomState;
     /** When the election timer expires. Not used while this member leads. */
     private long deadlineNs;
     /** When this member last cast a vote, for itself or another. */
@@ -36,35 +36,35 @@ final class Elections {
     /** The term with which this process started. Constant after {@link #start}. */
     private long startTerm;
     /** True if the current election sends RequestVote only after this member's own vote is persisted. */
-    private boolean isAskingLater;
+    private boolean isVoteRequestDeferred;
     /** True if a leadership transfer started the current election. */
-    private boolean forced;
+    private boolean isTransferElection;
     /** When the last AppendEntries message from a leader arrived, not counting redeliveries. */
-    private long leaderHeardNs;
+    private long leaderContactNs;
     /**
      * Bit mask of the members that granted the current PreVote round or election. It includes this member's own vote in an election only once that is
      * persisted. Each round starts with this mask and the next two empty.
      */
-    private long granted;
-    /** The subset of {@link #granted} whose logs are unverified. */
-    private long unsure;
+    private long grantedVoters;
+    /** The subset of {@link #grantedVoters} whose logs are unverified. */
+    private long unverifiedVoters;
     /** Bit mask of the members that cannot vote, and whose logs are no more up to date than this one. */
-    private long abstained;
+    private long abstainingVoters;
     /** True if the current round is a PreVote round. Meaningful only for a candidate. */
-    private boolean preVoting;
+    private boolean isPreVoting;
     /**
      * True if this member has no vote, but must campaign because a candidate that needs every voter has an older log. Cleared when it starts an
      * election or hears from a leader.
      */
-    private boolean isDrafted;
+    private boolean mustCampaignWithoutVote;
 
     Elections(final RaftState state, final Outbox outbox) {
         this.state = state;
         this.outbox = outbox;
-        random = state.settings.seed();
+        randomState = state.settings.seed();
     }
 
-    /** Records the term at process start, which {@link #isPastUnknown} needs, and starts the election timer. */
+    /** Records the term at process start, which {@link #mayHaveLostTerm} needs, and starts the election timer. */
     void start() {
         startTerm = state.term;
         restartTimer();
@@ -76,15 +76,15 @@ final class Elections {
     }
 
     /** Delays this member's next campaign by several election timeouts, so that the other members can campaign first. */
-    void holdBack() {
+    void delayCampaign() {
         restartTimer();
-        deadlineNs += HELD_BACK * state.settings.electionTimeoutMaxNs();
+        deadlineNs += CAMPAIGN_DELAY_TIMEOUTS * state.settings.electionTimeoutMaxNs();
     }
 
     /** SplitMix64. The same seed gives the same sequence of election timeouts. */
     private long nextRandom() {
-        random += GOLDEN_GAMMA;
-        long mixed = random;
+        randomState += GOLDEN_GAMMA;
+        long mixed = randomState;
         mixed = (mixed ^ mixed >>> 30) * 0xBF58_476D_1CE4_E5B9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94D0_49BB_1331_11EBL;
         return mixed ^ mixed >>> 31;
@@ -92,34 +92,34 @@ final class Elections {
 
     /** Returns the bit mask of the members that have granted the current PreVote round or election. */
     long grantedVotes() {
-        return granted;
+        return grantedVoters;
     }
 
     long deadlineNs() {
         return deadlineNs;
     }
 
-    boolean isTimerOver() {
+    boolean isTimerExpired() {
         return state.nowNs - deadlineNs >= 0;
     }
 
     /**
      * Returns true if this member may campaign. It must know the latest configuration, or the votes of removed members could elect a second leader.
      */
-    boolean mayStand() {
-        if (state.promisePending || state.isLeader()) {
+    boolean mayCampaign() {
+        if (state.isHardStatePending || state.isLeader()) {
             return false;
         }
-        if (!state.knowsItsPromises() && !isDrafted) {
+        if (!state.hasHardState() && !mustCampaignWithoutVote) {
             return false;
         }
         return state.isElectable() && state.log.isConfigurationKnown() && !state.isRetiring();
     }
 
-    void onLeaderHeard() {
-        isDrafted = false;
+    void onLeaderContact() {
+        mustCampaignWithoutVote = false;
         state.needsAllVoters = false;
-        leaderHeardNs = state.nowNs;
+        leaderContactNs = state.nowNs;
         restartTimer();
     }
 
@@ -127,55 +127,55 @@ final class Elections {
      * Returns true if this member leads, or heard from the leader within the minimum election timeout. PreVote and RequestVote for a higher term are
      * then ignored (§4.2.3).
      */
-    private boolean isLeaderHeard() {
+    private boolean hasLeaderContact() {
         if (state.isLeader()) {
             return true;
         }
-        return state.leaderId != RaftState.NONE && state.nowNs - leaderHeardNs < state.settings.electionTimeoutMinNs();
+        return state.leaderId != RaftState.NONE && state.nowNs - leaderContactNs < state.settings.electionTimeoutMinNs();
     }
 
-    private boolean isAlone() {
-        return Quorum.isWon(state.membership, 1L << state.selfId);
+    private boolean isQuorumAlone() {
+        return Quorum.isQuorum(state.membership, 1L << state.selfId);
     }
 
     /**
      * Starts a PreVote round after an election timeout. A member with a vote starts the election directly if it is a quorum by itself or PreVote is
      * disabled.
      */
-    void standIfWelcome() {
+    void campaign() {
         restartTimer();
-        state.needsAllVoters = state.role == Role.CANDIDATE && Quorum.isWon(state.membership, granted);
-        if (state.knowsItsPromises() && (isAlone() || !state.settings.isPreVote())) {
-            stand(false);
+        state.needsAllVoters = state.role == Role.CANDIDATE && Quorum.isQuorum(state.membership, grantedVoters);
+        if (state.hasHardState() && (isQuorumAlone() || !state.settings.isPreVote())) {
+            startElection(false);
             return;
         }
         outbox.clear();
         state.role = Role.CANDIDATE;
         state.leaderId = RaftState.NONE;
-        preVoting = true;
+        isPreVoting = true;
         clearVotes();
-        countSelf();
-        for (long rest = voters(); rest != 0; rest &= rest - 1) {
+        countOwnVote();
+        for (long rest = otherVoters(); rest != 0; rest &= rest - 1) {
             outbox.preVote(Long.numberOfTrailingZeros(rest), nextTerm());
         }
     }
 
     /** Starts an election: enters the next term, votes for this member and requests the votes of the others. */
-    void stand(final boolean handedOver) {
+    void startElection(final boolean isTransfer) {
         restartTimer();
         outbox.clear();
         state.role = Role.CANDIDATE;
         state.leaderId = RaftState.NONE;
-        isAskingLater = isPastUnknown();
+        isVoteRequestDeferred = mayHaveLostTerm();
         state.enterTerm(nextTerm());
         state.castVote(state.selfId);
         votedNs = state.nowNs;
-        preVoting = false;
-        forced = handedOver;
-        isDrafted = false;
+        isPreVoting = false;
+        isTransferElection = isTransfer;
+        mustCampaignWithoutVote = false;
         clearVotes();
-        if (!isAskingLater) {
-            ask();
+        if (!isVoteRequestDeferred) {
+            requestVotes();
         }
     }
 
@@ -183,31 +183,31 @@ final class Elections {
      * Returns true if this member may have requested votes for the next term before it restarted, and lost that term in the crash. That is impossible
      * for a sole voter, which sends no requests, and harmless for a member that never stored a term, which had no entries to lose.
      */
-    private boolean isPastUnknown() {
-        return state.term == startTerm && startTerm != 0 && !isAlone();
+    private boolean mayHaveLostTerm() {
+        return state.term == startTerm && startTerm != 0 && !isQuorumAlone();
     }
 
     private long nextTerm() {
-        return state.term + (isPastUnknown() ? 2 : 1);
+        return state.term + (mayHaveLostTerm() ? 2 : 1);
     }
 
-    private void ask() {
-        for (long rest = voters(); rest != 0; rest &= rest - 1) {
-            outbox.vote(Long.numberOfTrailingZeros(rest), forced);
+    private void requestVotes() {
+        for (long rest = otherVoters(); rest != 0; rest &= rest - 1) {
+            outbox.vote(Long.numberOfTrailingZeros(rest), isTransferElection);
         }
     }
 
     private void clearVotes() {
-        granted = 0;
-        unsure = 0;
-        abstained = 0;
+        grantedVoters = 0;
+        unverifiedVoters = 0;
+        abstainingVoters = 0;
     }
 
-    private boolean countSelf() {
-        if (state.knowsItsPromises()) {
-            return count(state.selfId, state.isUnverified);
+    private boolean countOwnVote() {
+        if (state.hasHardState()) {
+            return countVote(state.selfId, state.isLogUnverified);
         }
-        abstained |= 1L << state.selfId;
+        abstainingVoters |= 1L << state.selfId;
         return false;
     }
 
@@ -215,36 +215,36 @@ final class Elections {
      * Returns the term of a vote request if this member abstains from it, or else 0. A member without a vote abstains if the candidate's log is up to
      * date.
      */
-    private long abstention(final Message request) {
-        if (isCountedOnBy(request)) {
+    private long abstentionTerm(final Message request) {
+        if (mayVoteFor(request)) {
             return 0;
         }
         if (state.isUpToDate(request.logIndex, request.logTerm)) {
             return request.term;
         }
-        isDrafted |= request.needsAllVoters;
+        mustCampaignWithoutVote |= request.needsAllVoters;
         return 0;
     }
 
     /** Records a granted vote and returns true if the election is won. */
-    private boolean count(final int voter, final boolean isUnsure) {
-        granted |= 1L << voter;
-        unsure = isUnsure ? unsure | 1L << voter : unsure & ~(1L << voter);
-        return Quorum.isElected(state.membership, granted, unsure, abstained);
+    private boolean countVote(final int voter, final boolean isUnverified) {
+        grantedVoters |= 1L << voter;
+        unverifiedVoters = isUnverified ? unverifiedVoters | 1L << voter : unverifiedVoters & ~(1L << voter);
+        return Quorum.isElected(state.membership, grantedVoters, unverifiedVoters, abstainingVoters);
     }
 
     /** Records an abstention and returns true if the current PreVote round or election is now won. */
     boolean onAbstention(final Message message) {
         final boolean isPreVote = message.type == Message.PRE_VOTE_RESPONSE;
         final long askedTerm = message.isGranted ? message.term : message.logTerm;
-        if (state.role != Role.CANDIDATE || isPreVote != preVoting || askedTerm != (preVoting ? nextTerm() : state.term)) {
+        if (state.role != Role.CANDIDATE || isPreVote != isPreVoting || askedTerm != (isPreVoting ? nextTerm() : state.term)) {
             return false;
         }
-        abstained |= 1L << message.from;
-        return Quorum.isElected(state.membership, granted, unsure, abstained);
+        abstainingVoters |= 1L << message.from;
+        return Quorum.isElected(state.membership, grantedVoters, unverifiedVoters, abstainingVoters);
     }
 
-    private long voters() {
+    private long otherVoters() {
         return (state.membership.voters() | state.membership.outgoing()) & ~(1L << state.selfId);
     }
 
@@ -252,19 +252,19 @@ final class Elections {
      * Extends the election timer by the time that persisting the vote took. The vote is sent only now, so on a slow disk the timer would otherwise
      * expire before the candidate could win.
      */
-    void onStored() {
+    void onHardStatePersisted() {
         if (state.vote != RaftState.NONE) {
             deadlineNs += state.nowNs - votedNs;
         }
     }
 
     /** Counts this candidate's own vote after it is persisted. Returns true if the election is won. */
-    boolean onOwnVoteStored() {
-        if (countSelf()) {
+    boolean onOwnVotePersisted() {
+        if (countOwnVote()) {
             return true;
         }
-        if (isAskingLater) {
-            ask();
+        if (isVoteRequestDeferred) {
+            requestVotes();
         }
         return false;
     }
@@ -273,29 +273,29 @@ final class Elections {
      * Returns true if this member has lost no hard state or acknowledged entries, so that the candidate may count its vote. A member that has not
      * received the configuration yet can still vote if the candidate's configuration lists its incarnation.
      */
-    private boolean isCountedOnBy(final Message message) {
-        if (state.knowsItsPromises()) {
+    private boolean mayVoteFor(final Message message) {
+        if (state.hasHardState()) {
             return true;
         }
         final boolean isListedByCandidate = state.settings.incarnation() != 0 && state.settings.incarnation() == message.voterIncarnation;
-        return !state.endLost && isListedByCandidate;
+        return !state.isEndLost && isListedByCandidate;
     }
 
-    void onPreVote(final Message message) {
-        if (message.term > state.term && isLeaderHeard()) {
+    void onPreVoteRequest(final Message message) {
+        if (message.term > state.term && hasLeaderContact()) {
             return;
         }
         final boolean grants =
-            message.term > state.term && isCountedOnBy(message) && state.isUpToDate(message.logIndex, message.logTerm);
-        outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, abstention(message));
+            message.term > state.term && mayVoteFor(message) && state.isUpToDate(message.logIndex, message.logTerm);
+        outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, abstentionTerm(message));
     }
 
     /** Counts a granted PreVote. Returns true if the PreVote round is won and the real election should start. */
     boolean onPreVoteGranted(final Message message) {
-        if (!preVoting || state.role != Role.CANDIDATE || message.term != nextTerm()) {
+        if (!isPreVoting || state.role != Role.CANDIDATE || message.term != nextTerm()) {
             return false;
         }
-        return count(message.from, message.isUnsure);
+        return countVote(message.from, message.mayHaveLostEntries);
     }
 
     /**
@@ -303,12 +303,12 @@ final class Elections {
      * qualifies.
      */
     boolean isVoteOfNewTerm(final Message message) {
-        return message.term > state.term && (message.isTransfer || !isLeaderHeard());
+        return message.term > state.term && (message.isTransfer || !hasLeaderContact());
     }
 
     /** Answers a RequestVote for the current term or an older one. */
-    void onVote(final Message message) {
-        final boolean isVoterInTerm = message.term == state.term && isCountedOnBy(message);
+    void onVoteRequest(final Message message) {
+        final boolean isVoterInTerm = message.term == state.term && mayVoteFor(message);
         final boolean grants = isVoterInTerm &&
             (state.vote == RaftState.NONE || state.vote == message.from) &&
             state.isUpToDate(message.logIndex, message.logTerm);
@@ -317,14 +317,14 @@ final class Elections {
             votedNs = state.nowNs;
             restartTimer();
         }
-        outbox.voteResponse(message.from, grants, abstention(message));
+        outbox.voteResponse(message.from, grants, abstentionTerm(message));
     }
 
     /** Counts a RequestVote response and returns true if the election is won. */
     boolean onVoteResponse(final Message message) {
-        if (preVoting || state.role != Role.CANDIDATE || !message.isGranted) {
+        if (isPreVoting || state.role != Role.CANDIDATE || !message.isGranted) {
             return false;
         }
-        return count(message.from, message.isUnsure);
+        return countVote(message.from, message.mayHaveLostEntries);
     }
 }

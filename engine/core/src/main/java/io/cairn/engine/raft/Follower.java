@@ -20,27 +20,27 @@ final class Follower {
     /** The highest commit index that the present leader has announced, whether or not this log matches. */
     private long announcedCommit;
     /** The highest index that matches the leader's log once the entries of the current AppendEntries message are appended. */
-    private long offeredIndex;
+    private long appendToIndex;
     /** The first entry to append. Valid after {@link Outcome#APPEND}, and then equal to the last index + 1. */
-    private long appendFrom;
+    private long appendFromIndex;
     /** The first entry to remove, which is above the commit index. Valid while {@link #truncating}. */
-    private long truncateFrom;
+    private long truncateFromIndex;
     /** True from {@link Outcome#TRUNCATE} until the owner reports the truncation. No message is accepted meanwhile. */
     private boolean truncating;
     /** The highest ReadIndex round received from the leader of this term. */
-    private long heardRound;
+    private long receivedReadRound;
     /**
-     * The index in the last acknowledgement sent in this term. {@link #toldRound} is the round in the last response, and never above
-     * {@link #heardRound}.
+     * The index in the last acknowledgement sent in this term. {@link #lastAckRound} is the round in the last response, and never above
+     * {@link #receivedReadRound}.
      */
-    private long toldIndex;
-    private long toldRound;
+    private long lastAckIndex;
+    private long lastAckRound;
     /**
-     * True if the current AppendEntries message cannot be matched past a damaged entry. {@link #blockedToldNs} is the last time that such a message
+     * True if the current AppendEntries message cannot be matched past a damaged entry. {@link #blockedAckNs} is the last time that such a message
      * was acknowledged.
      */
-    private boolean blocked;
-    private long blockedToldNs;
+    private boolean isBlockedByDamage;
+    private long blockedAckNs;
     /** With {@link #waitingRound}, identifies the AppendEntries message that is waiting for space in the log. Negative if no message is waiting. */
     private long waitingIndex = RaftState.NONE;
     private long waitingRound;
@@ -56,51 +56,51 @@ final class Follower {
         matchedIndex = state.commitIndex;
         leaderCommit = 0;
         announcedCommit = 0;
-        offeredIndex = 0;
-        heardRound = 0;
-        toldIndex = 0;
-        toldRound = 0;
+        appendToIndex = 0;
+        receivedReadRound = 0;
+        lastAckIndex = 0;
+        lastAckRound = 0;
         waitingIndex = RaftState.NONE;
-        blockedToldNs = state.nowNs - state.settings.heartbeatNs();
+        blockedAckNs = state.nowNs - state.settings.heartbeatNs();
     }
 
     /** Handles an AppendEntries message from the current leader and returns an {@link Outcome}. */
     int onAppend(final Message message, final EntryTerms entries) {
-        heardRound = Math.max(heardRound, message.readRound);
+        receivedReadRound = Math.max(receivedReadRound, message.readRound);
         announcedCommit = Math.max(announcedCommit, message.commitIndex);
         final long previous = message.logIndex;
-        if (!matches(previous, message.logTerm)) {
-            final long hintIndex = state.lastIndexNotAbove(Math.min(previous, state.lastIndex), message.logTerm, state.commitIndex);
+        if (!passesConsistencyCheck(previous, message.logTerm)) {
+            final long hintIndex = state.lastIndexWithTermAtMost(Math.min(previous, state.lastIndex), message.logTerm, state.commitIndex);
             outbox.reject(message.from, previous, hintIndex, Math.max(0, state.termAt(hintIndex)));
             return Outcome.DONE;
         }
         leaderCommit = Math.max(leaderCommit, message.commitIndex);
-        offeredIndex = previous + entries.count();
-        final long first = firstNew(previous, entries);
+        appendToIndex = previous + entries.count();
+        final long first = firstNewIndex(previous, entries);
         if (first < 0) {
-            truncateFrom = -first;
-            RaftState.check(truncateFrom > state.commitIndex, "a leader contradicts a committed entry");
+            truncateFromIndex = -first;
+            RaftState.check(truncateFromIndex > state.commitIndex, "a leader contradicts a committed entry");
             truncating = true;
             return Outcome.TRUNCATE;
         }
-        if (first > offeredIndex) {
-            matchedUpTo(offeredIndex);
-            if (!blocked) {
+        if (first > appendToIndex) {
+            advanceMatched(appendToIndex);
+            if (!isBlockedByDamage) {
                 outbox.acknowledge(message.from);
-            } else if (isTimeToTellAgain()) {
-                blockedToldNs = state.nowNs;
+            } else if (isBlockedAckDue()) {
+                blockedAckNs = state.nowNs;
                 outbox.acknowledge(message.from);
             }
             return Outcome.DONE;
         }
-        matchedUpTo(first - 1);
-        appendFrom = first;
-        acknowledgeNews();
+        advanceMatched(first - 1);
+        appendFromIndex = first;
+        acknowledgeProgress();
         return Outcome.APPEND;
     }
 
     /** Remembers an AppendEntries message whose entries did not all fit in the log. The owner delivers it again until there is space. */
-    void onNoRoom(final Message message) {
+    void onNoSpace(final Message message) {
         waitingIndex = message.logIndex;
         waitingRound = message.readRound;
     }
@@ -109,7 +109,7 @@ final class Follower {
      * Returns true if this is a redelivery of the message that was waiting for space in the log. A redelivery does not show that the leader is still
      * alive.
      */
-    boolean isOfferedAgain(final Message message) {
+    boolean isRedelivery(final Message message) {
         return message.logIndex == waitingIndex && message.readRound == waitingRound;
     }
 
@@ -118,7 +118,7 @@ final class Follower {
     }
 
     /** The AppendEntries consistency check. Committed entries always pass, because they match the log of every later leader. */
-    private boolean matches(final long index, final long term) {
+    private boolean passesConsistencyCheck(final long index, final long term) {
         return index <= state.commitIndex || index <= state.lastIndex && state.termAt(index) == term;
     }
 
@@ -126,16 +126,16 @@ final class Follower {
      * Returns the index of the message's first entry that is not in the log yet. If an entry conflicts with the log, returns the negated index of
      * that entry instead.
      */
-    private long firstNew(final long previous, final EntryTerms entries) {
+    private long firstNewIndex(final long previous, final EntryTerms entries) {
         final int count = entries.count();
-        blocked = false;
+        isBlockedByDamage = false;
         for (int i = (int)Math.min(count, Math.max(0, state.commitIndex - previous)); i < count; i++) {
             final long index = previous + 1 + i;
             if (index > state.lastIndex) {
                 // If damage has erased the term of the last entry, nothing can be appended after it. The snapshot that this member has requested will
                 // reset the log.
-                blocked = state.lastTerm == RaftLog.UNKNOWN;
-                offeredIndex = blocked ? index - 1 : offeredIndex;
+                isBlockedByDamage = state.lastTerm == RaftLog.UNKNOWN;
+                appendToIndex = isBlockedByDamage ? index - 1 : appendToIndex;
                 return index;
             }
             final long own = state.termAt(index);
@@ -145,49 +145,50 @@ final class Follower {
             if (own == RaftLog.UNKNOWN || state.log.fault(index - 1) != RaftLog.INTACT) {
                 // This entry or its predecessor is damaged, so a conflict cannot be resolved before the repair. The entry does not count as matched
                 // yet.
-                offeredIndex = index - 1;
-                blocked = true;
+                appendToIndex = index - 1;
+                isBlockedByDamage = true;
                 return index;
             }
             return -index;
         }
-        return offeredIndex + 1;
+        return appendToIndex + 1;
     }
 
     /**
      * Rate-limits acknowledgements while a damaged entry blocks replication. Otherwise each acknowledgement would make the leader resend the entries
      * after the damage, which would be rejected again, in a busy loop. Progress is acknowledged at once, anything else twice per heartbeat interval.
      */
-    private boolean isTimeToTellAgain() {
-        return acknowledgedIndex() > toldIndex || heardRound > toldRound || state.nowNs - blockedToldNs >= state.settings.heartbeatNs() / 2;
+    private boolean isBlockedAckDue() {
+        return durableMatchedIndex() > lastAckIndex || receivedReadRound > lastAckRound ||
+            state.nowNs - blockedAckNs >= state.settings.heartbeatNs() / 2;
     }
 
-    private void matchedUpTo(final long index) {
+    private void advanceMatched(final long index) {
         matchedIndex = Math.max(matchedIndex, index);
         advanceCommit();
     }
 
     /** Called after the owner has appended the current message's entries up to {@code index}. */
     void onAppended(final long index) {
-        RaftState.check(index <= offeredIndex, "a follower appended what it was not given");
-        matchedUpTo(index);
-        acknowledgeNews();
+        RaftState.check(index <= appendToIndex, "a follower appended what it was not given");
+        advanceMatched(index);
+        acknowledgeProgress();
     }
 
     /**
      * Acknowledges only if the acknowledged index or the ReadIndex round has advanced. Entries that are not durable yet are acknowledged after their
      * fsync.
      */
-    private void acknowledgeNews() {
-        if (state.leaderId != RaftState.NONE && (acknowledgedIndex() > toldIndex || heardRound > toldRound)) {
+    private void acknowledgeProgress() {
+        if (state.leaderId != RaftState.NONE && (durableMatchedIndex() > lastAckIndex || receivedReadRound > lastAckRound)) {
             outbox.acknowledge(state.leaderId);
         }
     }
 
     /** Starts truncating the log from a damaged, uncommitted entry on. The preceding entry must be intact. */
-    void cut(final long index) {
+    void beginTruncation(final long index) {
         RaftState.check(index > state.commitIndex, "a committed entry is given up");
-        truncateFrom = index;
+        truncateFromIndex = index;
         truncating = true;
     }
 
@@ -196,15 +197,15 @@ final class Follower {
      * earlier term is then either in the log or was never committed.
      */
     boolean isCaughtUpWithTerm() {
-        final long held = acknowledgedIndex();
-        return state.leaderId != RaftState.NONE && !state.isLeader() && held > 0 && state.termAt(held) == state.term;
+        final long durable = durableMatchedIndex();
+        return state.leaderId != RaftState.NONE && !state.isLeader() && durable > 0 && state.termAt(durable) == state.term;
     }
 
     /** Records the index and ReadIndex round of an AppendEntries response that has been sent. */
-    void onTold(final Message message) {
-        toldRound = message.readRound;
+    void onResponseSent(final Message message) {
+        lastAckRound = message.readRound;
         if (message.type == Message.APPEND_RESPONSE) {
-            toldIndex = message.logIndex;
+            lastAckIndex = message.logIndex;
         }
     }
 
@@ -217,28 +218,28 @@ final class Follower {
     void onSnapshotInstalled() {
         truncating = false;
         matchedIndex = Math.min(matchedIndex, state.lastIndex);
-        matchedUpTo(state.commitIndex);
+        advanceMatched(state.commitIndex);
         if (state.leaderId != RaftState.NONE) {
             outbox.acknowledge(state.leaderId);
         }
     }
 
-    void onHeld() {
-        acknowledgeNews();
+    void onDurable() {
+        acknowledgeProgress();
     }
 
     /** Caps the index that this follower acknowledges. This is always safe, because to the leader it looks like a delayed message. */
     void limitAcknowledgements(final long indexMax) {
         final boolean isRaised = indexMax > acknowledgedIndexMax;
         acknowledgedIndexMax = indexMax;
-        if (isRaised && !state.isLeader() && indexMax > toldIndex) {
-            acknowledgeNews();
+        if (isRaised && !state.isLeader() && indexMax > lastAckIndex) {
+            acknowledgeProgress();
         }
     }
 
     /** Returns the index to send in the next acknowledgement. */
-    long indexToTell() {
-        return Math.min(acknowledgedIndex(), acknowledgedIndexMax);
+    long indexToAcknowledge() {
+        return Math.min(durableMatchedIndex(), acknowledgedIndexMax);
     }
 
     private void advanceCommit() {
@@ -249,8 +250,8 @@ final class Follower {
         }
     }
 
-    long acknowledgedIndex() {
-        return Math.min(state.heldIndex, matchedIndex);
+    long durableMatchedIndex() {
+        return Math.min(state.durableIndex, matchedIndex);
     }
 
     long matchedIndex() {
@@ -261,20 +262,20 @@ final class Follower {
         return announcedCommit;
     }
 
-    long heardRound() {
-        return heardRound;
+    long receivedReadRound() {
+        return receivedReadRound;
     }
 
-    long appendFrom() {
-        return appendFrom;
+    long appendFromIndex() {
+        return appendFromIndex;
     }
 
-    long offeredIndex() {
-        return offeredIndex;
+    long appendToIndex() {
+        return appendToIndex;
     }
 
-    long truncateFrom() {
-        return truncateFrom;
+    long truncateFromIndex() {
+        return truncateFromIndex;
     }
 
     boolean isTruncating() {
@@ -283,6 +284,6 @@ final class Follower {
 
     /** Returns true while the hard state is being persisted or the log is being truncated. The core accepts no messages during that time. */
     boolean isBusy() {
-        return state.promisePending || truncating;
+        return state.isHardStatePending || truncating;
     }
 }

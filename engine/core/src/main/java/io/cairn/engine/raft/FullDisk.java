@@ -11,18 +11,18 @@ package io.cairn.engine.raft;
  */
 final class FullDisk {
     /** The initial backoff after giving up leadership, in maximum election timeouts. If the member is elected again within it, it stays leader. */
-    private static final int REST = 20;
+    private static final int BACKOFF_TIMEOUTS = 20;
     private static final int DOUBLINGS_MAX = 8;
 
     private final RaftState state;
     private final Elections elections;
     private final Leader leader;
     private final Roles roles;
-    /** True once a backoff has been started, so that {@link #restUntilNs}, its end, is valid. Never cleared. */
-    private boolean isResting;
-    private long restUntilNs;
+    /** True once a backoff has been started, so that {@link #backoffUntilNs}, its end, is valid. Never cleared. */
+    private boolean hasBackedOff;
+    private long backoffUntilNs;
     /** How often the next backoff is doubled: the backoffs since the last successful append, at most {@link #DOUBLINGS_MAX}. */
-    private int doublings;
+    private int backoffDoublings;
 
     FullDisk(final RaftState state, final Elections elections, final Leader leader, final Roles roles) {
         this.state = state;
@@ -35,13 +35,13 @@ final class FullDisk {
      * Called when an entry does not fit in the leader's log. Returns true if this member is giving up leadership, so the client should retry
      * elsewhere.
      */
-    boolean onRefused() {
+    boolean onLogFull() {
         final long others = (state.membership.voters() | state.membership.outgoing()) & ~(1L << state.selfId);
         if (!state.isLeader()) {
             return false;
         }
         if (others == 0) {
-            if (leader.isNoOpDue() && state.isIntact() && leader.readAlone()) {
+            if (leader.isNoOpDue() && state.isLogIntact() && leader.commitAsSoleVoter()) {
                 roles.onCommitted();
             }
             return false;
@@ -50,29 +50,29 @@ final class FullDisk {
             return true;
         }
         if (leader.isNoOpDue()) {
-            return leadNoMore();
+            return stepDownAndDelay();
         }
-        if (isResting && state.nowNs - restUntilNs < 0) {
+        if (hasBackedOff && state.nowNs - backoffUntilNs < 0) {
             return false;
         }
-        isResting = true;
-        restUntilNs = state.nowNs + (REST * state.settings.electionTimeoutMaxNs() << doublings);
-        doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
+        hasBackedOff = true;
+        backoffUntilNs = state.nowNs + (BACKOFF_TIMEOUTS * state.settings.electionTimeoutMaxNs() << backoffDoublings);
+        backoffDoublings = Math.min(DOUBLINGS_MAX, backoffDoublings + 1);
         final int successor = leader.successor();
         if (successor != RaftState.NONE && leader.transfer(successor) == Proposal.ACCEPTED) {
             return true;
         }
-        return leadNoMore();
+        return stepDownAndDelay();
     }
 
     /** Resets the backoff after a successful append. */
     void onAppended() {
-        doublings = 0;
+        backoffDoublings = 0;
     }
 
-    private boolean leadNoMore() {
+    private boolean stepDownAndDelay() {
         roles.stepDown();
-        elections.holdBack();
+        elections.delayCampaign();
         return true;
     }
 }

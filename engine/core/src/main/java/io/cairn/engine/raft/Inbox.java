@@ -17,7 +17,7 @@ final class Inbox {
     private final Repair repair;
     private final LogVerification verification;
     /** The number of messages rejected since the start, because they came from another incarnation or had invalid fields. */
-    private long refusedCount;
+    private long rejectedMessageCount;
 
     Inbox(
         final RaftState state,
@@ -55,7 +55,7 @@ final class Inbox {
             return onAbstention(message);
         }
         if (isOfAnotherIncarnation(message)) {
-            refusedCount++;
+            rejectedMessageCount++;
             return Outcome.IGNORED;
         }
         if (message.type == Message.FETCH) {
@@ -66,7 +66,7 @@ final class Inbox {
             return onFetchResponse(message);
         }
         if (message.type == Message.PRE_VOTE) {
-            elections.onPreVote(message);
+            elections.onPreVoteRequest(message);
             return Outcome.DONE;
         }
         if (message.type == Message.VOTE) {
@@ -79,7 +79,7 @@ final class Inbox {
         if (message.term < state.term) {
             return onOldTerm(message);
         }
-        return onPresentTerm(message, entries);
+        return onCurrentTerm(message, entries);
     }
 
     /**
@@ -97,9 +97,9 @@ final class Inbox {
     /** Handles a repair response. Damaged entries can be fetched from any member, regardless of role and term. */
     private int onFetchResponse(final Message message) {
         final int outcome = repair.onResponse(message);
-        if (outcome == Outcome.DONE && repair.isLeadingInVain()) {
+        if (outcome == Outcome.DONE && repair.mustStepDown()) {
             roles.stepDown();
-            elections.holdBack();
+            elections.delayCampaign();
         }
         return outcome;
     }
@@ -111,7 +111,7 @@ final class Inbox {
             }
             roles.enterTerm(message.term);
         }
-        elections.onVote(message);
+        elections.onVoteRequest(message);
         return Outcome.DONE;
     }
 
@@ -126,7 +126,7 @@ final class Inbox {
         return Outcome.DONE;
     }
 
-    private int onPresentTerm(final Message message, final EntryTerms entries) {
+    private int onCurrentTerm(final Message message, final EntryTerms entries) {
         return switch (message.type) {
             case Message.APPEND -> onAppend(message, entries);
             case Message.APPEND_RESPONSE -> onAcknowledged(message);
@@ -142,11 +142,11 @@ final class Inbox {
     }
 
     private int onAppend(final Message message, final EntryTerms entries) {
-        if (message.logIndex < 0 || !isPlausible(message, entries)) {
-            refusedCount++;
+        if (message.logIndex < 0 || !hasValidTerms(message, entries)) {
+            rejectedMessageCount++;
             return Outcome.IGNORED;
         }
-        if (state.endLost && state.term <= state.endLostTerm) {
+        if (state.isEndLost && state.term <= state.endLostTerm) {
             // This member may have lost entries that it acknowledged to this leader, so it forces a new term. Example: it acknowledged up to entry 9
             // in this term and lost 5 to 9. The leader counts them as replicated and would not resend them. Entry 4 is of the current term too, so
             // this member would regain its vote and could elect a candidate without 5 to 9.
@@ -162,9 +162,9 @@ final class Inbox {
             roles.stepDown();
         }
         RaftState.check(!state.isLeader(), "two leaders in one term");
-        final boolean isOfferedAgain = follower.isOfferedAgain(message);
+        final boolean isRedelivery = follower.isRedelivery(message);
         follower.clearWaiting();
-        if (isOfferedAgain && state.leaderId != message.from) {
+        if (isRedelivery && state.leaderId != message.from) {
             // The message waited for space in the log until the election timer expired. Drop it, because newer messages from the leader are queued
             // after it.
             return Outcome.DONE;
@@ -176,8 +176,8 @@ final class Inbox {
             }
             state.leaderId = message.from;
         }
-        if (!isOfferedAgain) {
-            elections.onLeaderHeard();
+        if (!isRedelivery) {
+            elections.onLeaderContact();
         }
         return follower.onAppend(message, entries);
     }
@@ -193,20 +193,20 @@ final class Inbox {
         if (state.role == Role.CANDIDATE) {
             roles.stepDown();
         }
-        elections.onLeaderHeard();
+        elections.onLeaderContact();
         outbox.acknowledge(message.from);
         return Outcome.DONE;
     }
 
     /** Checks that the terms in an AppendEntries message never decrease and do not exceed the leader's term. */
-    private static boolean isPlausible(final Message message, final EntryTerms entries) {
+    private static boolean hasValidTerms(final Message message, final EntryTerms entries) {
         long before = message.logTerm;
         for (int i = 0, count = entries.count(); i < count; i++) {
-            final long termOfIt = entries.term(i);
-            if (termOfIt < before) {
+            final long entryTerm = entries.term(i);
+            if (entryTerm < before) {
                 return false;
             }
-            before = termOfIt;
+            before = entryTerm;
         }
         return before <= message.term;
     }
@@ -218,7 +218,7 @@ final class Inbox {
         if (leader.onAcknowledged(message)) {
             roles.onCommitted();
         } else {
-            leader.beginRound();
+            leader.beginReadRound();
         }
         return Outcome.DONE;
     }
@@ -228,7 +228,7 @@ final class Inbox {
             return Outcome.IGNORED;
         }
         leader.onRejected(message);
-        leader.beginRound();
+        leader.beginReadRound();
         return Outcome.DONE;
     }
 
@@ -238,7 +238,7 @@ final class Inbox {
                 roles.becomeLeader();
             }
         } else if (message.isGranted && elections.onPreVoteGranted(message)) {
-            elections.stand(false);
+            elections.startElection(false);
         }
         return Outcome.DONE;
     }
@@ -249,20 +249,20 @@ final class Inbox {
      */
     private boolean isAbstention(final Message message) {
         if (isOfAnotherIncarnation(message)) {
-            return message.isGranted || message.isUnsure;
+            return message.isGranted || message.mayHaveLostEntries;
         }
-        return message.isUnsure && !message.isGranted && message.term <= state.term;
+        return message.mayHaveLostEntries && !message.isGranted && message.term <= state.term;
     }
 
     private int onAbstention(final Message message) {
-        refusedCount += message.isGranted ? 1 : 0;
+        rejectedMessageCount += message.isGranted ? 1 : 0;
         if (!elections.onAbstention(message)) {
             return Outcome.IGNORED;
         }
         if (message.type == Message.VOTE_RESPONSE) {
             roles.becomeLeader();
         } else {
-            elections.stand(false);
+            elections.startElection(false);
         }
         return Outcome.DONE;
     }
@@ -272,7 +272,7 @@ final class Inbox {
             return Outcome.IGNORED;
         }
         reads.onRead(message);
-        leader.beginRound();
+        leader.beginReadRound();
         return Outcome.DONE;
     }
 
@@ -285,16 +285,16 @@ final class Inbox {
     }
 
     private int onTimeoutNow(final Message message) {
-        if (message.from != state.leaderId || !elections.mayStand()) {
+        if (message.from != state.leaderId || !elections.mayCampaign()) {
             return Outcome.IGNORED;
         }
-        elections.stand(true);
+        elections.startElection(true);
         reads.abort();
         return Outcome.DONE;
     }
 
     /** Returns the number of messages rejected because they came from another incarnation or had invalid fields. */
-    long refusedCount() {
-        return refusedCount;
+    long rejectedMessageCount() {
+        return rejectedMessageCount;
     }
 }

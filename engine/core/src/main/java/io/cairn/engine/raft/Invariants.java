@@ -26,7 +26,7 @@ final class Invariants {
 
     /**
      * Checks that the entry which a leader is about to commit is of its term, and that a quorum has stored it (§3.6.2). A sole voter may commit an
-     * entry of an earlier term; see {@link Leader#readAlone}.
+     * entry of an earlier term; see {@link Leader#commitAsSoleVoter}.
      *
      * @param match the match index of each peer, by member id.
      */
@@ -35,7 +35,7 @@ final class Invariants {
         final long peers = voters & ~(1L << state.selfId);
         final boolean isOfOwnTerm = state.lastTerm == state.term && index >= state.lastTermStart;
         RaftState.check(isOfOwnTerm || peers == 0, "a leader commits an entry of an earlier term by counting replicas");
-        long replicas = state.heldIndex >= index ? 1L << state.selfId : 0;
+        long replicas = state.durableIndex >= index ? 1L << state.selfId : 0;
         for (long rest = peers; rest != 0; rest &= rest - 1) {
             replicas |= match[Long.numberOfTrailingZeros(rest)] >= index ? Long.lowestOneBit(rest) : 0;
         }
@@ -44,7 +44,7 @@ final class Invariants {
 
     /** Checks that the durable index is within the log. Otherwise the next entries would count as durable before their fsync. */
     static void checkDurableIndex(final RaftState state) {
-        RaftState.check(state.heldIndex <= state.lastIndex, "the durable index is above the last index");
+        RaftState.check(state.durableIndex <= state.lastIndex, "the durable index is above the last index");
     }
 
     /**
@@ -61,7 +61,7 @@ final class Invariants {
         }
         if (out.type == Message.APPEND_RESPONSE) {
             checkDurableIndex(state);
-            RaftState.check(out.logIndex <= state.heldIndex, "a follower acknowledges an entry that is not durable");
+            RaftState.check(out.logIndex <= state.durableIndex, "a follower acknowledges an entry that is not durable");
             RaftState.check(out.logIndex <= matchedIndex, "a follower acknowledges an entry that it has not matched with the leader's log");
         }
     }

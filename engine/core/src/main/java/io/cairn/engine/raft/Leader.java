@@ -10,22 +10,22 @@ package io.cairn.engine.raft;
  * entry from being elected. An entry of an earlier leader cannot be withdrawn: that leader may already have left joint consensus.
  */
 final class Leader {
-    private static final int PREFER_INTERVAL = 10;
+    private static final int PREFERRED_RETRY_TIMEOUTS = 10;
 
     private final RaftState state;
     private final Outbox outbox;
     private final Reads reads;
     /** The replication progress by member id. Like all mutable state here, it is meaningful only while this member leads. */
     private final PeerProgress[] peers = new PeerProgress[Membership.MEMBERS_MAX];
-    /** The match index of each member, by member id. The leader's own slot equals {@link RaftState#heldIndex}. */
+    /** The match index of each member, by member id. The leader's own slot equals {@link RaftState#durableIndex}. */
     private final long[] match = new long[Membership.MEMBERS_MAX];
     /** The time of the last AppendEntries response from each member, by member id. */
-    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastContactNs = new long[Membership.MEMBERS_MAX];
     private final Promotions promotions;
 
     /**
      * The lowest index that may commit by counting replicas: that of this term's no-op entry, or {@code Long.MAX_VALUE} until it is appended. Only
-     * {@link #readAlone} sets it to an entry of an earlier term.
+     * {@link #commitAsSoleVoter} sets it to an entry of an earlier term.
      */
     private long termStartIndex;
     /** True from the election until the term's first entry is appended. Never true unless this member leads. */
@@ -36,13 +36,13 @@ final class Leader {
     private int transferee = RaftState.NONE;
     private long transferUntilNs;
     /** The membership that was accepted but is not in the log yet, or null. There is at most one. */
-    private Membership requested;
-    /** True if {@link #requested} withdraws the latest configuration entry, and so does not wait for it to commit. */
+    private Membership requestedMembership;
+    /** True if {@link #requestedMembership} withdraws the latest configuration entry, and so does not wait for it to commit. */
     private boolean isWithdrawal;
     /** The membership before the latest configuration entry, if that entry may be withdrawn until it commits; otherwise null. */
-    private Membership previous;
+    private Membership previousMembership;
     /** No transfer to a preferred leader starts before this time. */
-    private long preferAtNs;
+    private long preferredTransferAtNs;
     /** Bit mask of the members whose latest acknowledgement in this term reported a full volume. */
     private long fullPeers;
 
@@ -60,28 +60,28 @@ final class Leader {
      * Resets the leader's state after winning an election. Entries of earlier terms commit only through an entry of this term, so a no-op entry is
      * due first (§6.4).
      */
-    void begin() {
+    void beginTerm() {
         noOpDue = true;
         fullPeers = 0;
         termStartIndex = Long.MAX_VALUE;
         transferee = RaftState.NONE;
-        requested = null;
-        previous = null;
+        requestedMembership = null;
+        previousMembership = null;
         promotions.begin();
-        preferAtNs = state.nowNs + state.settings.electionTimeoutMaxNs();
+        preferredTransferAtNs = state.nowNs + state.settings.electionTimeoutMaxNs();
         heartbeatAtNs = state.nowNs + state.settings.heartbeatNs();
         for (int id = 0; id < peers.length; id++) {
             match[id] = 0;
-            heardNs[id] = state.nowNs;
+            lastContactNs[id] = state.nowNs;
             peers[id].reset(state.lastIndex, state.nowNs);
         }
-        match[state.selfId] = state.heldIndex;
+        match[state.selfId] = state.durableIndex;
     }
 
-    void end() {
+    void onStepDown() {
         noOpDue = false;
         transferee = RaftState.NONE;
-        requested = null;
+        requestedMembership = null;
     }
 
     long heartbeatAtNs() {
@@ -114,7 +114,7 @@ final class Leader {
      *
      * @return true if the commit index advanced.
      */
-    boolean readAlone() {
+    boolean commitAsSoleVoter() {
         termStartIndex = Math.min(termStartIndex, state.lastIndex);
         return advanceCommit();
     }
@@ -128,23 +128,23 @@ final class Leader {
         for (long rest = changed; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             match[id] = 0;
-            heardNs[id] = state.nowNs;
+            lastContactNs[id] = state.nowNs;
             peers[id].reset(state.lastIndex, state.nowNs);
         }
-        match[state.selfId] = state.heldIndex;
-        final boolean wasWithdrawal = requested != null && isWithdrawal;
+        match[state.selfId] = state.durableIndex;
+        final boolean wasWithdrawal = requestedMembership != null && isWithdrawal;
         final boolean changesVoters = state.membership.isJoint() || state.membership.voters() != before.voters();
         // A voter that is being readmitted has lost entries, so its vote cannot be restored.
         final boolean keepsOldVoters = (before.voters() & ~before.sameMembers(state.membership)) == 0;
-        previous = changesVoters && keepsOldVoters && !before.isJoint() && !wasWithdrawal ? before : null;
-        requested = null;
+        previousMembership = changesVoters && keepsOldVoters && !before.isJoint() && !wasWithdrawal ? before : null;
+        requestedMembership = null;
         promotions.onConfiguration(before);
         reads.onConfiguration(changed & ~(1L << state.selfId));
     }
 
     /** Updates the leader's own match index to its durable index. Returns true if the commit index advanced. */
-    boolean onHeld() {
-        match[state.selfId] = state.heldIndex;
+    boolean onDurable() {
+        match[state.selfId] = state.durableIndex;
         return advanceCommit();
     }
 
@@ -153,7 +153,7 @@ final class Leader {
      * indirectly.
      */
     private boolean advanceCommit() {
-        final long held = Math.min(state.quorum.reached(state.membership, match), state.lastIndex);
+        final long held = Math.min(state.quorum.quorumValue(state.membership, match), state.lastIndex);
         if (held > state.commitIndex && held >= termStartIndex) {
             Invariants.checkLeaderCommit(state, match, held);
             state.commitIndex = held;
@@ -165,72 +165,72 @@ final class Leader {
     void onTime() {
         if (state.nowNs - heartbeatAtNs >= 0) {
             heartbeatAtNs = state.nowNs + state.settings.heartbeatNs();
-            for (long rest = others(); rest != 0; rest &= rest - 1) {
+            for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
                 peer.heartbeatDue = true;
-                peer.probeSent = false;
-                peer.followRounds(state.lastIndex, state.nowNs, state.settings.electionTimeoutMinNs());
+                peer.isProbeSent = false;
+                peer.trackCatchUp(state.lastIndex, state.nowNs, state.settings.electionTimeoutMinNs());
             }
-            preferAnother();
+            transferToPreferred();
         }
         if (state.settings.isGatherCommits()) {
-            for (long rest = others(); rest != 0; rest &= rest - 1) {
+            for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
-                peer.commitDue = peer.lacksCommit(state.commitIndex);
+                peer.isCommitDue = peer.lacksCommit(state.commitIndex);
             }
         }
         if (isTransferring() && state.nowNs - transferUntilNs >= 0) {
             transferee = RaftState.NONE;
         }
-        beginRound();
+        beginReadRound();
     }
 
     /**
-     * Transfers leadership to a healthy preferred leader that has the complete log. A failed transfer is retried after {@link #PREFER_INTERVAL}
-     * maximum election timeouts.
+     * Transfers leadership to a healthy preferred leader that has the complete log. A failed transfer is retried after
+     * {@link #PREFERRED_RETRY_TIMEOUTS} maximum election timeouts.
      */
-    private void preferAnother() {
+    private void transferToPreferred() {
         final long preferred = state.settings.preferredLeaders();
-        if ((preferred & 1L << state.selfId) != 0 || isTransferring() || state.nowNs - preferAtNs < 0 || !isTermCommitted()) {
+        if ((preferred & 1L << state.selfId) != 0 || isTransferring() || state.nowNs - preferredTransferAtNs < 0 || !isTermCommitted()) {
             return;
         }
         for (long rest = preferred & state.membership.voters(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (peers[id].caughtUp && peers[id].match == state.lastIndex && !peers[id].isUnfit) {
-                preferAtNs = state.nowNs + PREFER_INTERVAL * state.settings.electionTimeoutMaxNs();
+            if (peers[id].isCaughtUp && peers[id].match == state.lastIndex && !peers[id].isUnfitToLead) {
+                preferredTransferAtNs = state.nowNs + PREFERRED_RETRY_TIMEOUTS * state.settings.electionTimeoutMaxNs();
                 transfer(id);
                 return;
             }
         }
     }
 
-    void beginRound() {
+    void beginReadRound() {
         if (isTermCommitted() && reads.beginRound()) {
-            for (long rest = others(); rest != 0; rest &= rest - 1) {
+            for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 peers[Long.numberOfTrailingZeros(rest)].heartbeatDue = true;
             }
         }
     }
 
-    private long others() {
+    private long otherMembers() {
         return state.membership.members() & ~(1L << state.selfId);
     }
 
     /** Handles a successful AppendEntries response. Returns true if the commit index advanced. */
     boolean onAcknowledged(final Message message) {
-        final PeerProgress peer = heard(message);
+        final PeerProgress peer = recordContact(message);
         if (message.logIndex > state.lastIndex) {
             return false;
         }
-        peer.isUnfit = message.isUnfit;
+        peer.isUnfitToLead = message.isUnfitToLead;
         fullPeers = message.isVolumeFull ? fullPeers | 1L << message.from : fullPeers & ~(1L << message.from);
         if (peer.match < state.configurationIndex) {
             peer.configurationStoredNs = state.nowNs;
         }
-        peer.acknowledged(message.logIndex);
+        peer.onAcknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
             // The log contains all entries that the peer still lacks, so it no longer needs a snapshot, regardless of how it caught up.
-            peer.probe(peer.match + 1);
+            peer.becomeProbe(peer.match + 1);
         }
         match[message.from] = peer.match;
         if (message.from == transferee && peer.match == state.lastIndex) {
@@ -240,10 +240,10 @@ final class Leader {
     }
 
     void onRejected(final Message message) {
-        final PeerProgress peer = heard(message);
-        if (peer.isFresh(message.refusedIndex)) {
-            final long common = state.lastIndexNotAbove(message.logIndex, message.logTerm, peer.match);
-            peer.probe(Math.min(message.refusedIndex, common + 1));
+        final PeerProgress peer = recordContact(message);
+        if (peer.isRejectionCurrent(message.rejectedIndex)) {
+            final long common = state.lastIndexWithTermAtMost(message.logIndex, message.logTerm, peer.match);
+            peer.becomeProbe(Math.min(message.rejectedIndex, common + 1));
         }
     }
 
@@ -251,16 +251,16 @@ final class Leader {
      * Handles a restarted peer's report of its last index. If the peer has lost entries that it acknowledged, they no longer count and are sent
      * again.
      */
-    void onLogEndsAt(final int id, final long lastIndex) {
+    void onPeerLastIndex(final int id, final long lastIndex) {
         if (lastIndex < peers[id].match) {
             match[id] = 0;
             peers[id].reset(state.lastIndex, state.nowNs);
         }
     }
 
-    private PeerProgress heard(final Message message) {
-        heardNs[message.from] = state.nowNs;
-        reads.onHeard(message.from, message.readRound);
+    private PeerProgress recordContact(final Message message) {
+        lastContactNs[message.from] = state.nowNs;
+        reads.onRoundEchoed(message.from, message.readRound);
         return peers[message.from];
     }
 
@@ -271,20 +271,20 @@ final class Leader {
      * @return the highest index that may be sent, 0 for a heartbeat, or a negative value if nothing is due.
      */
     long fillAppend(final int id, final Message out) {
-        final boolean repairs = noOpDue && !state.isIntact();
-        final boolean isWaitingForNoOp = noOpDue && !repairs && !isTermCommitted();
+        final boolean isRepairing = noOpDue && !state.isLogIntact();
+        final boolean isWaitingForNoOp = noOpDue && !isRepairing && !isTermCommitted();
         final boolean isPeer = state.membership.isMember(id) && id != state.selfId;
-        if (state.promisePending || isWaitingForNoOp || !isPeer) {
+        if (state.isHardStatePending || isWaitingForNoOp || !isPeer) {
             return -1;
         }
         final PeerProgress peer = peers[id];
-        final boolean blind = repairs || isPreviousDamaged(peer);
-        if (!blind && peer.state != PeerProgress.SNAPSHOT && previousTerm(peer) == RaftLog.UNKNOWN) {
-            peer.needSnapshot();
+        final boolean isHeartbeatOnly = isRepairing || isPreviousDamaged(peer);
+        if (!isHeartbeatOnly && peer.state != PeerProgress.SNAPSHOT && previousTerm(peer) == RaftLog.UNKNOWN) {
+            peer.becomeSnapshot();
         }
         final long sendable = Math.min(state.lastIndex, state.log.faultyFrom(peer.next) - 1);
-        final boolean entries = !blind && peer.next <= sendable && peer.maySend() && !isPaused(id, peer);
-        final boolean commit = peer.lacksCommit(state.commitIndex) && (peer.commitDue || !state.settings.isGatherCommits());
+        final boolean entries = !isHeartbeatOnly && peer.next <= sendable && peer.maySend() && !isPaused(id, peer);
+        final boolean commit = peer.lacksCommit(state.commitIndex) && (peer.isCommitDue || !state.settings.isGatherCommits());
         if (!entries && !peer.heartbeatDue && !commit) {
             return -1;
         }
@@ -294,8 +294,8 @@ final class Leader {
         out.term = state.term;
         out.readRound = reads.round();
         out.commitIndex = state.commitIndex;
-        out.isRepairingLeader = repairs;
-        if (peer.state != PeerProgress.SNAPSHOT && !blind) {
+        out.isRepairingLeader = isRepairing;
+        if (peer.state != PeerProgress.SNAPSHOT && !isHeartbeatOnly) {
             out.logIndex = peer.next - 1;
             out.logTerm = previousTerm(peer);
         }
@@ -306,24 +306,24 @@ final class Leader {
      * Returns true for a learner that is catching up. Its replication is throttled, because commits do not wait for it and its traffic would slow the
      * voters.
      */
-    private boolean isPaced(final int id, final PeerProgress peer) {
-        return !peer.caughtUp && !state.membership.isVoter(id);
+    private boolean isThrottled(final int id, final PeerProgress peer) {
+        return !peer.isCaughtUp && !state.membership.isVoter(id);
     }
 
     private boolean isPaused(final int id, final PeerProgress peer) {
-        return isPaced(id, peer) && peer.pausedUntilNs - state.nowNs > 0;
+        return isThrottled(id, peer) && peer.pausedUntilNs - state.nowNs > 0;
     }
 
     /** Returns the maximum number of entry bytes in one AppendEntries message to a peer. */
-    int pieceBytesMax(final int id) {
+    int messageBytesMax(final int id) {
         final PeerProgress peer = peers[id];
-        return isPaced(id, peer) ? peer.pieceBytesMax(state.settings.catchUpBytesPerSecond()) : Integer.MAX_VALUE;
+        return isThrottled(id, peer) ? peer.messageBytesMax(state.settings.catchUpBytesPerSecond()) : Integer.MAX_VALUE;
     }
 
     /** Schedules a snapshot for a peer that needs to repair an entry that this leader has already compacted. */
     void onCompactedEntryWanted(final int id) {
         if (peers[id].state != PeerProgress.SNAPSHOT) {
-            peers[id].needSnapshot();
+            peers[id].becomeSnapshot();
         }
     }
 
@@ -331,16 +331,16 @@ final class Leader {
      * Resets all replication progress after the leader has truncated a damaged suffix of its log. This happens only before it proposes anything in
      * its term.
      */
-    void onCut() {
-        for (long rest = others(); rest != 0; rest &= rest - 1) {
+    void onTruncated() {
+        for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             peers[Long.numberOfTrailingZeros(rest)].reset(state.lastIndex, state.nowNs);
         }
-        match[state.selfId] = state.heldIndex;
+        match[state.selfId] = state.durableIndex;
     }
 
     /** Lowers the leader's own match index after damage was found in its log. Only the intact prefix counts towards commit. */
-    void onHeldLess() {
-        match[state.selfId] = state.heldIndex;
+    void onDurableIndexLowered() {
+        match[state.selfId] = state.durableIndex;
     }
 
     /** Returns true if the entry before the peer's next one is damaged, so that no consistency check can name it. */
@@ -353,14 +353,14 @@ final class Leader {
         return previous >= state.log.firstIndex() - 1 ? state.termAt(previous) : RaftLog.UNKNOWN;
     }
 
-    void sent(final Message message, final long lastSent, final long bytes) {
+    void onSent(final Message message, final long lastSent, final long bytes) {
         final PeerProgress peer = peers[message.to];
         peer.heartbeatDue = false;
-        peer.commitTold(message.commitIndex);
+        peer.onCommitSent(message.commitIndex);
         if (lastSent > message.logIndex) {
-            peer.sent(lastSent, bytes);
-            if (isPaced(message.to, peer)) {
-                peer.pace(bytes, state.settings.catchUpBytesPerSecond(), state.nowNs);
+            peer.onSent(lastSent, bytes);
+            if (isThrottled(message.to, peer)) {
+                peer.throttle(bytes, state.settings.catchUpBytesPerSecond(), state.nowNs);
             }
         }
     }
@@ -371,8 +371,8 @@ final class Leader {
 
     /** Returns the next configuration that the leader must append to advance a membership change, or null if none is due. */
     Membership configurationDue() {
-        if (requested != null && isWithdrawal) {
-            return requested;
+        if (requestedMembership != null && isWithdrawal) {
+            return requestedMembership;
         }
         if (state.configurationIndex > state.commitIndex || !isTermCommitted()) {
             return null;
@@ -380,29 +380,29 @@ final class Leader {
         if (state.membership.isJoint()) {
             return state.membership.leaveJoint();
         }
-        if (requested != null) {
-            return requested;
+        if (requestedMembership != null) {
+            return requestedMembership;
         }
-        return state.membership.isStaging() ? promotions.next(state.configurationIndex > termStartIndex) : null;
+        return state.membership.isStaging() ? promotions.nextMembership(state.configurationIndex > termStartIndex) : null;
     }
 
     /** Returns true while the latest configuration entry is uncommitted and this leader may withdraw it. */
     boolean mayWithdraw() {
-        return previous != null && state.configurationIndex > state.commitIndex;
+        return previousMembership != null && state.configurationIndex > state.commitIndex;
     }
 
     /** Returns the uncommitted change as a staging membership with the old voters. Call only while {@link #mayWithdraw} is true. */
-    Membership withdrawn() {
-        return state.membership.staged(previous.voters());
+    Membership membershipAfterWithdrawal() {
+        return state.membership.asStaging(previousMembership.voters());
     }
 
     /** Replaces the uncommitted change with a membership that has the old voters. */
     int withdraw(final Membership next) {
-        if (!mayWithdraw() || requested != null || next.isJoint() || next.voters() != previous.voters()) {
+        if (!mayWithdraw() || requestedMembership != null || next.isJoint() || next.voters() != previousMembership.voters()) {
             return Proposal.CHANGE_PENDING;
         }
-        RaftState.check((next.voters() & ~next.sameMembers(previous)) == 0, "a withdrawal changes the incarnation of a voter");
-        requested = next;
+        RaftState.check((next.voters() & ~next.sameMembers(previousMembership)) == 0, "a withdrawal changes the incarnation of a voter");
+        requestedMembership = next;
         isWithdrawal = true;
         return Proposal.ACCEPTED;
     }
@@ -412,25 +412,25 @@ final class Leader {
      * correction of 2015).
      */
     int propose(final long voters, final long learners) {
-        final int verdict = mayChange();
+        final int verdict = checkChangeAllowed();
         return verdict == Proposal.ACCEPTED ? propose(state.membership.change(voters, learners)) : verdict;
     }
 
     /** Proposes a membership that is one step away from the current one, under the same conditions as {@link #propose(long, long)}. */
     int propose(final Membership next) {
-        final int verdict = mayChange();
+        final int verdict = checkChangeAllowed();
         if (verdict == Proposal.ACCEPTED) {
-            requested = next;
+            requestedMembership = next;
             isWithdrawal = false;
         }
         return verdict;
     }
 
-    private int mayChange() {
+    private int checkChangeAllowed() {
         if (!isTermCommitted()) {
             return Proposal.TERM_NOT_COMMITTED;
         }
-        return state.configurationIndex > state.commitIndex || state.membership.isJoint() || requested != null ?
+        return state.configurationIndex > state.commitIndex || state.membership.isJoint() || requestedMembership != null ?
             Proposal.CHANGE_PENDING : Proposal.ACCEPTED;
     }
 
@@ -441,34 +441,34 @@ final class Leader {
 
     /** Returns the recently heard voter with the highest match index, preferring healthy voters, or {@link RaftState#NONE}. */
     int successor() {
-        final int fit = fitSuccessor();
-        return fit == RaftState.NONE ? longestLog(heardPeers()) : fit;
+        final int fit = healthySuccessor();
+        return fit == RaftState.NONE ? voterWithLongestLog(recentlyActivePeers()) : fit;
     }
 
     /** Returns the recently heard voter with the highest match index among those that are healthy and caught up, or {@link RaftState#NONE}. */
-    int fitSuccessor() {
+    int healthySuccessor() {
         long fit = 0;
-        for (long rest = heardPeers(); rest != 0; rest &= rest - 1) {
+        for (long rest = recentlyActivePeers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            fit |= !peers[id].isUnfit && peers[id].keepsUp(state.commitIndex) ? 1L << id : 0;
+            fit |= !peers[id].isUnfitToLead && peers[id].isKeepingUp(state.commitIndex) ? 1L << id : 0;
         }
-        return longestLog(fit);
+        return voterWithLongestLog(fit);
     }
 
     /**
      * Returns the best successor among the caught-up voters whose volume is full, or {@link RaftState#NONE}. Such a member can still serve reads and
      * deletes.
      */
-    int fullSuccessor() {
+    int fullVolumeSuccessor() {
         long full = 0;
-        for (long rest = heardPeers() & fullPeers; rest != 0; rest &= rest - 1) {
+        for (long rest = recentlyActivePeers() & fullPeers; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            full |= peers[id].keepsUp(state.commitIndex) ? 1L << id : 0;
+            full |= peers[id].isKeepingUp(state.commitIndex) ? 1L << id : 0;
         }
-        return longestLog(full);
+        return voterWithLongestLog(full);
     }
 
-    private int longestLog(final long candidates) {
+    private int voterWithLongestLog(final long candidates) {
         int best = RaftState.NONE;
         for (long rest = candidates & state.membership.voters(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
@@ -480,11 +480,11 @@ final class Leader {
     }
 
     /** Returns the bit mask of the peers that responded within the minimum election timeout. */
-    long heardPeers() {
+    long recentlyActivePeers() {
         long heard = 0;
-        for (long rest = others(); rest != 0; rest &= rest - 1) {
+        for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            heard |= state.nowNs - heardNs[id] < state.settings.electionTimeoutMinNs() ? 1L << id : 0;
+            heard |= state.nowNs - lastContactNs[id] < state.settings.electionTimeoutMinNs() ? 1L << id : 0;
         }
         return heard;
     }
@@ -495,15 +495,15 @@ final class Leader {
             return false;
         }
         long working = 1L << state.selfId;
-        for (long rest = others(); rest != 0; rest &= rest - 1) {
+        for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            working |= isHeard(id) && peers[id].state != PeerProgress.SNAPSHOT ? 1L << id : 0;
+            working |= hasRecentContact(id) && peers[id].state != PeerProgress.SNAPSHOT ? 1L << id : 0;
         }
-        return (working & fullPeers) != 0 && !Quorum.isWon(state.membership, working & ~fullPeers);
+        return (working & fullPeers) != 0 && !Quorum.isQuorum(state.membership, working & ~fullPeers);
     }
 
     /** Sends TimeoutNow to the voter with the highest match index, so that it campaigns as soon as this leader has stepped down. */
-    void nameSuccessor() {
+    void sendTimeoutNowToSuccessor() {
         int best = RaftState.NONE;
         for (long rest = state.membership.voters() & ~(1L << state.selfId); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
@@ -514,8 +514,8 @@ final class Leader {
         outbox.timeoutNow(best);
     }
 
-    boolean isHeard(final int id) {
-        return state.nowNs - heardNs[id] < state.settings.electionTimeoutMaxNs();
+    boolean hasRecentContact(final int id) {
+        return state.nowNs - lastContactNs[id] < state.settings.electionTimeoutMaxNs();
     }
 
     int transfer(final int target) {
@@ -535,11 +535,11 @@ final class Leader {
      * withdrawn, the old voters suffice: without the new ones no other leader could be elected, and only this one can withdraw it.
      */
     boolean checkQuorum() {
-        heardNs[state.selfId] = state.nowNs;
-        return hasQuorum(state.membership) || mayWithdraw() && hasQuorum(previous);
+        lastContactNs[state.selfId] = state.nowNs;
+        return hasQuorum(state.membership) || mayWithdraw() && hasQuorum(previousMembership);
     }
 
     private boolean hasQuorum(final Membership membership) {
-        return state.nowNs - state.quorum.reached(membership, heardNs) <= state.settings.electionTimeoutMaxNs();
+        return state.nowNs - state.quorum.quorumValue(membership, lastContactNs) <= state.settings.electionTimeoutMaxNs();
     }
 }

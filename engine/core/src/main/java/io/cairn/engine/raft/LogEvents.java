@@ -41,7 +41,7 @@ public final class LogEvents {
     public void onAppended(final long index) {
         RaftState.check(state.isLeader(), "only a leader appends");
         RaftState.check(index == state.lastIndex + 1, "an append skipped an index");
-        state.appended(index, state.term);
+        state.onAppended(index, state.term);
         leader.onAppended(index);
     }
 
@@ -49,7 +49,7 @@ public final class LogEvents {
     public void onAppendedUpTo(final long index) {
         RaftState.check(state.isLeader() && !leader.isNoOpDue(), "only a leader appends, and its term's empty entry comes first");
         RaftState.check(index > state.lastIndex, "an append went backwards");
-        state.appended(index, state.term);
+        state.onAppended(index, state.term);
         fullDisk.onAppended();
     }
 
@@ -76,8 +76,8 @@ public final class LogEvents {
      * Reports that not all entries of a message fitted in the log after {@link Outcome#APPEND}. The owner delivers the message again later. A
      * redelivery does not reset the election timer, and is dropped with {@link Outcome#DONE} once the timer has expired.
      */
-    public void onNoRoom(final Message message) {
-        follower.onNoRoom(message);
+    public void onNoSpace(final Message message) {
+        follower.onNoSpace(message);
     }
 
     /** Reports that a configuration entry was appended. It takes effect immediately, whether or not it is committed (§4.1). */
@@ -86,7 +86,7 @@ public final class LogEvents {
         state.adoptConfiguration();
         if (state.isLeader()) {
             leader.onConfiguration(before);
-            if (leader.onHeld()) {
+            if (leader.onDurable()) {
                 roles.onCommitted();
             }
         } else if (state.role != Role.CANDIDATE) {
@@ -118,12 +118,12 @@ public final class LogEvents {
      */
     public void onTruncated(final long lastIndex, final long lastTerm, final int logGeneration) {
         RaftState.check(lastIndex >= state.commitIndex, "a committed entry was removed");
-        state.endsAt(lastIndex, lastTerm);
+        state.setLogEnd(lastIndex, lastTerm);
         state.adoptConfiguration();
         generation = logGeneration;
         follower.onTruncated();
         if (state.isLeader()) {
-            leader.onCut();
+            leader.onTruncated();
         } else if (state.role != Role.CANDIDATE) {
             state.becomeFollower(state.leaderId);
         }
@@ -139,7 +139,7 @@ public final class LogEvents {
      */
     public void onSnapshotInstalled(final long snapshotIndex, final long lastIndex, final long lastTerm, final int logGeneration) {
         RaftState.check(lastIndex >= snapshotIndex, "the log ends before the snapshot that was installed");
-        final boolean coversDamage = repair.index() > 0 && repair.index() <= snapshotIndex;
+        final boolean coversDamage = repair.damagedIndex() > 0 && repair.damagedIndex() <= snapshotIndex;
         RaftState.check(snapshotIndex >= state.commitIndex || coversDamage, "a snapshot behind what is committed was installed");
         final boolean isRepairingLeader = state.isLeader() && leader.isNoOpDue();
         final boolean isCandidateWithShorterLog = state.role == Role.CANDIDATE && lastIndex < state.lastIndex;
@@ -150,8 +150,8 @@ public final class LogEvents {
         }
         RaftState.check(!state.isLeader() && !follower.isBusy(),
             "a snapshot cannot be installed while leading, storing the hard state or truncating the log");
-        state.endsAt(lastIndex, lastTerm);
-        state.heldIndex = Math.max(state.heldIndex, snapshotIndex);
+        state.setLogEnd(lastIndex, lastTerm);
+        state.durableIndex = Math.max(state.durableIndex, snapshotIndex);
         state.commitIndex = Math.max(snapshotIndex, Math.min(state.commitIndex, lastIndex));
         state.adoptConfiguration();
         generation = logGeneration;
@@ -169,16 +169,16 @@ public final class LogEvents {
      * @return true if the commit index advanced.
      */
     public boolean onDurable(final long index, final int logGeneration) {
-        final long held = Math.min(Math.min(index, state.lastIndex), state.log.faultyFrom(0) - 1);
-        if (logGeneration != generation || held <= state.heldIndex) {
+        final long durable = Math.min(Math.min(index, state.lastIndex), state.log.faultyFrom(0) - 1);
+        if (logGeneration != generation || durable <= state.durableIndex) {
             return false;
         }
-        state.heldIndex = held;
+        state.durableIndex = durable;
         if (!state.isLeader()) {
-            follower.onHeld();
+            follower.onDurable();
             return false;
         }
-        final boolean moved = leader.onHeld();
+        final boolean moved = leader.onDurable();
         if (moved) {
             roles.onCommitted();
         }
@@ -192,21 +192,21 @@ public final class LogEvents {
      *     voter {@linkplain RaftCore#isReadOnly() serves only reads} if its no-op entry does not fit.
      */
     public boolean onLogFull() {
-        return fullDisk.onRefused();
+        return fullDisk.onLogFull();
     }
 
     /** Returns the index of the first entry that the owner must append after {@link Outcome#APPEND}. */
     public long appendFrom() {
-        return follower.appendFrom();
+        return follower.appendFromIndex();
     }
 
     /** Returns the index of the last entry that the owner may append after {@link Outcome#APPEND}. */
     public long appendTo() {
-        return follower.offeredIndex();
+        return follower.appendToIndex();
     }
 
     /** Returns the index of the first entry that the owner must remove after {@link Outcome#TRUNCATE}. */
     public long truncateFrom() {
-        return follower.truncateFrom();
+        return follower.truncateFromIndex();
     }
 }

@@ -27,7 +27,7 @@ final class LogVerification {
     /** The lowest last index that the leader of {@link #startTerm} has reported since the start, or {@link #UNKNOWN}. */
     private long neededIndex = UNKNOWN;
     /** When the next request is due. */
-    private long askAtNs;
+    private long requestAtNs;
 
     LogVerification(final RaftState state, final Outbox outbox, final Follower follower, final Leader leader) {
         this.state = state;
@@ -37,20 +37,20 @@ final class LogVerification {
     }
 
     void begin() {
-        state.isUnverified = true;
+        state.isLogUnverified = true;
         startTerm = state.term;
         nonce = (state.settings.seed() ^ state.nowNs) & Long.MAX_VALUE;
-        askAtNs = state.nowNs;
+        requestAtNs = state.nowNs;
     }
 
     void onTime() {
-        if (!state.isUnverified || state.leaderId == RaftState.NONE) {
+        if (!state.isLogUnverified || state.leaderId == RaftState.NONE) {
             return;
         }
         if (isComplete()) {
-            state.isUnverified = false;
-        } else if (state.term == startTerm && !state.isLeader() && state.nowNs - askAtNs >= 0) {
-            askAtNs = state.nowNs + state.settings.heartbeatNs();
+            state.isLogUnverified = false;
+        } else if (state.term == startTerm && !state.isLeader() && state.nowNs - requestAtNs >= 0) {
+            requestAtNs = state.nowNs + state.settings.heartbeatNs();
             outbox.verify(state.leaderId, nonce);
         }
     }
@@ -59,7 +59,7 @@ final class LogVerification {
         if (state.isLeader()) {
             return leader.isTermCommitted();
         }
-        return state.term == startTerm ? follower.acknowledgedIndex() >= neededIndex : follower.isCaughtUpWithTerm();
+        return state.term == startTerm ? follower.durableMatchedIndex() >= neededIndex : follower.isCaughtUpWithTerm();
     }
 
     /**
@@ -70,13 +70,13 @@ final class LogVerification {
         if (!state.isLeader() || leader.isNoOpDue() || !state.membership.isMember(message.from)) {
             return Outcome.IGNORED;
         }
-        leader.onLogEndsAt(message.from, message.logIndex);
+        leader.onPeerLastIndex(message.from, message.logIndex);
         outbox.verifyResponse(message.from, message.nonce);
         return Outcome.DONE;
     }
 
     int onResponse(final Message message) {
-        if (!state.isUnverified || message.nonce != nonce || message.term != startTerm) {
+        if (!state.isLogUnverified || message.nonce != nonce || message.term != startTerm) {
             return Outcome.IGNORED;
         }
         neededIndex = Math.min(neededIndex, message.logIndex);

@@ -143,7 +143,7 @@ public final class Membership {
     }
 
     /** Returns the same change, staged: {@code oldVoters} vote, and all other members are learners. This membership is staging or joint. */
-    Membership staged(final long oldVoters) {
+    Membership asStaging(final long oldVoters) {
         return new Membership(
             oldVoters, 0, members() & ~oldVoters, isJoint() ? voters : target, isJoint() ? learners : targetLearners, incarnations);
     }

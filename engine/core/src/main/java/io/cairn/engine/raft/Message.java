@@ -51,7 +51,7 @@ public final class Message {
     /** The highest nonce of a {@link #FETCH}, after which nonces wrap around to 0. */
     public static final long NONCE_MAX = Integer.MAX_VALUE;
 
-    private static final Message BLANK = new Message();
+    private static final Message EMPTY = new Message();
 
     public int type;
     public int from;
@@ -66,7 +66,7 @@ public final class Message {
     /** The sender's commit index. In a {@link #READ_RESPONSE}, the read index. */
     public long commitIndex;
     /** The prevLogIndex of the AppendEntries message that is being rejected. */
-    public long refusedIndex;
+    public long rejectedIndex;
     /** The last index of the requester's damaged range if the chain checksum at that index is known, or else 0. */
     public long anchorIndex;
     /** The 32-bit chain checksum at {@link #anchorIndex}. */
@@ -79,7 +79,7 @@ public final class Message {
     public long readRound;
     /** Identifies a follower's ReadIndex request. The leader echoes it in the response. */
     public long readTicket;
-    /** The result of a repair request: one of the {@link Fetched} constants. */
+    /** The result of a repair request: one of the {@link FetchResult} constants. */
     public int fetchResult;
     /** True if a leadership transfer started the election. The receiver then votes even if it is in contact with a leader. */
     public boolean isTransfer;
@@ -92,17 +92,17 @@ public final class Message {
      * True if the voter may have lost entries that it acknowledged. Without {@link #isGranted} this is an abstention: the sender cannot vote, but the
      * candidate's log is at least as up to date as its own.
      */
-    public boolean isUnsure;
+    public boolean mayHaveLostEntries;
     /** True if the sender is sick, recently recovered or shutting down, and should not become leader. */
-    public boolean isUnfit;
+    public boolean isUnfitToLead;
     /** True if the sender has no disk space for commands that may grow the state. Releases below feature level 3 neither set nor read this flag. */
     public boolean isVolumeFull;
     /** True if the candidate had a majority in its previous round, and failed only because not every voter took part. */
     public boolean needsAllVoters;
 
     /** Resets all fields to zero. */
-    Message blank() {
-        return copyFrom(BLANK);
+    Message clear() {
+        return copyFrom(EMPTY);
     }
 
     /** Returns the value of the wire field {@code context}, which holds a different field for each message type. */
@@ -112,7 +112,7 @@ public final class Message {
             case APPEND, APPEND_RESPONSE, APPEND_REJECTED -> readRound;
             case READ, READ_RESPONSE -> readTicket;
             case FETCH_RESPONSE -> fetchResult;
-            case PRE_VOTE_RESPONSE, VOTE_RESPONSE -> isUnsure ? 1 : 0;
+            case PRE_VOTE_RESPONSE, VOTE_RESPONSE -> mayHaveLostEntries ? 1 : 0;
             case VERIFY, VERIFY_RESPONSE -> nonce;
             default -> 0;
         };
@@ -120,7 +120,7 @@ public final class Message {
 
     /** Returns the value of the wire field {@code flags}, which carries at most one of these booleans for each message type. */
     public boolean wireFlag() {
-        return isTransfer || isGranted || isRepairingLeader || isVerified || isUnfit;
+        return isTransfer || isGranted || isRepairingLeader || isVerified || isUnfitToLead;
     }
 
     /** Decodes the shared wire fields according to {@link #type}. This is the inverse of {@link #wireContext()} and {@link #wireFlag()}. */
@@ -133,8 +133,8 @@ public final class Message {
         isGranted = flag && (type == PRE_VOTE_RESPONSE || type == VOTE_RESPONSE);
         isRepairingLeader = flag && type == APPEND;
         isVerified = flag && type == FETCH_RESPONSE;
-        isUnfit = flag && type == APPEND_RESPONSE;
-        isUnsure = context != 0 && (type == PRE_VOTE_RESPONSE || type == VOTE_RESPONSE);
+        isUnfitToLead = flag && type == APPEND_RESPONSE;
+        mayHaveLostEntries = context != 0 && (type == PRE_VOTE_RESPONSE || type == VOTE_RESPONSE);
         nonce = type == VERIFY || type == VERIFY_RESPONSE ? context : nonce;
     }
 
@@ -147,7 +147,7 @@ public final class Message {
         logIndex = other.logIndex;
         logTerm = other.logTerm;
         commitIndex = other.commitIndex;
-        refusedIndex = other.refusedIndex;
+        rejectedIndex = other.rejectedIndex;
         anchorIndex = other.anchorIndex;
         anchorChain = other.anchorChain;
         nonce = other.nonce;
@@ -180,7 +180,7 @@ public final class Message {
     @Override
     public String toString() {
         return from + "->" + to + " " + name(type) + " term=" + term + " log=" + logIndex + "/" + logTerm + " commit=" + commitIndex +
-            " context=" + wireContext() + (refusedIndex == 0 ? "" : " refused=" + refusedIndex) +
+            " context=" + wireContext() + (rejectedIndex == 0 ? "" : " refused=" + rejectedIndex) +
             (type == FETCH ? " anchor=" + anchorIndex + "/" + anchorChain : "") + (nonce == 0 ? "" : " nonce=" + nonce) +
             (wireFlag() ? " flag" : "");
     }

@@ -14,26 +14,26 @@ final class Outbox {
     /** The pending messages for one peer. */
     private static final class Slot {
         /** One bit for each type of message that is pending. The other fields are valid only while the bit of their message is set. */
-        int due;
+        int dueTypes;
         long preVoteTerm;
         /** True if a leadership transfer started the election. */
-        boolean voteForced;
+        boolean isTransfer;
         long preVoteResponseTerm;
-        boolean preVoteGranted;
-        boolean voteGranted;
+        boolean isPreVoteGranted;
+        boolean isVoteGranted;
         /** The term of the peer's last PreVote request if this member abstains from it, or else 0. */
         long preVoteAbstainedTerm;
         /** The same for the peer's last RequestVote. */
         long voteAbstainedTerm;
-        /** With {@link #isVoteUnsure}, the value of {@link Message#isUnsure} in the response, fixed when the request was answered. */
-        boolean isPreVoteUnsure;
-        boolean isVoteUnsure;
+        /** With {@link #isVoteUnverified}, the value of {@link Message#mayHaveLostEntries} in the response, fixed when the request was answered. */
+        boolean isPreVoteUnverified;
+        boolean isVoteUnverified;
         long verifyNonce;
         long verifyResponseNonce;
-        /** With {@link #hintTerm}, the entry to probe next after the rejection of the message that follows {@link #refusedIndex}. */
+        /** With {@link #hintTerm}, the entry to probe next after the rejection of the message that follows {@link #rejectedIndex}. */
         long hintIndex;
         long hintTerm;
-        long refusedIndex;
+        long rejectedIndex;
         long readTicket;
         long readResponseTicket;
         long readResponseIndex;
@@ -53,82 +53,82 @@ final class Outbox {
     /** Drops all pending messages, which become obsolete when the term or role changes. */
     void clear() {
         for (final Slot slot : slots) {
-            slot.due = NOTHING;
+            slot.dueTypes = NOTHING;
         }
     }
 
     void preVote(final int peer, final long term) {
         slots[peer].preVoteTerm = term;
-        slots[peer].due |= bit(Message.PRE_VOTE);
+        slots[peer].dueTypes |= bit(Message.PRE_VOTE);
     }
 
     void preVoteResponse(final int peer, final long term, final boolean granted, final long abstainedTerm) {
         slots[peer].preVoteAbstainedTerm = abstainedTerm;
-        slots[peer].isPreVoteUnsure = granted ? state.isUnverified : abstainedTerm != 0;
+        slots[peer].isPreVoteUnverified = granted ? state.isLogUnverified : abstainedTerm != 0;
         slots[peer].preVoteResponseTerm = term;
-        slots[peer].preVoteGranted = granted;
-        slots[peer].due |= bit(Message.PRE_VOTE_RESPONSE);
+        slots[peer].isPreVoteGranted = granted;
+        slots[peer].dueTypes |= bit(Message.PRE_VOTE_RESPONSE);
     }
 
-    void vote(final int peer, final boolean forced) {
-        slots[peer].voteForced = forced;
-        slots[peer].due |= bit(Message.VOTE);
+    void vote(final int peer, final boolean isTransferElection) {
+        slots[peer].isTransfer = isTransferElection;
+        slots[peer].dueTypes |= bit(Message.VOTE);
     }
 
     void voteResponse(final int peer, final boolean granted, final long abstainedTerm) {
         slots[peer].voteAbstainedTerm = abstainedTerm;
-        slots[peer].isVoteUnsure = granted ? state.isUnverified : abstainedTerm != 0;
-        slots[peer].voteGranted = granted;
-        slots[peer].due |= bit(Message.VOTE_RESPONSE);
+        slots[peer].isVoteUnverified = granted ? state.isLogUnverified : abstainedTerm != 0;
+        slots[peer].isVoteGranted = granted;
+        slots[peer].dueTypes |= bit(Message.VOTE_RESPONSE);
     }
 
     void acknowledge(final int peer) {
-        slots[peer].due |= bit(Message.APPEND_RESPONSE);
+        slots[peer].dueTypes |= bit(Message.APPEND_RESPONSE);
     }
 
     void reject(final int peer, final long refusedIndex, final long hintIndex, final long hintTerm) {
         final Slot slot = slots[peer];
-        slot.refusedIndex = refusedIndex;
+        slot.rejectedIndex = refusedIndex;
         slot.hintIndex = hintIndex;
         slot.hintTerm = hintTerm;
-        slot.due |= bit(Message.APPEND_REJECTED);
+        slot.dueTypes |= bit(Message.APPEND_REJECTED);
     }
 
     void read(final int peer, final long ticket) {
         slots[peer].readTicket = ticket;
-        slots[peer].due |= bit(Message.READ);
+        slots[peer].dueTypes |= bit(Message.READ);
     }
 
     void readResponse(final int peer, final long ticket, final long readIndex) {
         slots[peer].readResponseTicket = ticket;
         slots[peer].readResponseIndex = readIndex;
-        slots[peer].due |= bit(Message.READ_RESPONSE);
+        slots[peer].dueTypes |= bit(Message.READ_RESPONSE);
     }
 
     void verify(final int peer, final long nonce) {
         slots[peer].verifyNonce = nonce;
-        slots[peer].due |= bit(Message.VERIFY);
+        slots[peer].dueTypes |= bit(Message.VERIFY);
     }
 
     void verifyResponse(final int peer, final long nonce) {
         slots[peer].verifyResponseNonce = nonce;
-        slots[peer].due |= bit(Message.VERIFY_RESPONSE);
+        slots[peer].dueTypes |= bit(Message.VERIFY_RESPONSE);
     }
 
     void timeoutNow(final int peer) {
-        slots[peer].due |= bit(Message.TIMEOUT_NOW);
+        slots[peer].dueTypes |= bit(Message.TIMEOUT_NOW);
     }
 
     /**
      * Fills in the next pending message for a peer. Returns false if there is none.
      *
      * @param acknowledge the index to send in an {@link Message#APPEND_RESPONSE}.
-     * @param heardRound the ReadIndex round to echo in AppendEntries responses.
+     * @param receivedRound the ReadIndex round to echo in AppendEntries responses.
      */
-    boolean fill(final int peer, final long acknowledge, final long heardRound, final Message out) {
+    boolean fill(final int peer, final long acknowledge, final long receivedRound, final Message out) {
         final Slot slot = slots[peer];
         // Only RequestVote may be sent before the hard state is persisted; Elections explains why that is safe.
-        final int due = state.promisePending ? slot.due & bit(Message.VOTE) : slot.due;
+        final int due = state.isHardStatePending ? slot.dueTypes & bit(Message.VOTE) : slot.dueTypes;
         if (due == NOTHING) {
             return false;
         }
@@ -139,34 +139,34 @@ final class Outbox {
         switch (out.type) {
             case Message.PRE_VOTE -> {
                 out.term = slot.preVoteTerm;
-                stand(out);
+                describeCandidate(out);
             }
             case Message.VOTE -> {
-                out.isTransfer = slot.voteForced;
-                stand(out);
+                out.isTransfer = slot.isTransfer;
+                describeCandidate(out);
             }
             case Message.PRE_VOTE_RESPONSE -> {
                 out.term = slot.preVoteResponseTerm;
-                out.isGranted = slot.preVoteGranted;
-                out.isUnsure = slot.isPreVoteUnsure;
+                out.isGranted = slot.isPreVoteGranted;
+                out.mayHaveLostEntries = slot.isPreVoteUnverified;
                 out.logTerm = slot.preVoteAbstainedTerm;
             }
             case Message.VOTE_RESPONSE -> {
-                out.isGranted = slot.voteGranted;
-                out.isUnsure = slot.isVoteUnsure;
+                out.isGranted = slot.isVoteGranted;
+                out.mayHaveLostEntries = slot.isVoteUnverified;
                 out.logTerm = slot.voteAbstainedTerm;
             }
             case Message.APPEND_RESPONSE -> {
                 out.logIndex = acknowledge;
-                out.isUnfit = state.isUnfit();
+                out.isUnfitToLead = state.isUnfitToLead();
                 out.isVolumeFull = state.isVolumeFull;
-                out.readRound = heardRound;
+                out.readRound = receivedRound;
             }
             case Message.APPEND_REJECTED -> {
                 out.logIndex = slot.hintIndex;
                 out.logTerm = slot.hintTerm;
-                out.refusedIndex = slot.refusedIndex;
-                out.readRound = heardRound;
+                out.rejectedIndex = slot.rejectedIndex;
+                out.readRound = receivedRound;
             }
             case Message.READ -> out.readTicket = slot.readTicket;
             case Message.READ_RESPONSE -> {
@@ -182,7 +182,7 @@ final class Outbox {
         return true;
     }
 
-    private void stand(final Message out) {
+    private void describeCandidate(final Message out) {
         out.voterIncarnation = state.membership.incarnation(out.to);
         out.needsAllVoters = state.needsAllVoters;
         out.logIndex = state.lastIndex;
@@ -190,7 +190,7 @@ final class Outbox {
     }
 
     /** Marks a message as sent, so that it is no longer pending. */
-    void sent(final Message message) {
-        slots[message.to].due &= ~bit(message.type);
+    void onSent(final Message message) {
+        slots[message.to].dueTypes &= ~bit(message.type);
     }
 }

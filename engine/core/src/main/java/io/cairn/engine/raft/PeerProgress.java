@@ -18,9 +18,9 @@ public final class PeerProgress {
     public static final int SNAPSHOT = 2;
     private static final double NS_PER_SECOND = 1e9;
     /** Limits each message to a throttled peer to about 4 ms of its rate, so that no message occupies the link or a core for long. */
-    private static final int PIECES_PER_SECOND = 256;
+    private static final int MESSAGES_PER_SECOND = 256;
     /** The number of catch-up rounds after which the rate limit stops doubling. By then it is effectively unlimited. */
-    private static final int ROUNDS_PACED = 20;
+    private static final int THROTTLED_ROUNDS_MAX = 20;
 
     /** {@link #PROBE}, {@link #REPLICATE} or {@link #SNAPSHOT}. */
     int state;
@@ -31,64 +31,64 @@ public final class PeerProgress {
     /** The highest commit index sent to the peer. */
     long commitSent;
     /** True if a commit index update has waited until the next clock tick, and must now be sent even without entries. */
-    boolean commitDue;
+    boolean isCommitDue;
     /** True until the next AppendEntries message is sent, which is then due even without entries. */
     boolean heartbeatDue;
     /** True if a probe with entries is unanswered. No more entries are sent until it is answered or the next heartbeat is due. */
-    boolean probeSent;
+    boolean isProbeSent;
     /**
      * True while a snapshot is being sent. {@link #snapshotIndex} is its last index, or 0 before the transfer; both apply only in {@link #SNAPSHOT}.
      */
-    boolean snapshotSending;
+    boolean isSendingSnapshot;
     long snapshotIndex;
     /**
-     * The leader's last index at {@link #roundStartNs}, the start of the current catch-up round (§4.2.1). The round ends when {@link #match} reaches
-     * it.
+     * The leader's last index at {@link #catchUpStartNs}, the start of the current catch-up round (§4.2.1). The round ends when {@link #match}
+     * reaches it.
      */
-    long roundTarget;
-    long roundStartNs;
+    long catchUpTargetIndex;
+    long catchUpStartNs;
     /** True if the peer finished its last catch-up round within the minimum election timeout, and the current one is not overdue. */
-    boolean caughtUp;
+    boolean isCaughtUp;
     /** When the peer first acknowledged the latest configuration entry. Meaningful only if its match index has reached that entry. */
     long configurationStoredNs;
     /** True if the peer's latest acknowledgement reported that it should not become leader. */
-    boolean isUnfit;
-    /** The number of completed catch-up rounds, at most {@link #ROUNDS_PACED}. */
-    int rounds;
+    boolean isUnfitToLead;
+    /** The number of completed catch-up rounds, at most {@link #THROTTLED_ROUNDS_MAX}. */
+    int catchUpRounds;
     /** A throttled peer is sent no entries before this time. */
     long pausedUntilNs;
 
-    /** A ring with the last index of each in-flight message, in ascending order. {@link #sentBytes} has the lengths of the same messages. */
-    private final long[] sentIndex;
-    private final long[] sentBytes;
-    private final long bytesMax;
+    /** A ring with the last index of each in-flight message, in ascending order. {@link #inFlightLengths} has the lengths of the same messages. */
+    private final long[] inFlightIndexes;
+    private final long[] inFlightLengths;
+    private final long inFlightBytesMax;
     /**
-     * The ring holds {@link #count} messages from this slot on, and {@link #bytes} is the sum of their lengths. It is empty except in
+     * The ring holds {@link #inFlightCount} messages from this slot on, and {@link #inFlightBytes} is the sum of their lengths. It is empty except in
      * {@link #REPLICATE}.
      */
-    private int head;
-    private int count;
-    private long bytes;
+    private int inFlightHead;
+    private int inFlightCount;
+    private long inFlightBytes;
 
-    PeerProgress(final int messagesMax, final long bytesMax) {
-        sentIndex = new long[messagesMax];
-        sentBytes = new long[messagesMax];
-        this.bytesMax = bytesMax;
+    PeerProgress(final int messagesMax, final long inFlightBytesMax) {
+        inFlightIndexes = new long[messagesMax];
+        inFlightLengths = new long[messagesMax];
+        this.inFlightBytesMax = inFlightBytesMax;
     }
 
     /** Resets the progress when a leader's term starts or the peer joins the cluster. */
     void reset(final long lastIndex, final long nowNs) {
         match = 0;
         commitSent = 0;
-        commitDue = false;
-        roundTarget = lastIndex;
-        roundStartNs = nowNs;
-        caughtUp = false;
-        rounds = 0;
-        isUnfit = false;
+        isCommitDue = false;
+        catchUpTargetIndex = lastIndex;
+        catchUpStartNs = nowNs;
+        isCaughtUp = false;
+        catchUpRounds = 0;
+        isUnfitToLead = false;
         pausedUntilNs = nowNs;
         heartbeatDue = true;
-        probe(lastIndex + 1);
+        becomeProbe(lastIndex + 1);
     }
 
     /** Returns true if the peer has entries that are committed, but has not been sent that commit index yet. */
@@ -97,23 +97,23 @@ public final class PeerProgress {
     }
 
     /** Records the commit index of a message that was sent to the peer. */
-    void commitTold(final long commitIndex) {
+    void onCommitSent(final long commitIndex) {
         commitSent = Math.max(commitSent, commitIndex);
-        commitDue = false;
+        isCommitDue = false;
     }
 
-    void probe(final long nextIndex) {
+    void becomeProbe(final long nextIndex) {
         state = PROBE;
         next = Math.max(nextIndex, match + 1);
-        probeSent = false;
-        snapshotSending = false;
-        head = 0;
-        count = 0;
-        bytes = 0;
+        isProbeSent = false;
+        isSendingSnapshot = false;
+        inFlightHead = 0;
+        inFlightCount = 0;
+        inFlightBytes = 0;
     }
 
-    void needSnapshot() {
-        probe(next);
+    void becomeSnapshot() {
+        becomeProbe(next);
         state = SNAPSHOT;
         snapshotIndex = 0;
     }
@@ -121,15 +121,15 @@ public final class PeerProgress {
     /**
      * Switches to pipelined replication. The acknowledgement must cover the probed index; a lower one proves nothing about the entries in between.
      */
-    private void replicate() {
-        probe(next);
+    private void becomeReplicate() {
+        becomeProbe(next);
         state = REPLICATE;
     }
 
     boolean maySend() {
         return switch (state) {
-            case REPLICATE -> count < sentIndex.length && bytes < bytesMax;
-            case PROBE -> !probeSent;
+            case REPLICATE -> inFlightCount < inFlightIndexes.length && inFlightBytes < inFlightBytesMax;
+            case PROBE -> !isProbeSent;
             default -> false;
         };
     }
@@ -139,9 +139,9 @@ public final class PeerProgress {
      *
      * @param bytesPerSecond the rate in the first round, or 0 for no limit.
      */
-    void pace(final long length, final long bytesPerSecond, final long nowNs) {
+    void throttle(final long length, final long bytesPerSecond, final long nowNs) {
         if (bytesPerSecond > 0) {
-            final double paceNs = length * NS_PER_SECOND / paced(bytesPerSecond);
+            final double paceNs = length * NS_PER_SECOND / catchUpBytesPerSecond(bytesPerSecond);
             pausedUntilNs = (pausedUntilNs - nowNs > 0 ? pausedUntilNs : nowNs) + (long)paceNs;
         }
     }
@@ -152,39 +152,40 @@ public final class PeerProgress {
      *
      * @param bytesPerSecond the rate in the first round, or 0 for no limit.
      */
-    int pieceBytesMax(final long bytesPerSecond) {
-        return bytesPerSecond > 0 ? (int)Math.max(1, Math.min(Integer.MAX_VALUE, paced(bytesPerSecond) / PIECES_PER_SECOND)) : Integer.MAX_VALUE;
+    int messageBytesMax(final long bytesPerSecond) {
+        return bytesPerSecond > 0 ? (int)Math.max(
+            1, Math.min(Integer.MAX_VALUE, catchUpBytesPerSecond(bytesPerSecond) / MESSAGES_PER_SECOND)) : Integer.MAX_VALUE;
     }
 
-    private double paced(final long bytesPerSecond) {
-        return (double)bytesPerSecond * (1L << rounds);
+    private double catchUpBytesPerSecond(final long bytesPerSecond) {
+        return (double)bytesPerSecond * (1L << catchUpRounds);
     }
 
-    void sent(final long lastSent, final long length) {
+    void onSent(final long lastSent, final long length) {
         if (state == REPLICATE) {
-            final int at = head + count & sentIndex.length - 1;
-            sentIndex[at] = lastSent;
-            sentBytes[at] = length;
-            bytes += length;
-            count++;
+            final int at = inFlightHead + inFlightCount & inFlightIndexes.length - 1;
+            inFlightIndexes[at] = lastSent;
+            inFlightLengths[at] = length;
+            inFlightBytes += length;
+            inFlightCount++;
             next = lastSent + 1;
         } else {
-            probeSent = true;
+            isProbeSent = true;
         }
     }
 
     /** Records that the peer's log matches the leader's up to {@code index}, and frees the in-flight messages up to that index. */
-    void acknowledged(final long index) {
+    void onAcknowledged(final long index) {
         match = Math.max(match, index);
-        while (count > 0 && sentIndex[head] <= match) {
-            bytes -= sentBytes[head];
-            head = head + 1 & sentIndex.length - 1;
-            count--;
+        while (inFlightCount > 0 && inFlightIndexes[inFlightHead] <= match) {
+            inFlightBytes -= inFlightLengths[inFlightHead];
+            inFlightHead = inFlightHead + 1 & inFlightIndexes.length - 1;
+            inFlightCount--;
         }
         final boolean isProbeAnswered = state == PROBE && match >= next - 1;
         final boolean isSnapshotInstalled = state == SNAPSHOT && snapshotIndex != 0 && match >= snapshotIndex;
         if (isProbeAnswered || isSnapshotInstalled) {
-            replicate();
+            becomeReplicate();
         }
         next = Math.max(next, match + 1);
     }
@@ -193,7 +194,7 @@ public final class PeerProgress {
      * Returns true unless a rejection is stale. A rejection at or below the match index is always stale, because a peer reports lost entries with
      * VERIFY instead.
      */
-    boolean isFresh(final long refusedIndex) {
+    boolean isRejectionCurrent(final long refusedIndex) {
         if (refusedIndex <= match) {
             return false;
         }
@@ -204,14 +205,14 @@ public final class PeerProgress {
     /**
      * Tracks catch-up rounds (§4.2.1). The peer is caught up if it completes a round within {@code roundMaxNs}, so that it would not delay commits.
      */
-    void followRounds(final long lastIndex, final long nowNs, final long roundMaxNs) {
-        if (match >= roundTarget) {
-            caughtUp = state == REPLICATE && nowNs - roundStartNs <= roundMaxNs;
-            roundTarget = lastIndex;
-            roundStartNs = nowNs;
-            rounds = Math.min(rounds + 1, ROUNDS_PACED);
-        } else if (nowNs - roundStartNs > roundMaxNs) {
-            caughtUp = false;
+    void trackCatchUp(final long lastIndex, final long nowNs, final long roundMaxNs) {
+        if (match >= catchUpTargetIndex) {
+            isCaughtUp = state == REPLICATE && nowNs - catchUpStartNs <= roundMaxNs;
+            catchUpTargetIndex = lastIndex;
+            catchUpStartNs = nowNs;
+            catchUpRounds = Math.min(catchUpRounds + 1, THROTTLED_ROUNDS_MAX);
+        } else if (nowNs - catchUpStartNs > roundMaxNs) {
+            isCaughtUp = false;
         }
     }
 
@@ -230,40 +231,40 @@ public final class PeerProgress {
     }
 
     /** Returns true if the peer is replicating and close enough to the leader that it would not delay commits. */
-    public boolean keepsUp(final long commitIndex) {
-        return state == REPLICATE && (caughtUp || match >= commitIndex);
+    public boolean isKeepingUp(final long commitIndex) {
+        return state == REPLICATE && (isCaughtUp || match >= commitIndex);
     }
 
     /** Returns true if the peer needs no snapshot, and has either completed a catch-up round or had its progress reset since {@code sinceNs}. */
     public boolean hasCaughtUpSince(final long sinceNs) {
-        return state != SNAPSHOT && roundStartNs - sinceNs >= 0;
+        return state != SNAPSHOT && catchUpStartNs - sinceNs >= 0;
     }
 
     /** Returns true if the peer reported that it is sick, has just recovered or is shutting down. */
-    public boolean isUnfit() {
-        return isUnfit;
+    public boolean isUnfitToLead() {
+        return isUnfitToLead;
     }
 
     /** Returns the number of unacknowledged AppendEntries messages that carry entries. */
     public int inFlight() {
-        return count;
+        return inFlightCount;
     }
 
     /** Returns true if the peer needs entries that the leader has compacted, and no snapshot is being sent to it yet. */
     public boolean isSnapshotDue() {
-        return state == SNAPSHOT && !snapshotSending;
+        return state == SNAPSHOT && !isSendingSnapshot;
     }
 
     /** Records that a snapshot that includes the entries up to {@code index} is being sent to the peer. */
     public void onSnapshotStarted(final long index) {
-        snapshotSending = true;
+        isSendingSnapshot = true;
         snapshotIndex = index;
     }
 
     /** Returns to probing after a failed snapshot transfer, to find out again what the peer needs. */
     public void onSnapshotFailed() {
         if (state == SNAPSHOT) {
-            probe(next);
+            becomeProbe(next);
         }
     }
 }

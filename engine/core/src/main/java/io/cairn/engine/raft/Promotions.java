@@ -21,7 +21,7 @@ final class Promotions {
     /** When the change was staged, or when this leader's term began if that was later. */
     private long stagedNs;
     /** How often in a row the configuration was logged again. Each time doubles the age that an acknowledgement may have, for slow voters. */
-    private int repeats;
+    private int relogCount;
 
     Promotions(final RaftState state, final PeerProgress[] peers) {
         this.state = state;
@@ -30,12 +30,12 @@ final class Promotions {
 
     void begin() {
         stagedNs = state.nowNs;
-        repeats = 0;
+        relogCount = 0;
     }
 
     void onConfiguration(final Membership before) {
         stagedNs = before.isStaging() ? stagedNs : state.nowNs;
-        repeats = before.equals(state.membership) ? Math.min(repeats + 1, DOUBLINGS_MAX) : 0;
+        relogCount = before.equals(state.membership) ? Math.min(relogCount + 1, DOUBLINGS_MAX) : 0;
     }
 
     /**
@@ -43,7 +43,7 @@ final class Promotions {
      *
      * @param isOfThisTerm whether this leader logged the current configuration. If not, acknowledging it took no recent fsync.
      */
-    Membership next(final boolean isOfThisTerm) {
+    Membership nextMembership(final boolean isOfThisTerm) {
         final Membership staging = state.membership;
         final long timeoutNs = state.settings.electionTimeoutMaxNs();
         final long waiting = staging.target() & ~staging.voters();
@@ -51,8 +51,8 @@ final class Promotions {
         long recent = 0;
         for (long rest = waiting; rest != 0; rest &= rest - 1) {
             final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
-            ready |= peer.caughtUp && peer.match >= state.configurationIndex ? Long.lowestOneBit(rest) : 0;
-            recent |= isOfThisTerm && state.nowNs - peer.configurationStoredNs <= timeoutNs << repeats ? Long.lowestOneBit(rest) : 0;
+            ready |= peer.isCaughtUp && peer.match >= state.configurationIndex ? Long.lowestOneBit(rest) : 0;
+            recent |= isOfThisTerm && state.nowNs - peer.configurationStoredNs <= timeoutNs << relogCount ? Long.lowestOneBit(rest) : 0;
         }
         if (ready == waiting) {
             return recent == waiting ? staging.enterJoint() : staging;

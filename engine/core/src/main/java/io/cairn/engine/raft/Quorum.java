@@ -12,13 +12,13 @@ final class Quorum {
      *
      * @param values the value that each member has reached, by member id.
      */
-    long reached(final Membership membership, final long[] values) {
-        final long incoming = majority(membership.voters(), values);
-        return membership.isJoint() ? Math.min(incoming, majority(membership.outgoing(), values)) : incoming;
+    long quorumValue(final Membership membership, final long[] values) {
+        final long incoming = majorityValue(membership.voters(), values);
+        return membership.isJoint() ? Math.min(incoming, majorityValue(membership.outgoing(), values)) : incoming;
     }
 
     /** Returns true if the members in the bit mask {@code granted} form a quorum. */
-    static boolean isWon(final Membership membership, final long granted) {
+    static boolean isQuorum(final Membership membership, final long granted) {
         return isMajority(membership.voters(), granted) && (!membership.isJoint() || isMajority(membership.outgoing(), granted));
     }
 
@@ -28,17 +28,17 @@ final class Quorum {
      * log that could still hold a committed entry.
      *
      * @param granted bit mask of the members that granted their vote.
-     * @param unsure bit mask of the granting members whose log is unverified.
+     * @param unverified bit mask of the granting members whose log is unverified.
      * @param abstained bit mask of the members that cannot vote because they have lost entries, and whose log is not more up to date than the
      *     candidate's.
      */
-    static boolean isElected(final Membership membership, final long granted, final long unsure, final long abstained) {
-        return isElectedBy(membership.voters(), granted, unsure, abstained) &&
-            (!membership.isJoint() || isElectedBy(membership.outgoing(), granted, unsure, abstained));
+    static boolean isElected(final Membership membership, final long granted, final long unverified, final long abstained) {
+        return isElectedBy(membership.voters(), granted, unverified, abstained) &&
+            (!membership.isJoint() || isElectedBy(membership.outgoing(), granted, unverified, abstained));
     }
 
-    private static boolean isElectedBy(final long voters, final long granted, final long unsure, final long abstained) {
-        return isMajority(voters, granted & ~unsure) || isMajority(voters, granted) && (voters & ~(granted | abstained)) == 0;
+    private static boolean isElectedBy(final long voters, final long granted, final long unverified, final long abstained) {
+        return isMajority(voters, granted & ~unverified) || isMajority(voters, granted) && (voters & ~(granted | abstained)) == 0;
     }
 
     private static boolean isMajority(final long voters, final long granted) {
@@ -46,7 +46,7 @@ final class Quorum {
     }
 
     /** Returns the highest value that more than half of the voters have reached. Insertion sort is enough for at most 32 voters. */
-    private long majority(final long voters, final long[] values) {
+    private long majorityValue(final long voters, final long[] values) {
         int count = 0;
         for (long rest = voters; rest != 0; rest &= rest - 1) {
             final long value = values[Long.numberOfTrailingZeros(rest)];

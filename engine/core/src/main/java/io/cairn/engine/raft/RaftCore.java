@@ -5,14 +5,14 @@ package io.cairn.engine.raft;
  * it for actions. It has no thread, clock, file, socket or source of randomness.
  *
  * <p><b>Inputs</b> are time ({@link #onTime}), messages ({@link #onMessage}), changes to the log ({@link #log()}) and damage to the log
- * ({@link #repair()}). <b>Outputs</b> are the hard state to persist ({@link #isPromisePending}), entries to append ({@link #isNoOpDue},
- * {@link #configurationDue}), messages to send ({@link #fill}), the commit index ({@link #commitIndex}) and the reads that may be answered
+ * ({@link #repair()}). <b>Outputs</b> are the hard state to persist ({@link #isHardStatePending}), entries to append ({@link #isNoOpDue},
+ * {@link #configurationDue}), messages to send ({@link #nextMessage}), the commit index ({@link #commitIndex}) and the reads that may be answered
  * ({@link #confirmedTicket}). A message that the network does not accept stays due; the core has no queues.
  *
- * <p><b>Persist before send.</b> New hard state (term and vote) is {@linkplain #isPromisePending() pending} until the owner calls
- * {@link #onPromiseStored}. Until then {@link #onMessage} accepts nothing, {@link #fill} returns nothing but RequestVote (see {@link Elections}), and
- * a candidate cannot become leader. A crash in between leaves a member that either persisted nothing, or persisted the hard state without announcing
- * it. Both are safe (dissertation §3.8).
+ * <p><b>Persist before send.</b> New hard state (term and vote) is {@linkplain #isHardStatePending() pending} until the owner calls
+ * {@link #onHardStatePersisted}. Until then {@link #onMessage} accepts nothing, {@link #nextMessage} returns nothing but RequestVote (see
+ * {@link Elections}), and a candidate cannot become leader. A crash in between leaves a member that either persisted nothing, or persisted the hard
+ * state without announcing it. Both are safe (dissertation §3.8).
  *
  * <p><b>The commit index</b> is the highest index that a quorum has stored <i>at the configured durability level</i>, provided that the entry at that
  * index is of the current term (§3.6.2).
@@ -32,14 +32,14 @@ public final class RaftCore {
     private final Leader leader;
     private final Roles roles;
     private final Repair repair;
-    private final Retirement retirement;
-    private final SickMember sickness;
+    private final GracefulShutdown shutdown;
+    private final SickMember healthPolicy;
     private final Inbox inbox;
     private final LogEvents logEvents;
-    /** The limit for the entries of the last AppendEntries message from {@link #fill}. Meaningless after any other message. */
+    /** The limit for the entries of the last AppendEntries message from {@link #nextMessage}. Meaningless after any other message. */
     private long sendableIndex;
     /** When a follower next resends an unanswered ReadIndex request. */
-    private long retryAtNs;
+    private long readRetryAtNs;
 
     /** Creates the core for the member {@code selfId}, which must be from 0 to {@link Membership#MEMBERS_MAX} − 1. */
     public RaftCore(final int selfId, final RaftSettings settings, final RaftLog log) {
@@ -54,8 +54,8 @@ public final class RaftCore {
         leader = new Leader(state, outbox, reads);
         roles = new Roles(state, outbox, elections, follower, reads, leader);
         repair = new Repair(state, follower, leader);
-        retirement = new Retirement(state, leader, roles);
-        sickness = new SickMember(state, leader, roles);
+        shutdown = new GracefulShutdown(state, leader, roles);
+        healthPolicy = new SickMember(state, leader, roles);
         logEvents = new LogEvents(state, follower, leader, roles, repair, new FullDisk(state, elections, leader, roles));
         inbox = new Inbox(state, outbox, elections, follower, reads, leader, roles, repair);
     }
@@ -65,7 +65,7 @@ public final class RaftCore {
      *
      * @param storedVote the member voted for in {@code storedTerm}, or {@link #NONE}.
      * @param logIndex the last index of the log, or of the snapshot if the log is empty. All entries up to it must be durable.
-     * @param commitFloor the highest index known to be committed, which is the snapshot's index.
+     * @param snapshotIndex the highest index known to be committed, which is the snapshot's index.
      * @param logGeneration the log's generation, which changes with each truncation.
      */
     public void start(
@@ -73,22 +73,22 @@ public final class RaftCore {
         final int storedVote,
         final long logIndex,
         final long logTerm,
-        final long commitFloor,
+        final long snapshotIndex,
         final int logGeneration,
         final long nowNs) {
         RaftState.check(storedTerm >= logTerm, "the stored term is older than the log's last term");
-        RaftState.check(logIndex >= commitFloor, "the log ends before the snapshot");
+        RaftState.check(logIndex >= snapshotIndex, "the log ends before the snapshot");
         state.nowNs = nowNs;
         state.term = storedTerm;
-        repair.endLost(state.endLost);
+        repair.setEndLost(state.isEndLost);
         state.vote = storedVote;
         state.persistedTerm = storedTerm;
         state.persistedVote = storedVote;
-        state.endsAt(logIndex, logTerm);
-        state.heldIndex = Math.min(logIndex, state.log.faultyFrom(0) - 1);
-        state.commitIndex = commitFloor;
+        state.setLogEnd(logIndex, logTerm);
+        state.durableIndex = Math.min(logIndex, state.log.faultyFrom(0) - 1);
+        state.commitIndex = snapshotIndex;
         state.configurationIndex = state.log.configurationIndex();
-        state.voteTakenIndex = state.configurationIndex;
+        state.voterRemovedIndex = state.configurationIndex;
         logEvents.start(logGeneration);
         state.becomeFollower(NONE);
         follower.onNewTerm();
@@ -100,23 +100,23 @@ public final class RaftCore {
      * Marks the log as possibly lacking entries that this member has acknowledged ({@link LogVerification}). Must be called directly after
      * {@link #start}.
      */
-    public void distrustLog() {
+    public void markLogUnverified() {
         inbox.verification().begin();
     }
 
-    /** Returns true after {@link #distrustLog}, until the log is known to contain all entries that this member acknowledged. */
+    /** Returns true after {@link #markLogUnverified}, until the log is known to contain all entries that this member acknowledged. */
     public boolean isLogUnverified() {
-        return state.isUnverified;
+        return state.isLogUnverified;
     }
 
     /** Returns false while this member may have lost acknowledged entries, so that its vote does not count towards an ordinary majority. */
     public boolean countsInElections() {
-        return state.knowsItsPromises() && !state.isUnverified;
+        return state.hasHardState() && !state.isLogUnverified;
     }
 
     /** Reports this member's health, which {@link SickMember} uses to keep leadership away from it. Call after each {@link #onTime}. */
     public void onHealth(final Health health) {
-        sickness.onHealth(health);
+        healthPolicy.onHealth(health);
     }
 
     /**
@@ -125,7 +125,7 @@ public final class RaftCore {
      * @return true if leadership is being transferred to a healthy member.
      */
     public boolean onVolumeFull() {
-        return sickness.onVolumeFull();
+        return healthPolicy.onVolumeFull();
     }
 
     /**
@@ -134,7 +134,7 @@ public final class RaftCore {
      * @param isFull true if there is no space for commands that may grow the state.
      * @param acknowledgedIndexMax the highest index to acknowledge for now, which slows the leader down; {@link Long#MAX_VALUE} for no limit.
      */
-    public void onVolume(final boolean isFull, final long acknowledgedIndexMax) {
+    public void onVolumeStatus(final boolean isFull, final long acknowledgedIndexMax) {
         state.isVolumeFull = isFull;
         follower.limitAcknowledgements(acknowledgedIndexMax);
     }
@@ -172,7 +172,7 @@ public final class RaftCore {
         if (isBusy()) {
             return;
         }
-        repair.pursue();
+        repair.poll();
         inbox.verification().onTime();
         if (state.isLeader()) {
             if (!leader.checkQuorum()) {
@@ -180,48 +180,48 @@ public final class RaftCore {
             } else if (repair.isSnapshotNeededToLead()) {
                 // If a peer never answers a repair request, only the timer can detect that this leader needs a snapshot.
                 roles.stepDown();
-                elections.holdBack();
+                elections.delayCampaign();
             } else {
                 leader.onTime();
-                if (!sickness.onLeaderTime()) {
-                    retirement.onTime();
+                if (!healthPolicy.onLeaderTime()) {
+                    shutdown.onTime();
                 }
             }
-        } else if (elections.isTimerOver()) {
-            if (elections.mayStand() && !sickness.skipsElection()) {
-                elections.standIfWelcome();
+        } else if (elections.isTimerExpired()) {
+            if (elections.mayCampaign() && !healthPolicy.skipsElection()) {
+                elections.campaign();
                 reads.abort();
             } else {
                 elections.restartTimer();
                 state.leaderId = NONE;
                 reads.abort();
             }
-        } else if (nowNs - retryAtNs >= 0) {
-            retryAtNs = nowNs + state.settings.heartbeatNs();
+        } else if (nowNs - readRetryAtNs >= 0) {
+            readRetryAtNs = nowNs + state.settings.heartbeatNs();
             reads.retry();
         }
     }
 
     /** Campaigns immediately, without PreVote, as a sole voter does at startup. Returns false if this member may not campaign. */
     public boolean onElectionTimeout() {
-        if (follower.isTruncating() || !elections.mayStand()) {
+        if (follower.isTruncating() || !elections.mayCampaign()) {
             return false;
         }
-        elections.stand(false);
+        elections.startElection(false);
         reads.abort();
         return true;
     }
 
     /** Reports that the hard state has been persisted. The call is ignored if the term or vote has changed since. */
-    public void onPromiseStored(final long storedTerm, final int storedVote) {
-        if (!state.promisePending || storedTerm != state.term || storedVote != state.vote) {
+    public void onHardStatePersisted(final long storedTerm, final int storedVote) {
+        if (!state.isHardStatePending || storedTerm != state.term || storedVote != state.vote) {
             return;
         }
-        state.promisePending = false;
+        state.isHardStatePending = false;
         state.persistedTerm = storedTerm;
         state.persistedVote = storedVote;
-        elections.onStored();
-        if (state.role == Role.CANDIDATE && state.vote == state.selfId && elections.onOwnVoteStored()) {
+        elections.onHardStatePersisted();
+        if (state.role == Role.CANDIDATE && state.vote == state.selfId && elections.onOwnVotePersisted()) {
             roles.becomeLeader();
         }
     }
@@ -241,24 +241,24 @@ public final class RaftCore {
      * Fills in the next message that is due for a peer, and returns false if there is none. To an {@link Message#APPEND} the owner attaches as many
      * entries as it can send at once, from {@code logIndex + 1} up to {@link #sendableIndex()}.
      */
-    public boolean fill(final int peer, final Message out) {
-        final boolean isDue = fillNext(peer, out);
+    public boolean nextMessage(final int peer, final Message out) {
+        final boolean isDue = fillNextMessage(peer, out);
         if (isDue) {
             Invariants.checkOutgoing(state, follower.matchedIndex(), out);
         }
         return isDue;
     }
 
-    private boolean fillNext(final int peer, final Message out) {
-        out.blank();
-        if (outbox.fill(peer, follower.indexToTell(), follower.heardRound(), out) || repair.fill(peer, out)) {
+    private boolean fillNextMessage(final int peer, final Message out) {
+        out.clear();
+        if (outbox.fill(peer, follower.indexToAcknowledge(), follower.receivedReadRound(), out) || repair.fill(peer, out)) {
             return true;
         }
         sendableIndex = state.isLeader() ? leader.fillAppend(peer, out) : -1;
         return sendableIndex >= 0;
     }
 
-    /** Returns the highest index that may be attached to the {@link Message#APPEND} that {@link #fill} last returned, or 0 for a heartbeat. */
+    /** Returns the highest index that may be attached to the {@link Message#APPEND} that {@link #nextMessage} last returned, or 0 for a heartbeat. */
     public long sendableIndex() {
         return sendableIndex;
     }
@@ -268,26 +268,27 @@ public final class RaftCore {
      * limit.
      */
     public int sendableBytesMax(final int peer) {
-        return leader.pieceBytesMax(peer);
+        return leader.messageBytesMax(peer);
     }
 
     /**
-     * Reports that a message from {@link #fill} was sent. If the network did not accept it, the owner skips this call and the message stays due.
+     * Reports that a message from {@link #nextMessage} was sent. If the network did not accept it, the owner skips this call and the message stays
+     * due.
      *
      * @param lastSent the index of the last attached entry, or the message's {@code logIndex} if it had no entries.
      */
-    public void sent(final Message message, final long lastSent, final long bytes) {
+    public void onSent(final Message message, final long lastSent, final long bytes) {
         if (message.type == Message.APPEND) {
-            leader.sent(message, lastSent, bytes);
+            leader.onSent(message, lastSent, bytes);
             return;
         }
         if (message.type == Message.FETCH || message.type == Message.FETCH_RESPONSE) {
-            repair.sent(message);
+            repair.onSent(message);
             return;
         }
-        outbox.sent(message);
+        outbox.onSent(message);
         if (message.type == Message.APPEND_RESPONSE || message.type == Message.APPEND_REJECTED) {
-            follower.onTold(message);
+            follower.onResponseSent(message);
         }
     }
 
@@ -299,19 +300,19 @@ public final class RaftCore {
      */
     public long beginRead() {
         final boolean isWaitingForFirstCommit = state.isLeader() && !leader.isTermCommitted();
-        if (state.leaderId == NONE || state.promisePending || isWaitingForFirstCommit) {
+        if (state.leaderId == NONE || state.isHardStatePending || isWaitingForFirstCommit) {
             return NONE;
         }
-        final long ticket = reads.take();
+        final long ticket = reads.issueTicket();
         if (state.isLeader()) {
-            leader.beginRound();
+            leader.beginReadRound();
         }
         return ticket;
     }
 
     /** Returns the highest read ticket that a quorum has confirmed. Reads up to it may be answered once {@link #confirmedIndex()} is applied. */
     public long confirmedTicket() {
-        return reads.confirmed();
+        return reads.confirmedTicket();
     }
 
     /** Returns the read index: the entry that must be applied before the confirmed reads are answered. */
@@ -321,7 +322,7 @@ public final class RaftCore {
 
     /** Returns the highest aborted read ticket. Reads up to it that are not confirmed yet will never be confirmed. */
     public long abortedTicket() {
-        return reads.aborted();
+        return reads.abortedTicket();
     }
 
     /**
@@ -344,21 +345,21 @@ public final class RaftCore {
         return state.isLeader() && !leader.isTransferring() ? leader.propose(next) : Proposal.NOT_LEADER;
     }
 
-    /** Returns true while this leader's last change of the voters is uncommitted, and it can still {@link #withdraw} it. */
-    public boolean mayWithdraw() {
+    /** Returns true while this leader's last change of the voters is uncommitted, and it can still {@link #withdrawChange} it. */
+    public boolean mayWithdrawChange() {
         return state.isLeader() && leader.mayWithdraw();
     }
 
-    /** Returns the uncommitted change as a staging membership with the old voters. Call only while {@link #mayWithdraw} is true. */
-    public Membership withdrawn() {
-        return leader.withdrawn();
+    /** Returns the uncommitted change as a staging membership with the old voters. Call only while {@link #mayWithdrawChange} is true. */
+    public Membership membershipAfterWithdrawal() {
+        return leader.membershipAfterWithdrawal();
     }
 
     /**
-     * Replaces the uncommitted change with {@code next}, a change of {@link #withdrawn()} that keeps its voters. Returns a {@link Proposal}
-     * constant.
+     * Replaces the uncommitted change with {@code next}, a change of {@link #membershipAfterWithdrawal()} that keeps its voters. Returns a
+     * {@link Proposal} constant.
      */
-    public int withdraw(final Membership next) {
+    public int withdrawChange(final Membership next) {
         return state.isLeader() && !leader.isTransferring() ? leader.withdraw(next) : Proposal.NOT_LEADER;
     }
 
@@ -372,23 +373,23 @@ public final class RaftCore {
      *
      * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER} or {@link Proposal#NOT_A_VOTER}.
      */
-    public int transfer(final int target) {
+    public int transferLeadership(final int target) {
         return state.isLeader() ? leader.transfer(target) : Proposal.NOT_LEADER;
     }
 
     /** Prepares for shutdown: this member gives up leadership and does not campaign again. */
-    public void retire() {
-        retirement.begin();
+    public void beginShutdown() {
+        shutdown.begin();
     }
 
-    /** Returns true after {@link #retire} once this member is not the leader, or if it is the only voter. */
-    public boolean isRetired() {
-        return retirement.isComplete();
+    /** Returns true after {@link #beginShutdown} once this member is not the leader, or if it is the only voter. */
+    public boolean isReadyToShutDown() {
+        return shutdown.isComplete();
     }
 
     /** Returns true if a peer has responded within the maximum election timeout. Meaningful only on the leader. */
-    public boolean isHeard(final int peer) {
-        return leader.isHeard(peer);
+    public boolean hasRecentContact(final int peer) {
+        return leader.hasRecentContact(peer);
     }
 
     /**
@@ -396,7 +397,7 @@ public final class RaftCore {
      * the few snapshot senders.
      */
     public boolean isSnapshotDue(final int peer) {
-        return state.isLeader() && leader.peer(peer).isSnapshotDue() && leader.isHeard(peer);
+        return state.isLeader() && leader.peer(peer).isSnapshotDue() && leader.hasRecentContact(peer);
     }
 
     /** Returns the leader's replication progress for a peer. The same object is returned each time. */
@@ -405,8 +406,8 @@ public final class RaftCore {
     }
 
     /** Returns true while the owner must persist the hard state (term and vote). Messages that depend on it are held back until then. */
-    public boolean isPromisePending() {
-        return state.promisePending;
+    public boolean isHardStatePending() {
+        return state.isHardStatePending;
     }
 
     /** Returns true while the hard state is being persisted or the log is being truncated. The core accepts no messages during that time. */
@@ -416,7 +417,7 @@ public final class RaftCore {
 
     /** Returns true if the leader must now append the no-op entry that starts its term (§6.4). */
     public boolean isNoOpDue() {
-        return leader.isNoOpDue() && state.isIntact() && !isBusy();
+        return leader.isNoOpDue() && state.isLogIntact() && !isBusy();
     }
 
     /** Returns true if this member is the leader, has appended its no-op entry, and is not transferring leadership. */
@@ -492,7 +493,7 @@ public final class RaftCore {
     }
 
     /** Returns the number of messages rejected because they came from another incarnation or had invalid fields. */
-    public long refusedCount() {
-        return inbox.refusedCount();
+    public long rejectedMessageCount() {
+        return inbox.rejectedMessageCount();
     }
 }

@@ -23,11 +23,11 @@ final class RaftState {
     /** The member voted for in {@link #term}, or {@link #NONE}. Once cast, it does not change within the term. */
     int vote = NONE;
     /** True from a change of {@link #term} or {@link #vote} until the owner reports that both are persisted. */
-    boolean promisePending;
+    boolean isHardStatePending;
     /** With {@link #persistedVote}, the hard state that the owner last reported as persisted. Only {@link Invariants} reads the two. */
     long persistedTerm;
     int persistedVote = NONE;
-    /** Set by {@link RaftCore#retire}, and never cleared. */
+    /** Set by {@link RaftCore#beginShutdown}, and never cleared. */
     boolean isShuttingDown;
 
     Role role = Role.FOLLOWER;
@@ -45,11 +45,11 @@ final class RaftState {
      * True if acknowledged entries may have vanished from the end of the log. The member has no vote until it has caught up with the leader of a
      * later term.
      */
-    boolean endLost;
+    boolean isEndLost;
     /** The latest term in which this member may have acknowledged an entry that it has since lost. */
     long endLostTerm;
     /** True if the log may lack entries that were acknowledged before an unclean stop; see {@link LogVerification}. */
-    boolean isUnverified;
+    boolean isLogUnverified;
     /** True if this candidate had a majority in its previous round, and failed only because not every voter took part. */
     boolean needsAllVoters;
     /** True if this member is sick or has recovered only recently; see {@link SickMember}. */
@@ -70,9 +70,9 @@ final class RaftState {
      * The durable index: the log is intact and durable up to it, by this member's durability level. Never above {@link #lastIndex}. A truncation, a
      * snapshot installation or newly found damage can lower it.
      */
-    long heldIndex;
+    long durableIndex;
     /**
-     * The highest index known to be committed. Never above {@link #lastIndex}, but it may be above {@link #heldIndex}. It decreases only if a
+     * The highest index known to be committed. Never above {@link #lastIndex}, but it may be above {@link #durableIndex}. It decreases only if a
      * snapshot that repairs the log leaves the log shorter.
      */
     long commitIndex;
@@ -84,7 +84,7 @@ final class RaftState {
      * The index of the configuration entry that last removed this member from the voters; after a restart, of the latest configuration entry. The
      * member may still campaign until that entry is committed.
      */
-    long voteTakenIndex;
+    long voterRemovedIndex;
 
     RaftState(final int selfId, final RaftSettings settings, final RaftLog log) {
         this.selfId = selfId;
@@ -97,13 +97,13 @@ final class RaftState {
         return role == Role.LEADER;
     }
 
-    /** Returns true if this member is shutting down and there is another voter that could lead; see {@link Retirement}. */
+    /** Returns true if this member is shutting down and there is another voter that could lead; see {@link GracefulShutdown}. */
     boolean isRetiring() {
         return isShuttingDown && (membership.voters() & ~(1L << selfId)) != 0;
     }
 
     /** Returns true if this member should leave leadership to another one, because it is sick, recently recovered or shutting down. */
-    boolean isUnfit() {
+    boolean isUnfitToLead() {
         return isRecentlySick || isShuttingDown;
     }
 
@@ -115,13 +115,13 @@ final class RaftState {
     }
 
     /** Returns true if the log has no damaged entries. */
-    boolean isIntact() {
+    boolean isLogIntact() {
         return log.faultyFrom(0) == RaftLog.NO_FAULT;
     }
 
     /** Returns true if this member is not known to have lost hard state or acknowledged entries, and may therefore vote. */
-    boolean knowsItsPromises() {
-        return mayVote && !endLost;
+    boolean hasHardState() {
+        return mayVote && !isEndLost;
     }
 
     long termStart(final long index) {
@@ -129,37 +129,37 @@ final class RaftState {
     }
 
     /** Sets the end of the log after recovery, a truncation or a snapshot installation. */
-    void endsAt(final long index, final long termOfIt) {
+    void setLogEnd(final long index, final long entryTerm) {
         lastIndex = index;
-        lastTerm = termOfIt;
+        lastTerm = entryTerm;
         lastTermStart = index <= 0 || log.firstIndex() > index || log.fault(index) != RaftLog.INTACT ? index : log.termStart(index);
-        heldIndex = Math.min(heldIndex, index);
+        durableIndex = Math.min(durableIndex, index);
     }
 
-    void appended(final long index, final long termOfIt) {
+    void onAppended(final long index, final long entryTerm) {
         Invariants.checkDurableIndex(this);
-        if (termOfIt != lastTerm) {
-            check(termOfIt > lastTerm, "a term went back in the log");
-            lastTerm = termOfIt;
+        if (entryTerm != lastTerm) {
+            check(entryTerm > lastTerm, "a term went back in the log");
+            lastTerm = entryTerm;
             lastTermStart = lastIndex + 1;
         }
         lastIndex = index;
     }
 
     /**
-     * Returns the highest index up to {@code hintIndex} whose term does not exceed {@code hintTerm}, but at least {@code floor}. Later entries cannot
-     * match the other log. The search skips a term at a time (Raft paper §5.3).
+     * Returns the highest index up to {@code hintIndex} whose term does not exceed {@code hintTerm}, but at least {@code indexMin}. Later entries
+     * cannot match the other log. The search skips a term at a time (Raft paper §5.3).
      */
-    long lastIndexNotAbove(final long hintIndex, final long hintTerm, final long floor) {
+    long lastIndexWithTermAtMost(final long hintIndex, final long hintTerm, final long indexMin) {
         long index = Math.min(hintIndex, lastIndex);
-        while (index > floor) {
-            final long termOfIt = termAt(index);
-            if (termOfIt == RaftLog.UNKNOWN || termOfIt <= hintTerm) {
+        while (index > indexMin) {
+            final long entryTerm = termAt(index);
+            if (entryTerm == RaftLog.UNKNOWN || entryTerm <= hintTerm) {
                 return index;
             }
             index = Math.min(index, termStart(index)) - 1;
         }
-        return Math.max(index, floor);
+        return Math.max(index, indexMin);
     }
 
     /** The election restriction (§3.6.1): returns true if a log with the given last entry is at least as up to date as this member's. */
@@ -172,14 +172,14 @@ final class RaftState {
         check(newTerm > term, "a term is entered only once");
         term = newTerm;
         vote = NONE;
-        promisePending = true;
+        isHardStatePending = true;
     }
 
     /** Casts this term's vote, and marks the hard state as needing to be persisted. */
     void castVote(final int candidate) {
         Invariants.checkVoteUnused(this);
         vote = candidate;
-        promisePending = true;
+        isHardStatePending = true;
     }
 
     /** Switches to the latest configuration in the log, after an append, truncation, repair or snapshot installation. */
@@ -187,7 +187,7 @@ final class RaftState {
         final Membership newest = log.configuration();
         configurationIndex = log.configurationIndex();
         if (membership.isVoter(selfId) && !newest.isVoter(selfId)) {
-            voteTakenIndex = configurationIndex;
+            voterRemovedIndex = configurationIndex;
         }
         membership = newest;
     }
@@ -197,7 +197,7 @@ final class RaftState {
      * one with that entry, in which case no other member can win. Its own vote counts only if it is a voter.
      */
     boolean isElectable() {
-        return membership.isVoter(selfId) || voteTakenIndex > commitIndex;
+        return membership.isVoter(selfId) || voterRemovedIndex > commitIndex;
     }
 
     void becomeFollower(final int leader) {

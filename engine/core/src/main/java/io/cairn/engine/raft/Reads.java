@@ -14,30 +14,30 @@ final class Reads {
     private final RaftState state;
     private final Outbox outbox;
     /** The highest round that each member has echoed to this leader, by member id. Never above {@link #round}. */
-    private final long[] heard = new long[Membership.MEMBERS_MAX];
+    private final long[] echoedRounds = new long[Membership.MEMBERS_MAX];
     /** The highest unanswered ticket of each follower, or 0. */
-    private final long[] remoteWanted = new long[Membership.MEMBERS_MAX];
+    private final long[] followerTickets = new long[Membership.MEMBERS_MAX];
     /** The ticket of each follower that the open round will confirm, or 0. */
-    private final long[] remoteInRound = new long[Membership.MEMBERS_MAX];
+    private final long[] followerTicketsInRound = new long[Membership.MEMBERS_MAX];
 
     /** A per-start offset added to tickets in messages, so that a response to a request from before a restart confirms no read. */
     private long ticketBase;
-    /** The last ticket issued. Neither {@link #confirmed} nor {@link #aborted} exceeds it, and none of the three ever decreases. */
-    private long issued;
-    private long confirmed;
-    /** The read index for the tickets up to {@link #confirmed}. It never decreases. */
+    /** The last ticket issued. Neither {@link #confirmedTicket} nor {@link #abortedTicket} exceeds it, and none of the three ever decreases. */
+    private long issuedTicket;
+    private long confirmedTicket;
+    /** The read index for the tickets up to {@link #confirmedTicket}. It never decreases. */
     private long confirmedIndex;
-    private long aborted;
+    private long abortedTicket;
 
     /** The number of the latest ReadIndex round. It never decreases, even across terms. */
     private long round;
     /** True while {@link #round} waits for a quorum. */
-    private boolean roundOpen;
-    /** The commit index when {@link #round} started. {@link #roundTicket} is the value of {@link #issued} at that time. */
+    private boolean isRoundOpen;
+    /** The commit index when {@link #round} started. {@link #roundTicket} is the value of {@link #issuedTicket} at that time. */
     private long roundIndex;
     private long roundTicket;
     /** True if a read has arrived at the leader since the last round started, so that another round is needed. */
-    private boolean wanted;
+    private boolean isRoundNeeded;
 
     Reads(final RaftState state, final Outbox outbox) {
         this.state = state;
@@ -50,74 +50,74 @@ final class Reads {
 
     /** Aborts all pending reads. Called when this member gains or loses leadership, or its leader changes. */
     void abort() {
-        aborted = issued;
-        roundOpen = false;
-        wanted = false;
-        for (int i = 0; i < heard.length; i++) {
-            heard[i] = 0;
-            remoteWanted[i] = 0;
-            remoteInRound[i] = 0;
+        abortedTicket = issuedTicket;
+        isRoundOpen = false;
+        isRoundNeeded = false;
+        for (int i = 0; i < echoedRounds.length; i++) {
+            echoedRounds[i] = 0;
+            followerTickets[i] = 0;
+            followerTicketsInRound[i] = 0;
         }
     }
 
-    long take() {
-        issued++;
+    long issueTicket() {
+        issuedTicket++;
         if (state.isLeader()) {
-            wanted = true;
+            isRoundNeeded = true;
         } else {
-            outbox.read(state.leaderId, ticketBase + issued);
+            outbox.read(state.leaderId, ticketBase + issuedTicket);
         }
-        return issued;
+        return issuedTicket;
     }
 
     private long confirmedOrAborted() {
-        return Math.max(confirmed, aborted);
+        return Math.max(confirmedTicket, abortedTicket);
     }
 
     /** Resends a follower's ReadIndex request if it has not been answered. */
     void retry() {
-        if (confirmedOrAborted() < issued && state.leaderId != RaftState.NONE) {
-            outbox.read(state.leaderId, ticketBase + issued);
+        if (confirmedOrAborted() < issuedTicket && state.leaderId != RaftState.NONE) {
+            outbox.read(state.leaderId, ticketBase + issuedTicket);
         }
     }
 
     void onRead(final Message message) {
-        remoteWanted[message.from] = Math.max(remoteWanted[message.from], message.readTicket);
-        wanted = true;
+        followerTickets[message.from] = Math.max(followerTickets[message.from], message.readTicket);
+        isRoundNeeded = true;
     }
 
     void onReadResponse(final Message message) {
         final long ticket = message.readTicket - ticketBase;
-        if (ticket > confirmedOrAborted() && ticket <= issued) {
+        if (ticket > confirmedOrAborted() && ticket <= issuedTicket) {
             confirm(ticket, message.commitIndex);
         }
     }
 
     private void confirm(final long ticket, final long readIndex) {
-        confirmed = ticket;
+        confirmedTicket = ticket;
         confirmedIndex = Math.max(confirmedIndex, readIndex);
     }
 
     /** Starts a ReadIndex round on the leader if reads are waiting and no round is in progress. Returns true if heartbeats must be sent for it. */
     boolean beginRound() {
-        if (!wanted || roundOpen) {
+        if (!isRoundNeeded || isRoundOpen) {
             return false;
         }
-        wanted = false;
-        roundOpen = true;
+        isRoundNeeded = false;
+        isRoundOpen = true;
         round++;
         roundIndex = state.commitIndex;
-        roundTicket = issued;
-        System.arraycopy(remoteWanted, 0, remoteInRound, 0, remoteWanted.length);
-        heard[state.selfId] = round;
+        roundTicket = issuedTicket;
+        System.arraycopy(followerTickets, 0, followerTicketsInRound, 0, followerTickets.length);
+        echoedRounds[state.selfId] = round;
         return !confirmRound();
     }
 
     /** Records the ReadIndex round that a peer echoed in the current term, and confirms the open round once a quorum has echoed it. */
-    void onHeard(final int peer, final long heardRound) {
-        if (heardRound > heard[peer] && heardRound <= round) {
-            heard[peer] = heardRound;
-            if (roundOpen) {
+    void onRoundEchoed(final int peer, final long echoedRound) {
+        if (echoedRound > echoedRounds[peer] && echoedRound <= round) {
+            echoedRounds[peer] = echoedRound;
+            if (isRoundOpen) {
                 confirmRound();
             }
         }
@@ -131,29 +131,29 @@ final class Reads {
      */
     void onConfiguration(final long changed) {
         for (long rest = changed; rest != 0; rest &= rest - 1) {
-            heard[Long.numberOfTrailingZeros(rest)] = 0;
+            echoedRounds[Long.numberOfTrailingZeros(rest)] = 0;
         }
-        heard[state.selfId] = round;
-        if (roundOpen) {
+        echoedRounds[state.selfId] = round;
+        if (isRoundOpen) {
             confirmRound();
         }
     }
 
     private boolean confirmRound() {
-        if (state.quorum.reached(state.membership, heard) < round) {
+        if (state.quorum.quorumValue(state.membership, echoedRounds) < round) {
             return false;
         }
-        roundOpen = false;
+        isRoundOpen = false;
         if (roundTicket > confirmedOrAborted()) {
             confirm(roundTicket, roundIndex);
         }
-        for (int peer = 0; peer < remoteInRound.length; peer++) {
-            if (remoteInRound[peer] != 0) {
-                outbox.readResponse(peer, remoteInRound[peer], roundIndex);
-                if (remoteWanted[peer] == remoteInRound[peer]) {
-                    remoteWanted[peer] = 0;
+        for (int peer = 0; peer < followerTicketsInRound.length; peer++) {
+            if (followerTicketsInRound[peer] != 0) {
+                outbox.readResponse(peer, followerTicketsInRound[peer], roundIndex);
+                if (followerTickets[peer] == followerTicketsInRound[peer]) {
+                    followerTickets[peer] = 0;
                 }
-                remoteInRound[peer] = 0;
+                followerTicketsInRound[peer] = 0;
             }
         }
         return true;
@@ -163,15 +163,15 @@ final class Reads {
         return round;
     }
 
-    long confirmed() {
-        return confirmed;
+    long confirmedTicket() {
+        return confirmedTicket;
     }
 
     long confirmedIndex() {
         return confirmedIndex;
     }
 
-    long aborted() {
-        return aborted;
+    long abortedTicket() {
+        return abortedTicket;
     }
 }

@@ -32,7 +32,7 @@ public final class Repair {
      * The number of maximum election timeouts before an entry is reported as unrepairable. By then other members have had the chance to lead and to
      * respond.
      */
-    private static final int IN_VAIN_AFTER = 5;
+    private static final int UNREPAIRABLE_TIMEOUTS = 5;
     private static final long NONCE_MASK = Message.NONCE_MAX;
     private static final long CHAIN_MASK = 0xFFFF_FFFFL;
 
@@ -40,47 +40,47 @@ public final class Repair {
     private final Follower follower;
     private final Leader leader;
 
-    /** The first damaged index when {@link #pursue} last ran, or 0 if there was none. */
-    private long index;
-    /** The term of the responses in the next three bit masks. They are emptied when the term or {@link #index} changes. */
-    private long answersTerm;
+    /** The first damaged index when {@link #poll} last ran, or 0 if there was none. */
+    private long damagedIndex;
+    /** The term of the responses in the next three bit masks. They are emptied when the term or {@link #damagedIndex} changes. */
+    private long responsesTerm;
     /** The members that reported in this term that they do not have the entry. */
-    private long absent;
+    private long reportedAbsent;
     /** The members that reported in this term that they cannot tell whether they ever acknowledged the entry. */
-    private long undecided;
+    private long reportedUndecided;
     /** The members whose response neither supplied the entry nor counts towards discarding it. */
-    private long other;
-    /** The member that was asked last, at {@link #askedAtNs}, or {@link #NONE}. */
-    private int asked = NONE;
-    private long askedAtNs;
+    private long reportedInconclusive;
+    /** The member that was asked last, at {@link #requestedAtNs}, or {@link #NONE}. */
+    private int requestedMember = NONE;
+    private long requestedAtNs;
     /** Once all members have answered, they are not asked again before this time. */
-    private long restUntilNs;
-    /** The member to which a request is due but not sent yet: {@link #asked} or {@link #NONE}. */
-    private int fetchDue = NONE;
+    private long pausedUntilNs;
+    /** The member to which a request is due but not sent yet: {@link #requestedMember} or {@link #NONE}. */
+    private int fetchDueMember = NONE;
     /** The nonce of the latest request. It increases by one for each, and wraps around after {@link Message#NONCE_MAX}. */
     private long nonce;
     /** The nonce of the first request for this entry in this term. A response to that request or any later one counts, however late it arrives. */
     private long firstNonce;
     /** The member that last reported that it has compacted the entry, or {@link #NONE}. */
-    private int compactedAt = NONE;
-    /** Bit mask of the members asked for this entry in this term. {@link #everybodyTried} is true once all were asked and had time to respond. */
-    private long tried;
-    private boolean everybodyTried;
+    private int compactedMember = NONE;
+    /** Bit mask of the members asked for this entry in this term. {@link #hasTriedAllInTerm} is true once all were asked and had time to respond. */
+    private long triedMembers;
+    private boolean hasTriedAllInTerm;
     /** When the repair of this entry started. A new term does not reset it. */
-    private long wantedSinceNs;
-    /** True if {@link #everybodyTried} has been true for this entry in any term. */
-    private boolean everybodyAsked;
+    private long repairStartNs;
+    /** True if {@link #hasTriedAllInTerm} has been true for this entry in any term. */
+    private boolean hasEverTriedAll;
     /** The member whose records the owner is writing to the log, or {@link #NONE}. {@link #sourceTerm} is the term of that member's response. */
-    private int source = NONE;
+    private int sourceMember = NONE;
     private long sourceTerm;
 
     /** Bit mask of the members that are waiting for a response to a repair request. The arrays hold their requests, by member id. */
-    private long answersDue;
-    private final long[] wantedIndex = new long[Membership.MEMBERS_MAX];
-    private final long[] wantedTerm = new long[Membership.MEMBERS_MAX];
-    private final long[] wantedAnchor = new long[Membership.MEMBERS_MAX];
-    private final long[] wantedChain = new long[Membership.MEMBERS_MAX];
-    private final long[] wantedNonce = new long[Membership.MEMBERS_MAX];
+    private long responsesDue;
+    private final long[] fetchIndexes = new long[Membership.MEMBERS_MAX];
+    private final long[] fetchTerms = new long[Membership.MEMBERS_MAX];
+    private final long[] fetchAnchorIndexes = new long[Membership.MEMBERS_MAX];
+    private final long[] fetchAnchorChains = new long[Membership.MEMBERS_MAX];
+    private final long[] fetchNonces = new long[Membership.MEMBERS_MAX];
 
     Repair(final RaftState state, final Follower follower, final Leader leader) {
         this.state = state;
@@ -90,42 +90,42 @@ public final class Repair {
     }
 
     /** Sends the next repair request, if one is due. Called on each clock tick and whenever the set of damaged entries changes. */
-    void pursue() {
+    void poll() {
         final long first = state.log.faultyFrom(0);
         if (first == RaftLog.NO_FAULT) {
-            index = 0;
-            asked = NONE;
-            fetchDue = NONE;
-            compactedAt = NONE;
+            damagedIndex = 0;
+            requestedMember = NONE;
+            fetchDueMember = NONE;
+            compactedMember = NONE;
             return;
         }
-        if (first != index || answersTerm != state.term) {
+        if (first != damagedIndex || responsesTerm != state.term) {
             begin(first);
         }
-        final boolean isAwaitingResponse = asked != NONE && state.nowNs - askedAtNs < state.settings.heartbeatNs();
-        if (source != NONE || isAwaitingResponse) {
+        final boolean isAwaitingResponse = requestedMember != NONE && state.nowNs - requestedAtNs < state.settings.heartbeatNs();
+        if (sourceMember != NONE || isAwaitingResponse) {
             return;
         }
-        ask();
+        requestFromNextMember();
     }
 
     private void begin(final long first) {
-        if (first != index) {
-            compactedAt = NONE;
-            restUntilNs = state.nowNs;
-            wantedSinceNs = state.nowNs;
-            everybodyAsked = false;
+        if (first != damagedIndex) {
+            compactedMember = NONE;
+            pausedUntilNs = state.nowNs;
+            repairStartNs = state.nowNs;
+            hasEverTriedAll = false;
         }
-        index = first;
-        answersTerm = state.term;
+        damagedIndex = first;
+        responsesTerm = state.term;
         firstNonce = nonce + 1 & NONCE_MASK;
-        absent = 0;
-        undecided = 0;
-        other = 0;
-        tried = 0;
-        everybodyTried = false;
-        asked = NONE;
-        fetchDue = NONE;
+        reportedAbsent = 0;
+        reportedUndecided = 0;
+        reportedInconclusive = 0;
+        triedMembers = 0;
+        hasTriedAllInTerm = false;
+        requestedMember = NONE;
+        fetchDueMember = NONE;
     }
 
     /**
@@ -133,22 +133,22 @@ public final class Repair {
      * change. The leader is asked even if it is not in the configuration: while configuration entries are being repaired, an old one applies, which
      * may list only this member.
      */
-    private void ask() {
+    private void requestFromNextMember() {
         final long leading = state.leaderId == NONE ? 0 : 1L << state.leaderId;
         final long others = (state.membership.members() | leading) & ~(1L << state.selfId);
-        everybodyTried = (others & ~tried) == 0;
-        everybodyAsked |= everybodyTried;
-        long open = others & ~(absent | undecided | other);
+        hasTriedAllInTerm = (others & ~triedMembers) == 0;
+        hasEverTriedAll |= hasTriedAllInTerm;
+        long open = others & ~(reportedAbsent | reportedUndecided | reportedInconclusive);
         if (open == 0) {
-            if (state.nowNs - restUntilNs < 0) {
+            if (state.nowNs - pausedUntilNs < 0) {
                 return;
             }
-            restUntilNs = state.nowNs + state.settings.heartbeatNs();
-            other = 0;
-            open = others & ~(absent | undecided);
+            pausedUntilNs = state.nowNs + state.settings.heartbeatNs();
+            reportedInconclusive = 0;
+            open = others & ~(reportedAbsent | reportedUndecided);
             if (open == 0) {
-                absent = 0;
-                undecided = 0;
+                reportedAbsent = 0;
+                reportedUndecided = 0;
                 open = others;
             }
         }
@@ -156,101 +156,101 @@ public final class Repair {
             return;
         }
         // Ask the leader first, since it has every committed entry. Then go round-robin, so that an unresponsive member cannot block the repair.
-        final long behind = asked == NONE ? open : open & -1L << asked & ~(1L << asked);
-        final boolean isLeaderFirst = asked == NONE && state.leaderId != NONE && (open & 1L << state.leaderId) != 0;
-        asked = isLeaderFirst ? state.leaderId : Long.numberOfTrailingZeros(behind == 0 ? open : behind);
-        tried |= 1L << asked;
-        askedAtNs = state.nowNs;
+        final long later = requestedMember == NONE ? open : open & -1L << requestedMember & ~(1L << requestedMember);
+        final boolean isLeaderFirst = requestedMember == NONE && state.leaderId != NONE && (open & 1L << state.leaderId) != 0;
+        requestedMember = isLeaderFirst ? state.leaderId : Long.numberOfTrailingZeros(later == 0 ? open : later);
+        triedMembers |= 1L << requestedMember;
+        requestedAtNs = state.nowNs;
         nonce = nonce + 1 & NONCE_MASK;
-        fetchDue = asked;
+        fetchDueMember = requestedMember;
     }
 
     /** Records a peer's repair request. {@link #fill} builds the response later. */
     void onFetch(final Message message) {
-        wantedIndex[message.from] = message.logIndex;
-        wantedTerm[message.from] = message.logTerm;
-        wantedAnchor[message.from] = message.anchorIndex;
-        wantedChain[message.from] = message.anchorChain;
-        wantedNonce[message.from] = message.nonce;
-        answersDue |= 1L << message.from;
+        fetchIndexes[message.from] = message.logIndex;
+        fetchTerms[message.from] = message.logTerm;
+        fetchAnchorIndexes[message.from] = message.anchorIndex;
+        fetchAnchorChains[message.from] = message.anchorChain;
+        fetchNonces[message.from] = message.nonce;
+        responsesDue |= 1L << message.from;
     }
 
     /** Fills in the next repair request or response for a peer. Returns false if none is due. */
     boolean fill(final int peer, final Message out) {
-        if (state.promisePending) {
+        if (state.isHardStatePending) {
             return false;
         }
-        if ((answersDue & 1L << peer) != 0) {
-            fillAnswer(peer, out);
+        if ((responsesDue & 1L << peer) != 0) {
+            fillResponse(peer, out);
             return true;
         }
-        if (fetchDue != peer || state.log.fault(index) == RaftLog.INTACT) {
+        if (fetchDueMember != peer || state.log.fault(damagedIndex) == RaftLog.INTACT) {
             return false;
         }
         out.type = Message.FETCH;
-        address(peer, out);
-        out.logIndex = index;
-        out.logTerm = Math.max(0, state.termAt(index));
-        out.anchorIndex = state.log.anchorIndex(index);
-        out.anchorChain = state.log.anchorChain(index) & CHAIN_MASK;
+        setHeader(peer, out);
+        out.logIndex = damagedIndex;
+        out.logTerm = Math.max(0, state.termAt(damagedIndex));
+        out.anchorIndex = state.log.anchorIndex(damagedIndex);
+        out.anchorChain = state.log.anchorChain(damagedIndex) & CHAIN_MASK;
         out.nonce = nonce;
         return true;
     }
 
-    private void fillAnswer(final int peer, final Message out) {
+    private void fillResponse(final int peer, final Message out) {
         out.type = Message.FETCH_RESPONSE;
-        address(peer, out);
-        out.logIndex = wantedIndex[peer];
-        out.logTerm = wantedTerm[peer];
-        out.nonce = wantedNonce[peer];
-        out.fetchResult = answer(out.logIndex, out.logTerm, wantedAnchor[peer], wantedChain[peer], out);
-        if (out.fetchResult == Fetched.COMPACTED && state.isLeader() && state.membership.isMember(peer)) {
+        setHeader(peer, out);
+        out.logIndex = fetchIndexes[peer];
+        out.logTerm = fetchTerms[peer];
+        out.nonce = fetchNonces[peer];
+        out.fetchResult = lookUpEntry(out.logIndex, out.logTerm, fetchAnchorIndexes[peer], fetchAnchorChains[peer], out);
+        if (out.fetchResult == FetchResult.COMPACTED && state.isLeader() && state.membership.isMember(peer)) {
             leader.onCompactedEntryWanted(peer);
         }
     }
 
-    private void address(final int peer, final Message out) {
+    private void setHeader(final int peer, final Message out) {
         out.from = state.selfId;
         out.to = peer;
         out.term = state.term;
     }
 
-    private int answer(final long wanted, final long term, final long anchor, final long chain, final Message out) {
+    private int lookUpEntry(final long wanted, final long term, final long anchor, final long chain, final Message out) {
         if (wanted > state.lastIndex) {
-            if (state.endLost) {
-                return Fetched.CORRUPT;
+            if (state.isEndLost) {
+                return FetchResult.CORRUPT;
             }
             // An unverified log may have lost the entry after acknowledging it. A leader can still report it absent, because it was elected with
             // every committed entry.
-            return state.isUnverified && !state.isLeader() ? Fetched.UNDECIDED : Fetched.DO_NOT_HAVE;
+            return state.isLogUnverified && !state.isLeader() ? FetchResult.UNDECIDED : FetchResult.DO_NOT_HAVE;
         }
         if (wanted < state.log.firstIndex()) {
-            return Fetched.COMPACTED;
+            return FetchResult.COMPACTED;
         }
         final long own = state.termAt(wanted);
         if (term > 0 && own > 0 && own != term) {
-            return Fetched.DO_NOT_HAVE;
+            return FetchResult.DO_NOT_HAVE;
         }
         final int fault = state.log.fault(wanted);
         if (fault != RaftLog.INTACT) {
-            return fault == RaftLog.CORRUPT ? Fetched.CORRUPT : Fetched.UNDECIDED;
+            return fault == RaftLog.CORRUPT ? FetchResult.CORRUPT : FetchResult.UNDECIDED;
         }
         final long ownChain = anchor > 0 ? state.log.chainAt(anchor) : RaftLog.UNKNOWN;
         if (term == 0 && anchor == wanted && ownChain != RaftLog.UNKNOWN && ownChain != chain) {
-            return Fetched.DO_NOT_HAVE;
+            return FetchResult.DO_NOT_HAVE;
         }
         final boolean isSameChain = ownChain == chain && ownChain != RaftLog.UNKNOWN;
         out.isVerified = term > 0 || isSameChain || wanted <= state.commitIndex;
-        return out.isVerified ? Fetched.PRESENT : Fetched.UNSURE;
+        return out.isVerified ? FetchResult.PRESENT : FetchResult.UNSURE;
     }
 
     /** Marks a repair request or response as sent. */
-    void sent(final Message message) {
+    void onSent(final Message message) {
         if (message.type == Message.FETCH_RESPONSE) {
-            answersDue &= ~(1L << message.to);
+            responsesDue &= ~(1L << message.to);
         } else {
-            fetchDue = NONE;
-            askedAtNs = state.nowNs;
+            fetchDueMember = NONE;
+            requestedAtNs = state.nowNs;
         }
     }
 
@@ -259,49 +259,49 @@ public final class Repair {
      * {@link Outcome#IGNORED}.
      */
     int onResponse(final Message message) {
-        if (source != NONE || message.logIndex != index || answersTerm != state.term || !isAnswer(message)) {
+        if (sourceMember != NONE || message.logIndex != damagedIndex || responsesTerm != state.term || !matchesRequest(message)) {
             return Outcome.IGNORED;
         }
-        final boolean isToTheLast = message.from == asked && message.nonce == nonce;
+        final boolean isToLastRequest = message.from == requestedMember && message.nonce == nonce;
         final long bit = 1L << message.from;
         // A supplied entry can be verified, so it is accepted from any sender, even if the configuration itself is damaged. A report that the entry
         // is absent counts only in the current term and from the incarnation in the configuration.
         final boolean isOfThisTerm =
             message.term == state.term && state.membership.incarnation(message.from) == message.fromIncarnation;
-        final boolean isLeaders = isOfThisTerm && message.from == state.leaderId && !state.isLeader();
+        final boolean isFromLeader = isOfThisTerm && message.from == state.leaderId && !state.isLeader();
         switch (message.fetchResult) {
-            case Fetched.PRESENT -> {
+            case FetchResult.PRESENT -> {
                 if (message.isVerified) {
-                    source = message.from;
+                    sourceMember = message.from;
                     sourceTerm = message.term;
                     return Outcome.REPAIR;
                 }
-                other |= bit;
+                reportedInconclusive |= bit;
             }
-            case Fetched.DO_NOT_HAVE -> {
-                if (isLeaders && mayCut()) {
-                    follower.cut(index);
+            case FetchResult.DO_NOT_HAVE -> {
+                if (isFromLeader && mayTruncate()) {
+                    follower.beginTruncation(damagedIndex);
                     return Outcome.TRUNCATE;
                 }
-                absent |= isOfThisTerm ? bit : 0;
-                other |= isOfThisTerm ? 0 : bit;
+                reportedAbsent |= isOfThisTerm ? bit : 0;
+                reportedInconclusive |= isOfThisTerm ? 0 : bit;
             }
-            case Fetched.UNDECIDED -> {
-                undecided |= isOfThisTerm ? bit : 0;
-                other |= isOfThisTerm ? 0 : bit;
+            case FetchResult.UNDECIDED -> {
+                reportedUndecided |= isOfThisTerm ? bit : 0;
+                reportedInconclusive |= isOfThisTerm ? 0 : bit;
             }
-            case Fetched.COMPACTED -> {
-                compactedAt = message.from;
-                other |= bit;
+            case FetchResult.COMPACTED -> {
+                compactedMember = message.from;
+                reportedInconclusive |= bit;
             }
-            default -> other |= bit;
+            default -> reportedInconclusive |= bit;
         }
-        if (state.isLeader() && leader.isNoOpDue() && mayCut() && isGivenUp()) {
-            follower.cut(index);
+        if (state.isLeader() && leader.isNoOpDue() && mayTruncate() && mayDiscard()) {
+            follower.beginTruncation(damagedIndex);
             return Outcome.TRUNCATE;
         }
-        if (isToTheLast && !isLeadingInVain()) {
-            ask();
+        if (isToLastRequest && !mustStepDown()) {
+            requestFromNextMember();
         }
         return Outcome.DONE;
     }
@@ -310,8 +310,8 @@ public final class Repair {
      * Returns true if a response matches any request for the current entry in this term. If a round trip exceeds the heartbeat interval, another
      * member has already been asked when the response arrives.
      */
-    private boolean isAnswer(final Message message) {
-        return (tried & 1L << message.from) != 0 && (message.nonce - firstNonce & NONCE_MASK) <= (nonce - firstNonce & NONCE_MASK);
+    private boolean matchesRequest(final Message message) {
+        return (triedMembers & 1L << message.from) != 0 && (message.nonce - firstNonce & NONCE_MASK) <= (nonce - firstNonce & NONCE_MASK);
     }
 
     /**
@@ -320,24 +320,24 @@ public final class Repair {
      *
      * @return {@link Outcome#TRUNCATE} or {@link Outcome#IGNORED}.
      */
-    public int giveUpAlone() {
+    public int discardAsSoleMember() {
         if (follower.isBusy()) {
             return Outcome.IGNORED;
         }
         final boolean isAlone = state.isLeader() && (state.membership.members() & ~(1L << state.selfId)) == 0;
-        if (!isAlone || index == 0 || !leader.isNoOpDue() || !mayCut() || !isGivenUp()) {
+        if (!isAlone || damagedIndex == 0 || !leader.isNoOpDue() || !mayTruncate() || !mayDiscard()) {
             return Outcome.IGNORED;
         }
-        follower.cut(index);
+        follower.beginTruncation(damagedIndex);
         return Outcome.TRUNCATE;
     }
 
     /**
      * Returns true if the log may be truncated at the entry being repaired: it is uncommitted and is still the first damaged entry, so its
-     * predecessor is intact. A response can arrive after a truncation has removed the entry, but before {@link #pursue} has noticed.
+     * predecessor is intact. A response can arrive after a truncation has removed the entry, but before {@link #poll} has noticed.
      */
-    private boolean mayCut() {
-        return index > state.commitIndex && !follower.isTruncating() && state.log.faultyFrom(0) == index;
+    private boolean mayTruncate() {
+        return damagedIndex > state.commitIndex && !follower.isTruncating() && state.log.faultyFrom(0) == damagedIndex;
     }
 
     /**
@@ -345,14 +345,14 @@ public final class Repair {
      * snapshot, or all peers have answered and none can help, or the entry could be discarded but the leader has already proposed entries. No other
      * entry may take that index in the same term.
      */
-    boolean isLeadingInVain() {
+    boolean mustStepDown() {
         if (isSnapshotNeededToLead()) {
             return true;
         }
-        if (!state.isLeader() || index <= state.commitIndex) {
+        if (!state.isLeader() || damagedIndex <= state.commitIndex) {
             return false;
         }
-        return isEverybodyUnsure() || !leader.isNoOpDue() && isGivenUp();
+        return areAllInconclusive() || !leader.isNoOpDue() && mayDiscard();
     }
 
     /**
@@ -360,25 +360,26 @@ public final class Repair {
      * entry, and one has compacted it. The leader must step down, because a snapshot cannot be installed under its own proposals.
      */
     boolean isSnapshotNeededToLead() {
-        return state.isLeader() && !leader.isNoOpDue() && source == NONE && compactedAt != NONE && everybodyTried;
+        return state.isLeader() && !leader.isNoOpDue() && sourceMember == NONE && compactedMember != NONE && hasTriedAllInTerm;
     }
 
     /**
      * Returns true if all peers have answered, none could supply the entry, and at least one could not say whether it has it. A leader with an intact
      * log may be able to resolve the entry.
      */
-    private boolean isEverybodyUnsure() {
+    private boolean areAllInconclusive() {
         final long others = state.membership.members() & ~(1L << state.selfId);
-        return source == NONE && compactedAt == NONE && (others & ~(absent | undecided | other)) == 0 && other != 0;
+        return sourceMember == NONE && compactedMember == NONE && (
+            others & ~(reportedAbsent | reportedUndecided | reportedInconclusive)) == 0 && reportedInconclusive != 0;
     }
 
-    private boolean isGivenUp() {
-        if (Quorum.isWon(state.membership, absent)) {
+    private boolean mayDiscard() {
+        if (Quorum.isQuorum(state.membership, reportedAbsent)) {
             return true;
         }
-        final long own = state.log.fault(index) == RaftLog.UNDECIDED ? 1L << state.selfId : 0;
+        final long own = state.log.fault(damagedIndex) == RaftLog.UNDECIDED ? 1L << state.selfId : 0;
         final long voters = state.membership.voters() | state.membership.outgoing();
-        return (voters & ~(absent | undecided | own)) == 0;
+        return (voters & ~(reportedAbsent | reportedUndecided | own)) == 0;
     }
 
     /**
@@ -387,9 +388,9 @@ public final class Repair {
      *
      * @param count the number of records in the response; at least 1.
      */
-    public int provedCount(final int count) {
+    public int verifiableCount(final int count) {
         int proved = 1;
-        while (proved < count && state.termAt(index + proved) != RaftLog.UNKNOWN) {
+        while (proved < count && state.termAt(damagedIndex + proved) != RaftLog.UNKNOWN) {
             proved++;
         }
         return proved;
@@ -403,17 +404,17 @@ public final class Repair {
      * @return {@link Outcome#TRUNCATE} or {@link Outcome#DONE}.
      */
     public int onWritten(final boolean isMismatch) {
-        final boolean isLeaders = source == state.leaderId && sourceTerm == state.term && !state.isLeader();
+        final boolean isFromLeader = sourceMember == state.leaderId && sourceTerm == state.term && !state.isLeader();
         if (isMismatch) {
-            other |= 1L << source;
+            reportedInconclusive |= 1L << sourceMember;
         }
-        source = NONE;
-        asked = NONE;
-        if (isMismatch && isLeaders && mayCut()) {
-            follower.cut(index);
+        sourceMember = NONE;
+        requestedMember = NONE;
+        if (isMismatch && isFromLeader && mayTruncate()) {
+            follower.beginTruncation(damagedIndex);
             return Outcome.TRUNCATE;
         }
-        pursue();
+        poll();
         return Outcome.DONE;
     }
 
@@ -422,18 +423,18 @@ public final class Repair {
      * its own role. A leader that has proposed entries steps down first.
      */
     public int snapshotSource() {
-        return compactedAt;
+        return compactedMember;
     }
 
     /** Returns the first damaged index if all peers were asked and none has supplied the entry for several election timeouts, or else 0. */
     public long unrepairableIndex() {
-        final boolean isInVain = index > 0 && everybodyAsked && source == NONE && compactedAt == NONE;
-        return isInVain && state.nowNs - wantedSinceNs > IN_VAIN_AFTER * state.settings.electionTimeoutMaxNs() ? index : 0;
+        final boolean isUnrepairable = damagedIndex > 0 && hasEverTriedAll && sourceMember == NONE && compactedMember == NONE;
+        return isUnrepairable && state.nowNs - repairStartNs > UNREPAIRABLE_TIMEOUTS * state.settings.electionTimeoutMaxNs() ? damagedIndex : 0;
     }
 
     /** Returns the index of the entry being repaired, or 0 if there is none. */
-    long index() {
-        return index;
+    long damagedIndex() {
+        return damagedIndex;
     }
 
     /**
@@ -441,11 +442,11 @@ public final class Repair {
      * counted.
      */
     public void onFaults() {
-        state.heldIndex = Math.min(state.heldIndex, state.log.faultyFrom(0) - 1);
+        state.durableIndex = Math.min(state.durableIndex, state.log.faultyFrom(0) - 1);
         if (state.isLeader()) {
-            leader.onHeldLess();
+            leader.onDurableIndexLowered();
         }
-        pursue();
+        poll();
     }
 
     /**
@@ -453,7 +454,7 @@ public final class Repair {
      * snapshot.
      */
     public boolean isRepairingLeader() {
-        return state.isLeader() && leader.isNoOpDue() && !state.isIntact();
+        return state.isLeader() && leader.isNoOpDue() && !state.isLogIntact();
     }
 
     /**
@@ -461,16 +462,16 @@ public final class Repair {
      * the current term's leader, so an entry of that term does not prove that they are back. This member therefore follows no leader until the term
      * changes.
      */
-    public void endLost(final boolean isLost) {
-        state.endLost = isLost;
+    public void setEndLost(final boolean isLost) {
+        state.isEndLost = isLost;
         state.endLostTerm = isLost ? state.term : 0;
     }
 
     /**
      * Returns true if the log had lost its end and now contains every lost entry that may be committed. The owner persists that fact, then calls
-     * {@code endLost(false)}.
+     * {@code setEndLost(false)}.
      */
-    public boolean isEndFound() {
-        return state.endLost && state.term > state.endLostTerm && follower.isCaughtUpWithTerm();
+    public boolean isEndRecovered() {
+        return state.isEndLost && state.term > state.endLostTerm && follower.isCaughtUpWithTerm();
     }
 }

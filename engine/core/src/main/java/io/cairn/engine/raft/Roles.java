@@ -30,7 +30,7 @@ final class Roles {
         reads.abort();
         state.role = Role.LEADER;
         state.leaderId = state.selfId;
-        leader.begin();
+        leader.beginTerm();
     }
 
     /** Becomes a follower in a higher term that a message has revealed, with no vote cast. */
@@ -49,7 +49,7 @@ final class Roles {
         final boolean isTimerOld = state.isLeader();
         outbox.clear();
         reads.abort();
-        leader.end();
+        leader.onStepDown();
         state.becomeFollower(RaftState.NONE);
         follower.onNewTerm();
         if (isTimerOld || state.settings.isPreVote()) {
@@ -64,9 +64,9 @@ final class Roles {
     void onCommitted() {
         if (leader.isRemoved()) {
             stepDown();
-            leader.nameSuccessor();
+            leader.sendTimeoutNowToSuccessor();
         } else {
-            leader.beginRound();
+            leader.beginReadRound();
         }
     }
 }

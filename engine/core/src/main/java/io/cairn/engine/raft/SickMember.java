@@ -11,7 +11,7 @@ package io.cairn.engine.raft;
  */
 final class SickMember {
     /** How long a member remains unfit to lead after it has recovered, in maximum election timeouts. */
-    private static final int PROBATION = 20;
+    private static final int UNFIT_TIMEOUTS = 20;
     /** The number of election timeouts that an unfit member lets pass before it campaigns. */
     private static final int TIMEOUTS_SKIPPED = 2;
     private static final int DOUBLINGS_MAX = 5;
@@ -25,11 +25,11 @@ final class SickMember {
     /** A sick leader starts no transfer before this time, except for the first one on a full volume. */
     private long transferAtNs;
     /** The term of the last leadership transfer attempted since this member became sick, or 0 if there was none. */
-    private long triedTerm;
+    private long transferTerm;
     /** How often the wait after the next transfer is doubled, at most {@link #DOUBLINGS_MAX}. Reset once the member is fit to lead again. */
-    private int doublings;
+    private int backoffDoublings;
     /** The election timeouts skipped since this member last knew a leader, at most {@link #TIMEOUTS_SKIPPED}. */
-    private int skipped;
+    private int skippedTimeouts;
 
     SickMember(final RaftState state, final Leader leader, final Roles roles) {
         this.state = state;
@@ -40,15 +40,15 @@ final class SickMember {
     void onHealth(final Health observed) {
         // A leader that was elected despite having lost entries (see Elections) regains its vote only by following another leader, so it counts as
         // degraded.
-        final Health now = observed == Health.GOOD && state.isLeader() && !state.knowsItsPromises() ? Health.DEGRADED : observed;
+        final Health now = observed == Health.GOOD && state.isLeader() && !state.hasHardState() ? Health.DEGRADED : observed;
         if (now == Health.GOOD) {
-            state.isRecentlySick &= state.nowNs - lastSickNs < PROBATION * state.settings.electionTimeoutMaxNs();
-            doublings = state.isRecentlySick ? doublings : 0;
+            state.isRecentlySick &= state.nowNs - lastSickNs < UNFIT_TIMEOUTS * state.settings.electionTimeoutMaxNs();
+            backoffDoublings = state.isRecentlySick ? backoffDoublings : 0;
         } else {
             if (health == Health.GOOD) {
                 // Delay the transfer, so that if all disks stalled at once, the followers have time to report it.
                 transferAtNs = state.nowNs + state.settings.electionTimeoutMinNs();
-                triedTerm = 0;
+                transferTerm = 0;
             }
             state.isRecentlySick = true;
             lastSickNs = state.nowNs;
@@ -67,13 +67,13 @@ final class SickMember {
         if (health == Health.GOOD || leader.isTransferring() || state.nowNs - transferAtNs < 0) {
             return false;
         }
-        final int fit = leader.fitSuccessor();
-        final int successor = fit == RaftState.NONE && health != Health.DEGRADED ? leader.fullSuccessor() : fit;
-        final long ownVote = health == Health.STALLED || !state.knowsItsPromises() ? 0 : 1L << state.selfId;
-        if (successor == RaftState.NONE || !Quorum.isWon(state.membership, leader.heardPeers() | ownVote)) {
+        final int fit = leader.healthySuccessor();
+        final int successor = fit == RaftState.NONE && health != Health.DEGRADED ? leader.fullVolumeSuccessor() : fit;
+        final long ownVote = health == Health.STALLED || !state.hasHardState() ? 0 : 1L << state.selfId;
+        if (successor == RaftState.NONE || !Quorum.isQuorum(state.membership, leader.recentlyActivePeers() | ownVote)) {
             return false;
         }
-        if (health == Health.STALLED && triedTerm == state.term) {
+        if (health == Health.STALLED && transferTerm == state.term) {
             roles.stepDown();
             return true;
         }
@@ -88,26 +88,27 @@ final class SickMember {
      * @return true if a leadership transfer has started.
      */
     boolean onVolumeFull() {
-        final int successor = triedTerm == state.term ? RaftState.NONE : leader.fitSuccessor();
-        return successor != RaftState.NONE && Quorum.isWon(state.membership, leader.heardPeers() | 1L << state.selfId) && transfer(successor);
+        final int successor = transferTerm == state.term ? RaftState.NONE : leader.healthySuccessor();
+        return successor != RaftState.NONE && Quorum.isQuorum(state.membership, leader.recentlyActivePeers() | 1L << state.selfId) && transfer(
+            successor);
     }
 
     private boolean transfer(final int successor) {
-        triedTerm = state.term;
-        transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << doublings);
-        doublings = Math.min(DOUBLINGS_MAX, doublings + 1);
+        transferTerm = state.term;
+        transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << backoffDoublings);
+        backoffDoublings = Math.min(DOUBLINGS_MAX, backoffDoublings + 1);
         return leader.transfer(successor) == Proposal.ACCEPTED;
     }
 
     /** Called on an election timeout. Returns true if this member is unfit and skips the campaign so that the others can go first. */
     boolean skipsElection() {
         if (state.leaderId != RaftState.NONE) {
-            skipped = 0;
+            skippedTimeouts = 0;
         }
-        if (!state.isRecentlySick || state.membership.voters() == 1L << state.selfId || skipped == TIMEOUTS_SKIPPED) {
+        if (!state.isRecentlySick || state.membership.voters() == 1L << state.selfId || skippedTimeouts == TIMEOUTS_SKIPPED) {
             return false;
         }
-        skipped++;
+        skippedTimeouts++;
         return true;
     }
 }

@@ -10,7 +10,7 @@ import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.CacheSize;
 import io.cairn.engine.storage.ClockFile;
-import io.cairn.engine.storage.LogPlace;
+import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
@@ -67,7 +67,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
     private void lock(final Path dir, final EffectiveConfiguration configuration, final StorageIo io) {
         final Path wal = configuration.directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY));
         RestoreMarker.check(io, dir);
-        LogPlace.check(io, dir, wal, configuration.directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY)));
+        LogLocation.check(io, dir, wal, configuration.directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY)));
         if (LogFormat.isBlank(io, wal)) {
             throw new EngineException(dir + ": there is no store to read; name the data directory of a stopped node");
         }
@@ -90,7 +90,8 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         while (replay.next()) {
             if (replay.isCacheFull()) {
                 throw new EngineException(dir + ": the log after the last snapshot changes more pages than fit into three quarters of a cache of " +
-                    (CacheSize.of(configuration) >> 20) + " MiB; raise state.cache.size, or open the store for writing and take a snapshot");
+                    (CacheSize.automaticBytes(configuration) >> 20) +
+                    " MiB; raise state.cache.size, or open the store for writing and take a snapshot");
             }
         }
         final long offsetMs = new ClockFile(io, dir).read();

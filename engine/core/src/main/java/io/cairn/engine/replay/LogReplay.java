@@ -75,7 +75,7 @@ public final class LogReplay implements AutoCloseable {
     private long term;
     private long timestampMs;
     private long commandCount;
-    private boolean closed;
+    private boolean isClosed;
 
     private LogReplay(final LogReplayContext context) {
         storageIo = context.storageIo();
@@ -107,7 +107,7 @@ public final class LogReplay implements AutoCloseable {
             .storageIo(storageIo)
             .conclude());
         final Supplier<StateMachine> supplier = supplierFor(context);
-        origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.of(configuration));
+        origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.automaticBytes(configuration));
         final LoadedSnapshot loaded = origin.load(context.from(), to);
         if (loaded == null) {
             tables = new Tables(origin.newArena(pageSize(configuration)));
@@ -125,7 +125,7 @@ public final class LogReplay implements AutoCloseable {
         sum = new StateSum(KEY_VALUE.equals(machineName));
         answer = new UnsafeBuffer(new byte[(int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8]);
         openMachine(supplier, loaded == null ? SnapshotSource.EMPTY : loaded.source());
-        application.use(machine, sessions, tables.arena());
+        application.useState(machine, sessions, tables.arena());
     }
 
     private void checkUnused() {
@@ -183,11 +183,11 @@ public final class LogReplay implements AutoCloseable {
         } catch (final RuntimeException | LinkageError ex) {
             throw new EngineException(
                 (start == null ? "the state machine could not be opened: " : "the state machine could not be restored from the snapshot " +
-                    start.name() + ": ") + described(ex), ex);
+                    start.name() + ": ") + describe(ex), ex);
         }
     }
 
-    private static String described(final Throwable ex) {
+    private static String describe(final Throwable ex) {
         return ex.getClass().getSimpleName() + (ex.getMessage() == null ? "" : ": " + ex.getMessage());
     }
 
@@ -217,7 +217,7 @@ public final class LogReplay implements AutoCloseable {
         } catch (final MachineVersions.TooOldException ex) {
             throw ex;
         } catch (final RuntimeException | LinkageError ex) {
-            throw new EngineException("the state machine did not apply entry " + index + ": " + described(ex), ex);
+            throw new EngineException("the state machine did not apply entry " + index + ": " + describe(ex), ex);
         }
         applied = index;
         commandCount += type == RecordDescriptor.COMMAND ? 1 : 0;
@@ -230,7 +230,7 @@ public final class LogReplay implements AutoCloseable {
         try {
             return sum.of(views, machine, applied, timestampMs);
         } catch (final RuntimeException ex) {
-            throw new EngineException("no digest of the state at entry " + applied + ": " + described(ex), ex);
+            throw new EngineException("no digest of the state at entry " + applied + ": " + describe(ex), ex);
         }
     }
 
@@ -320,14 +320,14 @@ public final class LogReplay implements AutoCloseable {
     }
 
     private void checkOpen() {
-        if (closed) {
+        if (isClosed) {
             throw new EngineException("the replay is closed");
         }
     }
 
     @Override
     public synchronized void close() {
-        closed = true;
+        isClosed = true;
         CloseHelper.closeAll(open);
         open.clear();
     }

@@ -122,7 +122,7 @@ public final class CountersView implements AutoCloseable {
     }
 
     /** Validates all record lengths in the error log, so that a damaged file cannot cause an out-of-bounds read. */
-    private boolean isErrorLogSound() {
+    private boolean isErrorLogIntact() {
         int offset = 0;
         while (offset + Integer.BYTES <= errorLog.capacity()) {
             final int length = errorLog.getInt(offset);
@@ -144,7 +144,7 @@ public final class CountersView implements AutoCloseable {
      */
     public synchronized List<ErrorSample> errors() {
         checkOpen();
-        if (!isErrorLogSound()) {
+        if (!isErrorLogIntact()) {
             throw new StatusException(file + " is a damaged counters file: its error log is invalid");
         }
         final List<ErrorSample> errors = new ArrayList<>();

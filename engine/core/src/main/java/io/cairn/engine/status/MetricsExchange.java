@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  */
 final class MetricsExchange {
     private static final int REQUEST_LENGTH_MAX = 16 << 10;
-    private static final String PLAIN = "text/plain; charset=utf-8";
+    private static final String TEXT_PLAIN = "text/plain; charset=utf-8";
     private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
     private static final Pattern REQUEST = Pattern.compile("\\A(?:\r?\n)*([A-Z]+) (\\S+) HTTP/1\\.[01]\r?\n");
     private static final Pattern HEAD_END = Pattern.compile("\r?\n\r?\n");
@@ -30,7 +30,7 @@ final class MetricsExchange {
     private final long deadlineNs;
     private final ByteBuffer request = ByteBuffer.allocate(REQUEST_LENGTH_MAX);
     private ByteBuffer answer;
-    private boolean isOver;
+    private boolean isDone;
 
     MetricsExchange(final SocketChannel channel, final Selector selector, final long deadlineNs) throws IOException {
         this.channel = channel;
@@ -45,9 +45,9 @@ final class MetricsExchange {
     }
 
     /** Reads and writes as much as possible without blocking. */
-    void pursue(final CountersReader reader) {
+    void advance(final CountersReader reader) {
         try {
-            if (isOver || !key.isValid()) {
+            if (isDone || !key.isValid()) {
                 return;
             }
             if (key.isReadable()) {
@@ -77,7 +77,7 @@ final class MetricsExchange {
             if (HEAD_END.matcher(text).find()) {
                 answer = answer(text, reader);
             } else if (!request.hasRemaining()) {
-                answer = response("431 Request Header Fields Too Large", "the request is too long\n", PLAIN, "", true);
+                answer = response("431 Request Header Fields Too Large", "the request is too long\n", TEXT_PLAIN, "", true);
             }
         }
     }
@@ -85,22 +85,22 @@ final class MetricsExchange {
     private static ByteBuffer answer(final String text, final CountersReader reader) {
         final Matcher line = REQUEST.matcher(text);
         if (!line.find()) {
-            return response("400 Bad Request", "not an HTTP/1.1 request\n", PLAIN, "", true);
+            return response("400 Bad Request", "not an HTTP/1.1 request\n", TEXT_PLAIN, "", true);
         }
         final boolean isHead = "HEAD".equals(line.group(1));
         final String path = path(line.group(2));
         if (!"/metrics".equals(path) && !"/health".equals(path) && !"/ready".equals(path)) {
-            return response("404 Not Found", "the counters are at /metrics, the state of the node at /health and /ready\n", PLAIN, "", !isHead);
+            return response("404 Not Found", "the counters are at /metrics, the state of the node at /health and /ready\n", TEXT_PLAIN, "", !isHead);
         }
         if (!isHead && !"GET".equals(line.group(1))) {
-            return response("405 Method Not Allowed", "only GET and HEAD\n", PLAIN, "Allow: GET, HEAD\r\n", true);
+            return response("405 Method Not Allowed", "only GET and HEAD\n", TEXT_PLAIN, "Allow: GET, HEAD\r\n", true);
         }
         final List<CounterSample> samples = CounterSample.all(reader);
         if ("/metrics".equals(path)) {
-            return response("200 OK", PrometheusText.of(samples, HistogramSample.all(reader)), CONTENT_TYPE, "", !isHead);
+            return response("200 OK", PrometheusText.format(samples, HistogramSample.all(reader)), CONTENT_TYPE, "", !isHead);
         }
-        final String problem = "/health".equals(path) ? Readiness.notHealthy(samples) : Readiness.notReady(samples);
-        return response(problem == null ? "200 OK" : "503 Service Unavailable", problem == null ? "ok\n" : problem + '\n', PLAIN, "", !isHead);
+        final String problem = "/health".equals(path) ? Readiness.unhealthyReason(samples) : Readiness.notReadyReason(samples);
+        return response(problem == null ? "200 OK" : "503 Service Unavailable", problem == null ? "ok\n" : problem + '\n', TEXT_PLAIN, "", !isHead);
     }
 
     private static String path(final String target) {
@@ -121,15 +121,15 @@ final class MetricsExchange {
     }
 
     /** Returns true if the exchange has ended. Closes it first if its deadline has passed. */
-    boolean isOver(final long nowNs) {
-        if (!isOver && nowNs - deadlineNs >= 0) {
+    boolean isDone(final long nowNs) {
+        if (!isDone && nowNs - deadlineNs >= 0) {
             close();
         }
-        return isOver;
+        return isDone;
     }
 
     void close() {
-        isOver = true;
+        isDone = true;
         CloseHelper.quietClose(channel);
     }
 }

@@ -18,16 +18,16 @@ public record NodeStatus(List<CounterSample> counters, List<HistogramSample> his
 
     /** Returns false after a fatal error, which requires a restart. {@code /health} reports the same. */
     public boolean isHealthy() {
-        return Readiness.notHealthy(counters) == null;
+        return Readiness.unhealthyReason(counters) == null;
     }
 
     /** Returns true if the engine is serving and, in a cluster, has a leader and is keeping up. {@code /ready} reports the same. */
     public boolean isReady() {
-        return Readiness.notReady(counters) == null;
+        return Readiness.notReadyReason(counters) == null;
     }
 
     /** Returns why the engine is not ready, or an empty string if it is ready. */
     public String reason() {
-        return Objects.toString(Readiness.notReady(counters), "");
+        return Objects.toString(Readiness.notReadyReason(counters), "");
     }
 }

@@ -28,8 +28,8 @@ public final class PrometheusEndpoint implements AutoCloseable {
     static final int CONNECTIONS_MAX = 32;
 
     private static final long EXCHANGE_MAX_NS = TimeUnit.SECONDS.toNanos(10);
-    private static final long LOOK_MS = 1_000;
-    private static final long REFUSED_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long SELECT_TIMEOUT_MS = 1_000;
+    private static final long ACCEPT_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long CLOSE_TIMEOUT_S = 10;
 
     private final CountersReader reader;
@@ -40,7 +40,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
     private final Thread thread;
     /** The open connections, oldest first. */
     private final Deque<MetricsExchange> exchanges = new ArrayDeque<>();
-    private volatile boolean running = true;
+    private volatile boolean isRunning = true;
 
     private PrometheusEndpoint(final CountersReader reader, final ServerSocketChannel server, final Selector selector, final long exchangeMaxNs)
         throws IOException {
@@ -94,12 +94,12 @@ public final class PrometheusEndpoint implements AutoCloseable {
 
     private void serve() {
         try {
-            while (running) {
+            while (isRunning) {
                 try {
                     serveSelected();
                 } catch (final OutOfMemoryError ex) {
                     // The keys stay selected, so the next iteration serves them.
-                    LockSupport.parkNanos(REFUSED_NS);
+                    LockSupport.parkNanos(ACCEPT_BACKOFF_NS);
                 }
             }
         } catch (final IOException ex) {
@@ -111,17 +111,17 @@ public final class PrometheusEndpoint implements AutoCloseable {
     }
 
     private void serveSelected() throws IOException {
-        selector.select(exchanges.isEmpty() ? 0 : LOOK_MS);
+        selector.select(exchanges.isEmpty() ? 0 : SELECT_TIMEOUT_MS);
         final long nowNs = System.nanoTime();
         for (final SelectionKey key : selector.selectedKeys()) {
             if (key.attachment() instanceof final MetricsExchange exchange) {
-                exchange.pursue(reader);
+                exchange.advance(reader);
             } else {
                 accept(nowNs);
             }
         }
         selector.selectedKeys().clear();
-        exchanges.removeIf(exchange -> exchange.isOver(nowNs));
+        exchanges.removeIf(exchange -> exchange.isDone(nowNs));
     }
 
     /** Accepts a connection. Pauses after a failure, such as running out of file descriptors, to avoid a busy loop. */
@@ -136,14 +136,14 @@ public final class PrometheusEndpoint implements AutoCloseable {
             }
             exchanges.addLast(new MetricsExchange(channel, selector, nowNs + exchangeMaxNs));
         } catch (final IOException ex) {
-            LockSupport.parkNanos(REFUSED_NS);
+            LockSupport.parkNanos(ACCEPT_BACKOFF_NS);
         }
     }
 
     /** Stops listening and waits for the endpoint's thread to exit. The counters may then be unmapped. */
     @Override
     public void close() {
-        running = false;
+        isRunning = false;
         if (selector.isOpen()) {
             selector.wakeup();
         }

@@ -22,7 +22,7 @@ final class PrometheusText {
      *
      * @param samples the counters, sorted so that the samples of each metric are adjacent, as the format requires.
      */
-    static String of(final List<CounterSample> samples, final List<HistogramSample> histograms) {
+    static String format(final List<CounterSample> samples, final List<HistogramSample> histograms) {
         final StringBuilder text = new StringBuilder(8192);
         EngineCounter previous = null;
         for (final CounterSample sample : samples) {

@@ -6,13 +6,13 @@ import java.util.List;
 
 /** Derives the results of liveness and readiness probes from a node's counters. */
 final class Readiness {
-    private static final long NOBODY = -1;
+    private static final long NO_LEADER = -1;
 
     private Readiness() {
     }
 
     /** Returns why the process must be restarted, or null if it is healthy. */
-    static String notHealthy(final List<CounterSample> samples) {
+    static String unhealthyReason(final List<CounterSample> samples) {
         return value(samples, EngineCounter.NODE_STATE) == EngineCounter.STATE_FAILED ?
             "the node stopped on a fatal error: see its error log (cairn stat), and restart it" : null;
     }
@@ -21,8 +21,8 @@ final class Readiness {
      * Returns why the node is not ready, or null if it is. A ready node serves requests, and the cluster can rely on it while another member
      * restarts.
      */
-    static String notReady(final List<CounterSample> samples) {
-        final String notHealthy = notHealthy(samples);
+    static String notReadyReason(final List<CounterSample> samples) {
+        final String notHealthy = unhealthyReason(samples);
         if (notHealthy != null) {
             return notHealthy;
         }
@@ -33,7 +33,7 @@ final class Readiness {
         if (condition != MemberCondition.READY) {
             return condition.text();
         }
-        return value(samples, EngineCounter.LEADER) == NOBODY ? MemberCondition.NO_LEADER.text() : null;
+        return value(samples, EngineCounter.LEADER) == NO_LEADER ? MemberCondition.NO_LEADER.text() : null;
     }
 
     private static long value(final List<CounterSample> samples, final EngineCounter counter) {

@@ -37,7 +37,7 @@ public final class BootstrapFile {
     private static final long MAGIC = 0x444E_464E_5249_4143L;
     private static final int VERSION = 1;
     /** The highest plausible format version. A larger value means that the file is damaged rather than newer. */
-    private static final int VERSION_POSSIBLE = 1_000;
+    private static final int PLAUSIBLE_VERSION_MAX = 1_000;
     private static final int HEADER_LENGTH = 16;
     private static final int LENGTH_MAX = 1 << 16;
 
@@ -60,7 +60,7 @@ public final class BootstrapFile {
             try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
                 final boolean isRead = file.read(0, buffer, 0, HEADER_LENGTH) == HEADER_LENGTH;
                 final int version = buffer.getInt(8, LITTLE_ENDIAN);
-                if (isRead && buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && version > VERSION && version <= VERSION_POSSIBLE) {
+                if (isRead && buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && version > VERSION && version <= PLAUSIBLE_VERSION_MAX) {
                     throw new EngineException(
                         path + ": the file has format version " + version + ", this program knows " + VERSION + "; use a newer program");
                 }

@@ -13,7 +13,7 @@ public final class CacheSize {
     }
 
     /** Returns the configured cache size in bytes, or the automatic size if it is 0. */
-    public static long of(final EffectiveConfiguration configuration) {
+    public static long automaticBytes(final EffectiveConfiguration configuration) {
         final long bytes = configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE);
         return bytes != 0 ? bytes : LIMITS.cacheBytes(Runtime.getRuntime().maxMemory());
     }

@@ -72,7 +72,7 @@ public final class CheckedLine {
                 path + ": the file has format version " + version + ", this program knows " + versionMax + "; use a newer program");
         }
         final String prefix = title + Math.max(VERSION, version) + " ";
-        return crcAt < prefix.length() || !line.startsWith(prefix) || !isChecked(line, crcAt) ? null : line.substring(prefix.length(), crcAt);
+        return crcAt < prefix.length() || !line.startsWith(prefix) || !isChecksumValid(line, crcAt) ? null : line.substring(prefix.length(), crcAt);
     }
 
     /** Returns the format version of the line last read, or 0 if it was missing or damaged. */
@@ -83,7 +83,7 @@ public final class CheckedLine {
     /** Returns the format version of an intact line, or 0 if the line is malformed or fails its checksum. */
     private int versionOf(final String line, final int crcAt) {
         final int end = line.indexOf(' ', title.length());
-        if (!line.startsWith(title) || end < 0 || crcAt < end || !isChecked(line, crcAt)) {
+        if (!line.startsWith(title) || end < 0 || crcAt < end || !isChecksumValid(line, crcAt)) {
             return 0;
         }
         try {
@@ -93,8 +93,8 @@ public final class CheckedLine {
         }
     }
 
-    private static boolean isChecked(final String line, final int crcAt) {
-        return line.equals(checked(line.substring(0, crcAt)));
+    private static boolean isChecksumValid(final String line, final int crcAt) {
+        return line.equals(withChecksum(line.substring(0, crcAt)));
     }
 
     /** Atomically replaces the file's text. The new file is durable when this method returns. */
@@ -108,7 +108,7 @@ public final class CheckedLine {
         if (storageIo.exists(temporary)) {
             storageIo.delete(temporary);
         }
-        final byte[] bytes = (checked(title + newVersion + " " + text) + "\n").getBytes(StandardCharsets.UTF_8);
+        final byte[] bytes = (withChecksum(title + newVersion + " " + text) + "\n").getBytes(StandardCharsets.UTF_8);
         final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(bytes.length, 64));
         buffer.putBytes(0, bytes);
         try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
@@ -127,7 +127,7 @@ public final class CheckedLine {
         }
     }
 
-    private static String checked(final String text) {
+    private static String withChecksum(final String text) {
         final byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(Math.max(1, bytes.length), 64));
         buffer.putBytes(0, bytes);

@@ -54,13 +54,13 @@ public final class ForeignFiles {
 
     /** @throws EngineException if a file is in the way. A simulated disk holds no files of others, and is not checked. */
     static void check(final NodeSettings settings) {
-        if (settings.storageIo() instanceof MappedStorageIo && !isBlank(settings)) {
+        if (settings.storageIo() instanceof MappedStorageIo && !areDirectoriesEmpty(settings)) {
             new ForeignFiles(settings).check();
         }
     }
 
     /** Returns true if every directory of the node is missing or empty, so that there is nothing to check. */
-    private static boolean isBlank(final NodeSettings settings) {
+    private static boolean areDirectoriesEmpty(final NodeSettings settings) {
         for (final Path place : List.of(settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings))) {
             final String[] names = place.toFile().list();
             if (names == null ? place.toFile().exists() : names.length > 0) {
@@ -89,7 +89,7 @@ public final class ForeignFiles {
             checkLock(dir);
             List.of(History.FILE_NAME, "diverged").forEach(this::checkLine);
         }
-        List.of(MachineIdentity.FILE_NAME, LogPlace.FILE_NAME).forEach(this::checkLine);
+        List.of(MachineIdentity.FILE_NAME, LogLocation.FILE_NAME).forEach(this::checkLine);
         checkReplaced(ClockFile.FILE_NAME, head -> head.startsWith("CAIRNCLK") && head.length() <= ClockFile.LENGTH, "CAIRNCLK");
         checkScratch(dir.resolve("outcomes/current.tmp"), head -> !isText(head));
         if (settings.member()) {
@@ -139,7 +139,7 @@ public final class ForeignFiles {
             final List<String> names = io.list(place);
             final boolean isAmongOthers = !names.contains(NodeStorage.WAL_DIRECTORY) && !names.contains("stable") &&
                 names.stream().anyMatch(name -> !name.equals(MappedStorageIo.LOCK_FILE_NAME) && !name.startsWith(".") && !"lost+found".equals(name));
-            if (LockFile.isForeign(head) || head.isEmpty() && isAmongOthers) {
+            if (LockFile.isForeignText(head) || head.isEmpty() && isAmongOthers) {
                 throw collision(lock);
             }
         }

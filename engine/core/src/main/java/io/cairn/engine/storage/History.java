@@ -27,7 +27,7 @@ public final class History {
     }
 
     /** Returns a random, positive id for a new history. */
-    public static long draw() {
+    public static long randomId() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     }
 

@@ -24,7 +24,7 @@ public final class LogRetention {
      * @param coveredIndex recovery needs no entry before this index.
      * @param newestIndex the index of the newest snapshot.
      */
-    public static long releasableIndex(
+    public static long compactableIndex(
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
         final long nearlyEmptyBytes = log.nearlyEmptyBytesBefore(coveredIndex);
         if (nearlyEmptyBytes > log.sizeBytesBefore(coveredIndex) / 2 && !isExplicit(configuration)) {
@@ -53,10 +53,10 @@ public final class LogRetention {
         return configuration.setting(key).layer().compareTo(EffectiveConfiguration.Layer.PROFILE) > 0;
     }
 
-    /** Returns the bytes that compaction could free: the segments before {@link #releasableIndex}, less {@code log.trailing.bytes}. */
-    static long releasableBytes(
+    /** Returns the bytes that compaction could free: the segments before {@link #compactableIndex}, less {@code log.trailing.bytes}. */
+    static long compactableBytes(
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
-        final long bytes = log.sizeBytesBefore(releasableIndex(configuration, log, coveredIndex, newestIndex));
+        final long bytes = log.sizeBytesBefore(compactableIndex(configuration, log, coveredIndex, newestIndex));
         return Math.max(0, bytes - configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES));
     }
 }

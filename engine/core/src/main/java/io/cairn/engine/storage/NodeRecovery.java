@@ -36,11 +36,11 @@ final class NodeRecovery {
     private static final long SPACE_RESERVE_BYTES = 1 << 20;
     private static final int SNAPSHOT_SLICE_MIN = 128 << 10;
     private static final int SNAPSHOT_SLICE_MAX = 1 << 20;
-    private static final long SNAPSHOT_FORCE_MIN = 1 << 20;
-    private static final long SNAPSHOT_FORCE_MAX = 8 << 20;
+    private static final long SNAPSHOT_SYNC_BYTES_MIN = 1 << 20;
+    private static final long SNAPSHOT_SYNC_BYTES_MAX = 8 << 20;
 
     /** The approximate number of fsyncs per second while a rate-limited snapshot is written. */
-    private static final int SNAPSHOT_FORCE_RATE = 128;
+    private static final int SNAPSHOT_SYNCS_PER_SECOND = 128;
 
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
@@ -107,7 +107,7 @@ final class NodeRecovery {
             openSnapshots(log.clusterId());
         }
         // Reinstate only snapshots that match the log, because a member may have set aside a received snapshot that it never installed.
-        return mayTakeBack ? snapshots.damage().takeBack(manifest -> logHolds(manifest.index(), manifest.term())) : List.of();
+        return mayTakeBack ? snapshots.damage().takeBack(manifest -> logContains(manifest.index(), manifest.term())) : List.of();
     }
 
     /** Restores the state, unless that was already needed to open the log, and checks that the log continues it. */
@@ -120,7 +120,7 @@ final class NodeRecovery {
         }
         finishInstallation(settings.dataDirectory());
         checkLogMeetsSnapshot();
-        relieveLog();
+        compactLogIfDiskFull();
     }
 
     /**
@@ -129,7 +129,7 @@ final class NodeRecovery {
      * @param lines receives a description of the damage.
      * @return true if a snapshot was set aside, so that the start should be retried.
      */
-    boolean setAsideDamagedPage(final List<String> lines) {
+    boolean quarantineDamagedSnapshot(final List<String> lines) {
         final List<SnapshotFinding> found = state.get() == null ? List.of() : snapshots.takeDamage(state.get().tables().arena());
         if (found.isEmpty() || !snapshots.damage().isConfirmed(found.get(0))) {
             return false;
@@ -138,7 +138,7 @@ final class NodeRecovery {
         lines.add(finding.toString());
         final long leftIndex = snapshots.newestIndexWithout(finding.snapshot());
         if (!settings.member() && log != null && leftIndex + 1 < log.firstIndex()) {
-            throw new EngineException(gap(leftIndex) + "bring back a damaged snapshot directory or a backup (" + finding + ")");
+            throw new EngineException(gapText(leftIndex) + "bring back a damaged snapshot directory or a backup (" + finding + ")");
         }
         snapshots.setAside(finding);
         return !storageIo.exists(snapshotDirectory.resolve(finding.snapshot()));
@@ -196,13 +196,13 @@ final class NodeRecovery {
             if (ex.kind() != WalException.Kind.CORRUPT && ex.kind() != WalException.Kind.LOST) {
                 throw ex;
             }
-            throw new EngineException(ex.finding() + promisesLost(), ex);
+            throw new EngineException(ex.finding() + hardStateLostText(), ex);
         }
         resources.accept(log);
         log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
     }
 
-    private String promisesLost() {
+    private String hardStateLostText() {
         final Path dir = settings.dataDirectory();
         return ": this member's term and vote are lost, and must not be replaced with an older copy: delete " + dir +
             (walDirectory.startsWith(dir) ? "" : " and " + walDirectory) + " and start the member again, and the other members readmit it and "
@@ -223,7 +223,8 @@ final class NodeRecovery {
         return new SnapshotContext()
             .anyCluster(settings.member())
             .sliceBytes(rate == 0 ? SNAPSHOT_SLICE_MAX : SNAPSHOT_SLICE_MIN)
-            .forceBytes(Math.min(SNAPSHOT_FORCE_MAX, rate != 0 ? Math.max(SNAPSHOT_FORCE_MIN, rate / SNAPSHOT_FORCE_RATE) : Long.MAX_VALUE))
+            .forceBytes(
+            Math.min(SNAPSHOT_SYNC_BYTES_MAX, rate != 0 ? Math.max(SNAPSHOT_SYNC_BYTES_MIN, rate / SNAPSHOT_SYNCS_PER_SECOND) : Long.MAX_VALUE))
             .dir(snapshotDirectory)
             .storageIo(storageIo)
             .machineName(settings.stateMachineName())
@@ -235,16 +236,16 @@ final class NodeRecovery {
             .preloadBytes(configuration.bool(ConfigKeys.STATE_PRELOAD) ? Long.MAX_VALUE : settings.hooks().scaled(PRELOAD_BYTES))
             .spaceReserveBytes(settings.hooks().scaled(SPACE_RESERVE_BYTES))
             .smallStateBytes(settings.hooks().scaled(SMALL_STATE_BYTES))
-            .memory(CacheSize.LIMITS.usableBytes(), CacheSize.of(configuration))
+            .memory(CacheSize.LIMITS.usableBytes(), CacheSize.automaticBytes(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
-            .releasableLogBytes(this::releasableLogBytes);
+            .releasableLogBytes(this::compactableLogBytes);
     }
 
     /** Returns the log bytes that compaction up to {@code coveredIndex} would free. If the volume is short of space, no trailing log is kept. */
-    private long releasableLogBytes(final long coveredIndex) {
+    private long compactableLogBytes(final long coveredIndex) {
         return snapshots.upkeep().isShortOfSpace() ? log.sizeBytesBefore(coveredIndex) :
-            LogRetention.releasableBytes(configuration, log, coveredIndex, Math.max(coveredIndex, snapshots.newestIndex()));
+            LogRetention.compactableBytes(configuration, log, coveredIndex, Math.max(coveredIndex, snapshots.newestIndex()));
     }
 
     /**
@@ -295,7 +296,7 @@ final class NodeRecovery {
             return;
         }
         final boolean isMeant = intent.index() > appliedIndex || intent.index() == appliedIndex && intent.term() == appliedTerm;
-        if (settings.member() && isMeant && !logHolds(appliedIndex, appliedTerm)) {
+        if (settings.member() && isMeant && !logContains(appliedIndex, appliedTerm)) {
             log.reset(appliedIndex, appliedTerm, state.get().chain());
         }
         // Keep the intent while a skipped snapshot is still in place, because that snapshot may be readable at the next start.
@@ -304,7 +305,7 @@ final class NodeRecovery {
         }
     }
 
-    private boolean logHolds(final long index, final long term) {
+    private boolean logContains(final long index, final long term) {
         return index <= log.lastIndex() && (index < log.firstIndex() - 1 || log.termAt(index) == term);
     }
 
@@ -317,7 +318,7 @@ final class NodeRecovery {
             if (settings.member()) {
                 if (log.lastIndex() < log.firstIndex() - 1) {
                     throw new EngineException(walDirectory + ": the log ends at entry " + log.lastIndex() + ", before entry " + log.firstIndex() +
-                        " where it starts, and the newest intact snapshot at entry " + appliedIndex + damagedSnapshots() + promisesLost());
+                        " where it starts, and the newest intact snapshot at entry " + appliedIndex + damagedSnapshots() + hardStateLostText());
                 }
                 needsSnapshot = true;
                 warnings.add("the log starts at entry " + log.firstIndex() + " but the newest intact snapshot ends at entry " + appliedIndex +
@@ -343,7 +344,7 @@ final class NodeRecovery {
      * Compacts the log if the disk has no space for another segment. If the restored snapshot is intact, earlier entries are not needed, unless the
      * user has explicitly enabled the fallback snapshot.
      */
-    private void relieveLog() {
+    private void compactLogIfDiskFull() {
         if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isWhole(state.get().manifest())) {
             log.relievePrefix(LogRetention.isFallbackRequired(configuration) ? snapshots.releasableIndex() : appliedIndex);
             log.allocator().doWork();
@@ -351,25 +352,25 @@ final class NodeRecovery {
     }
 
     String describeGap() {
-        return gap(appliedIndex) + missingSnapshots();
+        return gapText(appliedIndex) + missingSnapshots();
     }
 
-    private String gap(final long snapshotIndex) {
+    private String gapText(final long snapshotIndex) {
         return "the log starts at entry " + log.firstIndex() + " but the newest intact snapshot ends at entry " + snapshotIndex +
             ": entries between are missing; ";
     }
 
     private String missingSnapshots() {
-        return snapshots.list().isEmpty() && damage().isEmpty() ?
+        return snapshots.list().isEmpty() && damageLines().isEmpty() ?
             "there is no snapshot in " + snapshotDirectory + ": mount its disk, set snapshot.dir to where they are, or restore a backup" :
             "bring back a damaged snapshot directory or a backup" + damagedSnapshots();
     }
 
     private String damagedSnapshots() {
-        return damage().isEmpty() ? "" : " (" + damage().get(0) + ")";
+        return damageLines().isEmpty() ? "" : " (" + damageLines().get(0) + ")";
     }
 
-    private List<String> damage() {
+    private List<String> damageLines() {
         final List<String> lines = new ArrayList<>(earlierDamage);
         restoreReport.findings().forEach(finding -> lines.add(finding.toString()));
         return lines;
@@ -397,7 +398,7 @@ final class NodeRecovery {
 
     List<String> warnings() {
         final List<String> all = new ArrayList<>(warnings);
-        all.addAll(damage());
+        all.addAll(damageLines());
         return all;
     }
 }

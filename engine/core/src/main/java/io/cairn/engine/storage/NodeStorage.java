@@ -49,7 +49,7 @@ public final class NodeStorage implements AutoCloseable {
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
     private final StorageIo storageIo;
-    private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final NodeRecovery recovery;
     private WriteAheadLog log;
     private SnapshotStore snapshots;
@@ -57,7 +57,7 @@ public final class NodeStorage implements AutoCloseable {
     private final StateFactory states;
     /** The state in use. Set before the agents start, and replaced by {@link #adopt} when a snapshot is installed. */
     private final AtomicReference<NodeState> state = new AtomicReference<>();
-    private LogPlace place;
+    private LogLocation logLocation;
     private LogCursor applierCursor;
     private long appliedIndex;
     private long singleHistoryId;
@@ -69,8 +69,8 @@ public final class NodeStorage implements AutoCloseable {
         this.storageIo = settings.storageIo();
         this.states = new StateFactory(settings);
         snapshotRemoval = new GradualRemoval(storageIo, snapshotDirectory(settings));
-        open.push(snapshotRemoval);
-        recovery = new NodeRecovery(settings, states, snapshotRemoval, state, open::push, earlierDamage);
+        resources.push(snapshotRemoval);
+        recovery = new NodeRecovery(settings, states, snapshotRemoval, state, resources::push, earlierDamage);
     }
 
     /** Opens and recovers a data directory, or formats it if it is empty. */
@@ -91,7 +91,7 @@ public final class NodeStorage implements AutoCloseable {
             } catch (final Throwable ex) {
                 try (storage) {
                     // Each retry sets another snapshot aside, so the loop terminates.
-                    if (!(ex instanceof RuntimeException) || !storage.recovery.setAsideDamagedPage(damage)) {
+                    if (!(ex instanceof RuntimeException) || !storage.recovery.quarantineDamagedSnapshot(damage)) {
                         throw ex;
                     }
                 }
@@ -109,14 +109,14 @@ public final class NodeStorage implements AutoCloseable {
         storageIo.createDirectories(dir);
         storageIo.overwriteInPlace(dir);
         final DirectoryLock lock = storageIo.lock(dir);
-        open.push(lock);
+        resources.push(lock);
         RestoreMarker.check(storageIo, dir);
         new DivergedMarker(storageIo, dir).check();
         MachineIdentity.check(storageIo, dir, settings.stateMachineName());
-        founding().refuseNewer();
+        bootstrapFile().refuseNewer();
         singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
-        place = new LogPlace(storageIo, dir, walDirectory());
-        place.check(snapshotDirectory(), settings.member());
+        logLocation = new LogLocation(storageIo, dir, walDirectory());
+        logLocation.check(snapshotDirectory(), settings.member());
         return recovery.open(mayTakeBack);
     }
 
@@ -129,7 +129,7 @@ public final class NodeStorage implements AutoCloseable {
         openMachine();
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
-        singleFeatureLevel = place.note(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
+        singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
         }
@@ -161,7 +161,7 @@ public final class NodeStorage implements AutoCloseable {
             .recycledMax(SPARE_SEGMENTS_MAX)
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
             .preparingGently(settings.backgroundThreads())
-            .forceMethod(ForceMethods.of(configuration))
+            .forceMethod(SyncMethods.of(configuration))
             .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
             .epochClockMs(settings.epochClock()::time);
     }
@@ -296,14 +296,14 @@ public final class NodeStorage implements AutoCloseable {
      * Durably writes the {@link InstallIntent} for a received snapshot with the given last entry, which may be ahead of the log. The Snapshotter
      * calls this before it publishes the snapshot.
      */
-    public void intendInstallation(final long index, final long term) {
+    public void writeInstallIntent(final long index, final long term) {
         InstallIntent.write(storageIo, settings.dataDirectory(), new InstallIntent(index, term));
     }
 
     /**
      * Removes the {@link InstallIntent} once the log continues the received snapshot, or the snapshot proved unnecessary. Called by the Snapshotter.
      */
-    public void installationDone() {
+    public void removeInstallIntent() {
         InstallIntent.remove(storageIo, settings.dataDirectory());
     }
 
@@ -346,7 +346,7 @@ public final class NodeStorage implements AutoCloseable {
 
     private void positionCursor() {
         applierCursor = log.newCursor();
-        open.push(applierCursor);
+        resources.push(applierCursor);
         if (!needsSnapshot() && !applierCursor.seek(appliedIndex + 1)) {
             throw new EngineException("entry " + (appliedIndex + 1) + " cannot be found in the log; run 'cairn wal verify'");
         }
@@ -380,7 +380,7 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /** Returns the file that stores the cluster's first configuration. */
-    public BootstrapFile founding() {
+    public BootstrapFile bootstrapFile() {
         return new BootstrapFile(storageIo, settings.dataDirectory());
     }
 
@@ -406,17 +406,17 @@ public final class NodeStorage implements AutoCloseable {
     /**
      * Returns the highest index known to be committed at startup. Entries that are in a snapshot or were compacted from the log must be committed.
      */
-    public long committedFloor() {
+    public long knownCommitIndex() {
         return Math.max(appliedIndex, log.firstIndex() - 1);
     }
 
     /** Returns the marker file that records whether peers must authenticate their messages with a MAC. */
-    public AuthRequiredMarker proofMark() {
+    public AuthRequiredMarker macMarker() {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "proof");
     }
 
     /** Returns the marker file that records whether this member required TLS at its last start. */
-    public AuthRequiredMarker tlsMark() {
+    public AuthRequiredMarker tlsMarker() {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls");
     }
 
@@ -436,7 +436,7 @@ public final class NodeStorage implements AutoCloseable {
      */
     @Override
     public void close() {
-        CloseHelper.closeAll(open);
-        open.clear();
+        CloseHelper.closeAll(resources);
+        resources.clear();
     }
 }

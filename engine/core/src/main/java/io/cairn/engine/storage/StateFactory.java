@@ -32,11 +32,11 @@ public final class StateFactory {
     /** The space in a log record besides the value: a 1 KiB key, the command's fields and a session header. */
     private static final int COMMAND_OVERHEAD = Limits.BASE_KEY_BYTES_MAX + 256;
     /**
-     * An arena may grow to this multiple of the admission limit, and by at least BEYOND_BOUND_MIN bytes. Logged entries must always be applied, or
-     * the node could not restart. {@link io.cairn.fsm.StateAdmission} explains how the log can exceed the limit.
+     * An arena may grow to this multiple of the admission limit, and by at least ARENA_EXTRA_BYTES_MIN bytes. Logged entries must always be applied,
+     * or the node could not restart. {@link io.cairn.fsm.StateAdmission} explains how the log can exceed the limit.
      */
-    private static final int BEYOND_BOUND = 8;
-    private static final long BEYOND_BOUND_MIN = 1L << 30;
+    private static final int ARENA_LIMIT_FACTOR = 8;
+    private static final long ARENA_EXTRA_BYTES_MIN = 1L << 30;
     /** Caps the admission limit, so that page ids remain for growth beyond it. */
     private static final long ADMITTED_PAGES_MAX = 15L << 27;
     /** The page tables use about 48 bytes of heap per page. Budgeting 64 limits them to three quarters of the heap. */
@@ -56,7 +56,7 @@ public final class StateFactory {
 
     PageArena newArena(final int pageSize) {
         final long admitted = admittedPages(configuration, pageSize);
-        final long pagesMax = Math.min(Math.max(BEYOND_BOUND * admitted, admitted + BEYOND_BOUND_MIN / pageSize), Integer.MAX_VALUE - 8L);
+        final long pagesMax = Math.min(Math.max(ARENA_LIMIT_FACTOR * admitted, admitted + ARENA_EXTRA_BYTES_MIN / pageSize), Integer.MAX_VALUE - 8L);
         final int extentPages = (int)Math.max(1, configuration.sizeBytes(ConfigKeys.STATE_EXTENT_SIZE) / pageSize);
         return caches.computeIfAbsent(pageSize, size -> newCache(size, extentPages)).newArena((int)pagesMax);
     }
@@ -65,7 +65,8 @@ public final class StateFactory {
         if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
             deleteScratchFiles(configuration.directory(ConfigKeys.STATE_DIR, settings.dataDirectory().resolve(NodeStorage.STATE_DIRECTORY)));
         }
-        return new PageCache(CacheSize.of(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
+        return new PageCache(
+            CacheSize.automaticBytes(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
     }
 
     /** Creates an empty state. A cluster member uses page format 1 until its log raises the feature level. */

@@ -62,25 +62,25 @@ public final class StoredMachine {
 
         @Override
         public int validate(final DirectBuffer command, final int offset, final int length) {
-            throw unusable();
+            throw unusableError();
         }
 
         @Override
         public void apply(final LogEntry entry, final Reply reply) {
-            throw unusable();
+            throw unusableError();
         }
 
         @Override
         public void query(final DirectBuffer request, final int offset, final int length, final long logTimeMs, final Reply reply) {
-            throw unusable();
+            throw unusableError();
         }
 
         @Override
         public MachineSnapshot snapshot() {
-            throw unusable();
+            throw unusableError();
         }
 
-        private static IllegalStateException unusable() {
+        private static IllegalStateException unusableError() {
             return new IllegalStateException("the directory was opened without its state machine");
         }
     }

@@ -32,9 +32,9 @@ public final class VersionScan {
 
     /** Returns the table ids by name, with the default table first and the others in creation order. */
     public static Map<String, Integer> tables(final Version version) {
-        KeyValueReplies reply = ask(version, listTablesQuery());
+        KeyValueReplies reply = query(version, listTablesQuery());
         for (int attempt = 1; reply.hasMore() && attempt < LIST_ATTEMPTS_MAX; attempt++) {
-            reply = ask(version, listTablesQuery());
+            reply = query(version, listTablesQuery());
         }
         if (reply.hasMore()) {
             throw new KeyValueException(ApplyStatus.REPLY_TOO_LONG);
@@ -58,7 +58,7 @@ public final class VersionScan {
         KeyValueReplies page;
         do {
             final int length = new KeyValueCommands().encodeScan(query, 0, tableId, range);
-            page = ask(version, Arrays.copyOf(query.byteArray(), length));
+            page = query(version, Arrays.copyOf(query.byteArray(), length));
             while (page.nextRow()) {
                 final byte[] key = page.rowKey(field).toArray();
                 if (!rows.test(new Row(key, page.rowValue(field).toArray(), page.rowExpiryMs()))) {
@@ -69,7 +69,7 @@ public final class VersionScan {
         } while (page.hasMore());
     }
 
-    private static KeyValueReplies ask(final Version version, final byte[] query) {
+    private static KeyValueReplies query(final Version version, final byte[] query) {
         final Version.Answer answer = version.query(query);
         if (answer.status() != ApplyStatus.OK) {
             throw new KeyValueException(answer.status());

@@ -46,7 +46,7 @@ final class SickMemberClusterTest {
 
     private static String change(final HandDrivenCluster cluster, final PendingChange.Edit edit, final boolean isForced) {
         final String[] answer = new String[1];
-        EngineAccess.control(cluster.member(cluster.leader())).change(new PendingChange(
+        EngineAccess.control(cluster.member(cluster.leader())).changeMembership(new PendingChange(
             List.of(edit),
             isForced,
             (text, code) -> answer[0] = code == Proposal.ACCEPTED ? "accepted" : text));

@@ -248,7 +248,7 @@ class EffectiveConfigurationTest {
         for (final ConfigKey key : ConfigKeys.all()) {
             assertFalse(key.doc().isEmpty(), key.name());
             assertFalse(key.cost().isEmpty(), key.name());
-            assertNull(key.problem(key.defaultValue()), key.name());
+            assertNull(key.validate(key.defaultValue()), key.name());
             assertTrue(text.contains("\n" + configuration.explain(key)), key.name());
         }
         assertTrue(text.contains("wal.segment.size = 32m  (code)\n    " + ConfigKeys.WAL_SEGMENT_SIZE.doc() + "\n    Cost: "), text);

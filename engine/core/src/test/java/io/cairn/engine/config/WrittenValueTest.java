@@ -69,7 +69,7 @@ final class WrittenValueTest {
     @Test
     void shouldExplainTheCacheSizeThatIsInEffect() {
         final EffectiveConfiguration configuration = builder().conclude();
-        final String size = AutoValues.written(configuration.limits().cacheBytes(Runtime.getRuntime().maxMemory()));
+        final String size = AutoValues.formatSize(configuration.limits().cacheBytes(Runtime.getRuntime().maxMemory()));
         assertTrue(configuration.explain(ConfigKeys.STATE_CACHE_SIZE).startsWith("state.cache.size = " + size + "  ("));
     }
 

@@ -57,7 +57,7 @@ final class MemberDamageTest {
     private static final int[] HEADER_FIELDS = {
         RecordDescriptor.LENGTH_OFFSET, RecordDescriptor.TYPE_OFFSET, RecordDescriptor.INDEX_OFFSET, RecordDescriptor.TERM_OFFSET,
         RecordDescriptor.TIMESTAMP_OFFSET, RecordDescriptor.PAYLOAD_CRC_OFFSET, RecordDescriptor.CHAIN_OFFSET, RecordDescriptor.PREV_CHAIN_OFFSET,
-        RecordDescriptor.FLOOR_LAG_OFFSET};
+        RecordDescriptor.DURABLE_LAG_OFFSET};
 
     @TempDir(factory = MemoryDirectory.class)
     Path dir;

@@ -39,7 +39,7 @@ final class RunningDamageTest {
     private static final int[] FIELDS = {
         RecordDescriptor.LENGTH_OFFSET, RecordDescriptor.TYPE_OFFSET, RecordDescriptor.FLAGS_OFFSET, RecordDescriptor.INDEX_OFFSET,
         RecordDescriptor.TERM_OFFSET, RecordDescriptor.TIMESTAMP_OFFSET, RecordDescriptor.PAYLOAD_CRC_OFFSET, RecordDescriptor.CHAIN_OFFSET,
-        RecordDescriptor.PREV_CHAIN_OFFSET, RecordDescriptor.FLOOR_LAG_OFFSET, RecordDescriptor.HEADER_LENGTH + 8,
+        RecordDescriptor.PREV_CHAIN_OFFSET, RecordDescriptor.DURABLE_LAG_OFFSET, RecordDescriptor.HEADER_LENGTH + 8,
         RecordDescriptor.HEADER_LENGTH + 60};
 
     @TempDir(factory = MemoryDirectory.class)

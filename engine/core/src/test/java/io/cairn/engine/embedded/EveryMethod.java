@@ -280,7 +280,7 @@ final class EveryMethod {
             return null;
         }
         if (AdminRequest.class == type) {
-            return AdminRequest.of(AdminRequest.STATUS);
+            return AdminRequest.withOperation(AdminRequest.STATUS);
         }
         if (ConfigKey.class == type) {
             return ConfigKeys.DURABILITY;

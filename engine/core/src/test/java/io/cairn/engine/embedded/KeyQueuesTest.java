@@ -2,9 +2,9 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.KeyQueues.Access;
 import io.cairn.engine.embedded.KeyQueues.Key;
-import io.cairn.engine.embedded.KeyQueues.Turn;
-import io.cairn.engine.embedded.KeyQueues.Use;
+import io.cairn.engine.embedded.KeyQueues.Locker;
 import io.cairn.engine.fixture.Members;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Test;
@@ -26,25 +26,25 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class KeyQueuesTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
 
-    private static Map<Key, Use> keys(final String letters, final Use use) {
+    private static Map<Key, Access> keys(final String letters, final Access use) {
         return letters.chars().boxed().collect(Collectors.toMap(letter -> new Key(0, new byte[] {letter.byteValue()}, null), letter -> use));
     }
 
-    private static Map<Key, Use> reads(final String letters) {
-        return keys(letters, Use.READ);
+    private static Map<Key, Access> reads(final String letters) {
+        return keys(letters, Access.READ);
     }
 
     @Test
     void shouldServeTheOldestFirstWhenKeysOverlap() throws InterruptedException {
         final KeyQueues queues = new KeyQueues(HOUR_NS, HOUR_NS);
-        final Turn holder = queues.newTurn();
+        final Locker holder = queues.newLocker();
         assertTrue(holder.tryAcquire(reads("a")));
         final List<String> served = new CopyOnWriteArrayList<>();
         final List<Thread> threads = new ArrayList<>();
         final List<String> arrivals = List.of("ab", "bc", "c", "cba", "a");
         for (final String letters : arrivals) {
             final Thread thread = new Thread(() -> {
-                try (Turn turn = queues.newTurn()) {
+                try (Locker turn = queues.newLocker()) {
                     turn.acquire(reads(letters));
                     served.add(letters);
                 }
@@ -53,44 +53,44 @@ final class KeyQueuesTest {
             threads.add(thread);
             Members.await(() -> thread.getState() == Thread.State.TIMED_WAITING);
         }
-        assertTrue(queues.newTurn().tryAcquire(reads("d")));
+        assertTrue(queues.newLocker().tryAcquire(reads("d")));
         holder.close();
         for (final Thread thread : threads) {
             thread.join();
         }
         assertEquals(arrivals, served);
-        assertTrue(queues.newTurn().tryAcquire(reads("abc")));
+        assertTrue(queues.newLocker().tryAcquire(reads("abc")));
     }
 
     @Test
     void shouldQueueBlindWritesOnlyBehindAReader() {
         final KeyQueues queues = new KeyQueues(HOUR_NS, HOUR_NS);
-        assertTrue(queues.newTurn().tryAcquire(keys("a", Use.BLIND_WRITE)));
-        assertTrue(queues.newTurn().tryAcquire(keys("a", Use.BLIND_WRITE)));
-        assertTrue(queues.newTurn().tryAcquire(reads("a")));
-        assertFalse(queues.newTurn().tryAcquire(keys("a", Use.BLIND_WRITE)));
+        assertTrue(queues.newLocker().tryAcquire(keys("a", Access.BLIND_WRITE)));
+        assertTrue(queues.newLocker().tryAcquire(keys("a", Access.BLIND_WRITE)));
+        assertTrue(queues.newLocker().tryAcquire(reads("a")));
+        assertFalse(queues.newLocker().tryAcquire(keys("a", Access.BLIND_WRITE)));
     }
 
     @Test
     void shouldPassAHolderWhoseLeaseHasRunOut() {
         final KeyQueues queues = new KeyQueues(1_000_000, HOUR_NS);
-        final Turn slow = queues.newTurn();
+        final Locker slow = queues.newLocker();
         slow.acquire(reads("ab"));
-        queues.newTurn().acquire(reads("a"));
+        queues.newLocker().acquire(reads("a"));
         assertTrue(slow.tryAcquire(reads("ab")), "it may still try to commit");
         slow.close();
-        assertFalse(queues.newTurn().tryAcquire(reads("a")));
-        assertTrue(queues.newTurn().tryAcquire(reads("b")));
+        assertFalse(queues.newLocker().tryAcquire(reads("a")));
+        assertTrue(queues.newLocker().tryAcquire(reads("b")));
     }
 
     @Test
     void shouldNeverWaitWhenOneThreadRunsAllTransactions() {
-        final KeyQueues queues = KeyQueues.forOneThread();
-        final Turn outer = queues.newTurn();
+        final KeyQueues queues = KeyQueues.forInvokerMode();
+        final Locker outer = queues.newLocker();
         outer.acquire(reads("a"));
         // A wait would throw.
         Thread.currentThread().interrupt();
-        try (Turn ofCallback = queues.newTurn()) {
+        try (Locker ofCallback = queues.newLocker()) {
             ofCallback.acquire(reads("a"));
         } finally {
             Thread.interrupted();
@@ -108,12 +108,12 @@ final class KeyQueuesTest {
     }
 
     private static int failedWait(final KeyQueues queues) {
-        assertTrue(queues.newTurn().tryAcquire(reads("a")));
+        assertTrue(queues.newLocker().tryAcquire(reads("a")));
         final int status;
-        try (Turn turn = queues.newTurn()) {
+        try (Locker turn = queues.newLocker()) {
             status = assertThrows(KeyValueException.class, () -> turn.acquire(reads("ab"))).status();
         }
-        assertTrue(queues.newTurn().tryAcquire(reads("b")));
+        assertTrue(queues.newLocker().tryAcquire(reads("b")));
         return status;
     }
 }

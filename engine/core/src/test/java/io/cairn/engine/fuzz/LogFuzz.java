@@ -156,7 +156,7 @@ public final class LogFuzz implements FuzzTarget {
             final boolean isMark = isSegment && offset >= SegmentDescriptor.MARKS_OFFSET;
             final int sector = offset / (isMark ? 512 : 4096) * (isMark ? 512 : 4096);
             final UnsafeBuffer bytes = edits.read(file, sector, SegmentDescriptor.SECTOR_LENGTH);
-            SegmentDescriptor.sealSector(bytes.addressOffset());
+            SegmentDescriptor.putSectorCrc(bytes.addressOffset());
             edits.putInt(file, sector + SegmentDescriptor.SECTOR_CRC_OFFSET, bytes.getInt(SegmentDescriptor.SECTOR_CRC_OFFSET));
             return;
         }
@@ -189,7 +189,7 @@ public final class LogFuzz implements FuzzTarget {
             final int chain = RecordDescriptor.chain(bytes.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET), address);
             edits.putInt(file, at + RecordDescriptor.PAYLOAD_CRC_OFFSET, bytes.getInt(at + RecordDescriptor.PAYLOAD_CRC_OFFSET));
             edits.putInt(file, at + RecordDescriptor.CHAIN_OFFSET,
-                chain ^ Crc32c.finish(state, bytes.getInt(at + RecordDescriptor.FLOOR_LAG_OFFSET)));
+                chain ^ Crc32c.finish(state, bytes.getInt(at + RecordDescriptor.DURABLE_LAG_OFFSET)));
         }
     }
 

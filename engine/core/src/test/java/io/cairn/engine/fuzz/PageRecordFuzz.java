@@ -116,7 +116,7 @@ public final class PageRecordFuzz implements FuzzTarget {
     private byte[] decode(final byte[] input, final int guard) {
         final int pageSize = PAGE_SIZES[size(input)];
         final int length = input.length - 1;
-        final long place = PageRecord.place(PageFile.HEADER_LENGTH, PageRecord.entry((input[0] & 0xFF) % ENCODINGS, length));
+        final long place = PageRecord.location(PageFile.HEADER_LENGTH, PageRecord.entry((input[0] & 0xFF) % ENCODINGS, length));
         if (length > 0xFFFF || !PageRecord.isValid(place, pageSize)) {
             return null;
         }

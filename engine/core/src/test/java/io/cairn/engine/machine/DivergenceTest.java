@@ -188,13 +188,13 @@ final class DivergenceTest {
         amounts[1] = 7;
         cluster.command(ADD);
         final CompletableFuture<Long> mark = new CompletableFuture<>();
-        EngineAccess.control(cluster.member(0)).mark(mark::complete);
+        EngineAccess.control(cluster.member(0)).requestDigestMark(mark::complete);
         cluster.driveUntil("the mark is applied",
             () -> mark.isDone() && Math.min(cluster.member(0).appliedIndex(), cluster.member(1).appliedIndex()) >= mark.join());
         final long[] digests = new long[2];
         for (int id = 0; id < 2; id++) {
             final CompletableFuture<DigestMailbox.Result> result = new CompletableFuture<>();
-            EngineAccess.control(cluster.member(id)).digests().ask(mark.join(), result::complete);
+            EngineAccess.control(cluster.member(id)).digests().request(mark.join(), result::complete);
             digests[id] = result.orTimeout(1, TimeUnit.MINUTES).join().value();
             assertEquals(cluster.member(id).digest(false).value(), digests[id]);
         }

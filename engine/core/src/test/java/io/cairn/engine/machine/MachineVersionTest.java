@@ -65,7 +65,7 @@ final class MachineVersionTest {
     private String refusalToAdd(final int id) {
         final List<String> answers = new ArrayList<>();
         cluster.driveFor(1_000);
-        EngineAccess.control(cluster.member(cluster.leader())).change(new PendingChange(
+        EngineAccess.control(cluster.member(cluster.leader())).changeMembership(new PendingChange(
             List.of(new PendingChange.Edit(MemberChange.ADD, id, "127.0.0.1:" + (20_000 + 10 * id))), false, (text, code) -> answers.add(text)));
         cluster.driveUntil("an answer", () -> !answers.isEmpty());
         return answers.get(0);

@@ -19,13 +19,13 @@ final class EndpointsTest {
         assertEquals(isAddress, Endpoints.isAddress(host));
         if (port >= 0) {
             assertEquals(endpoint, Endpoints.of(host, port));
-            assertEquals("", Endpoints.hint(endpoint));
+            assertEquals("", Endpoints.ipv6Hint(endpoint));
         }
     }
 
     @Test
     void shouldPutAnAddressOfIpv6IntoBrackets() {
         assertEquals("[0:0:0:0:0:0:0:1]:24000", Endpoints.of("0:0:0:0:0:0:0:1", 24_000));
-        assertTrue(Endpoints.hint("::1:24000").endsWith("[::1]:24000"));
+        assertTrue(Endpoints.ipv6Hint("::1:24000").endsWith("[::1]:24000"));
     }
 }

@@ -187,7 +187,7 @@ final class Cluster {
                 other.core.onTime(nowNs);
             }
         }
-        if (member.core.role() != Role.CANDIDATE || !member.core.isPromisePending()) {
+        if (member.core.role() != Role.CANDIDATE || !member.core.isHardStatePending()) {
             assertTrue(member.core.onElectionTimeout(), () -> "member " + id + " may not stand: " + member);
         }
         exchange();

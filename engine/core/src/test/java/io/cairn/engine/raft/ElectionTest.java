@@ -141,10 +141,10 @@ final class ElectionTest {
     void shouldIgnoreTheCompletionOfAnOlderPromise() {
         final RaftCore core = new Member(0, Membership.of(0), Cluster.settings(0), 0).core;
         assertTrue(core.onElectionTimeout());
-        core.onPromiseStored(0, RaftCore.NONE);
-        core.onPromiseStored(1, RaftCore.NONE);
+        core.onHardStatePersisted(0, RaftCore.NONE);
+        core.onHardStatePersisted(1, RaftCore.NONE);
         assertEquals(Role.CANDIDATE, core.role());
-        core.onPromiseStored(1, 0);
+        core.onHardStatePersisted(1, 0);
         assertEquals(Role.LEADER, core.role());
     }
 
@@ -330,7 +330,7 @@ final class ElectionTest {
         assertTrue(cluster.member(0).core.onElectionTimeout());
         cluster.exchange();
         assertEquals(Role.CANDIDATE, cluster.member(0).core.role());
-        assertEquals(2, cluster.member(0).core.refusedCount());
+        assertEquals(2, cluster.member(0).core.rejectedMessageCount());
         cluster.member(2).incarnation = 22;
         cluster.elect(0);
     }
@@ -417,7 +417,7 @@ final class ElectionTest {
         full.isFull = true;
         cluster.elect(1);
         cluster.run(60);
-        assertTrue(cluster.member(1).core.transfer(0) == Proposal.ACCEPTED);
+        assertTrue(cluster.member(1).core.transferLeadership(0) == Proposal.ACCEPTED);
         cluster.run(700);
         assertNotEquals(0, cluster.elect().id);
     }
@@ -430,7 +430,7 @@ final class ElectionTest {
         assertTrue(leader.core.log().onLogFull());
         cluster.run(60);
         final Member other = cluster.leader();
-        assertTrue(other.core.transfer(0) == Proposal.ACCEPTED);
+        assertTrue(other.core.transferLeadership(0) == Proposal.ACCEPTED);
         cluster.run(60);
         assertEquals(leader, cluster.leader());
         assertFalse(leader.core.log().onLogFull(), "it had given the others their chance");

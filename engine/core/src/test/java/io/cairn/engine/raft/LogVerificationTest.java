@@ -143,7 +143,7 @@ final class LogVerificationTest {
         cluster.members.forEach(member -> member.crashLosing(0));
         cluster.members.forEach(member -> member.restart(cluster.nowNs));
         first.incarnation = 7;
-        first.core.retire();
+        first.core.beginShutdown();
         assertNotEquals(first, cluster.elect());
     }
 }

@@ -63,7 +63,7 @@ final class Member implements RaftLog {
 
     private void boot(final long nowNs) {
         core = new RaftCore(id, settings, this);
-        core.repair().endLost(endLost);
+        core.repair().setEndLost(endLost);
         core.start(
             Math.max(storedTerm, lastTerm()),
             storedTerm >= lastTerm() ? storedVote : RaftCore.NONE,
@@ -73,7 +73,7 @@ final class Member implements RaftLog {
             generation,
             nowNs);
         if (isUnverified) {
-            core.distrustLog();
+            core.markLogUnverified();
         }
         applied = snapshotIndex;
         truncationDue = false;
@@ -191,7 +191,7 @@ final class Member implements RaftLog {
     private void repair(final Packet packet) {
         boolean isMismatch = false;
         long index = packet.message().logIndex;
-        for (final Entry entry : packet.entries().subList(0, core.repair().provedCount(packet.count()))) {
+        for (final Entry entry : packet.entries().subList(0, core.repair().verifiableCount(packet.count()))) {
             if (isMismatch || !faults.containsKey(index) || faultyFrom(0) != index) {
                 break;
             }
@@ -322,11 +322,11 @@ final class Member implements RaftLog {
     }
 
     void storePromise() {
-        if (core.isPromisePending()) {
+        if (core.isHardStatePending()) {
             assertTrue(core.term() > storedTerm || core.term() == storedTerm && storedVote == RaftCore.NONE, "a promise regressed");
             storedTerm = core.term();
             storedVote = core.vote();
-            core.onPromiseStored(storedTerm, storedVote);
+            core.onHardStatePersisted(storedTerm, storedVote);
         }
     }
 
@@ -359,7 +359,7 @@ final class Member implements RaftLog {
 
     /** As its owner does by the clock. */
     void giveUpAlone() {
-        truncationDue |= core.repair().giveUpAlone() == Outcome.TRUNCATE;
+        truncationDue |= core.repair().discardAsSoleMember() == Outcome.TRUNCATE;
     }
 
     boolean isTruncationDue() {
@@ -399,7 +399,7 @@ final class Member implements RaftLog {
     int receive(final Packet packet) {
         final int outcome = core.onMessage(packet.message(), packet);
         if (outcome == Outcome.APPEND && hasNoRoom) {
-            core.log().onNoRoom(packet.message());
+            core.log().onNoSpace(packet.message());
         } else if (outcome == Outcome.APPEND) {
             final long first = core.log().appendFrom();
             final long previous = packet.message().logIndex;
@@ -417,9 +417,9 @@ final class Member implements RaftLog {
         } else if (outcome == Outcome.REPAIR) {
             repair(packet);
         }
-        if (core.repair().isEndFound()) {
+        if (core.repair().isEndRecovered()) {
             endLost = false;
-            core.repair().endLost(false);
+            core.repair().setEndLost(false);
         }
         settle();
         return outcome;
@@ -427,7 +427,7 @@ final class Member implements RaftLog {
 
     /** The next packet for a peer, as if the network took it. */
     Packet send(final int peer) {
-        if (!running || !core.fill(peer, out)) {
+        if (!running || !core.nextMessage(peer, out)) {
             return null;
         }
         out.fromIncarnation = incarnation;
@@ -440,12 +440,12 @@ final class Member implements RaftLog {
                 entries.add(entry(lastSent));
             }
         }
-        if (out.type == Message.FETCH_RESPONSE && out.fetchResult == Fetched.PRESENT) {
+        if (out.type == Message.FETCH_RESPONSE && out.fetchResult == FetchResult.PRESENT) {
             for (long index = out.logIndex; index <= last() && !faults.containsKey(index) && entries.size() < BATCH_MAX; index++) {
                 entries.add(entry(index));
             }
         }
-        core.sent(out, lastSent, entries.size());
+        core.onSent(out, lastSent, entries.size());
         return new Packet(new Message().copyFrom(out), entries);
     }
 
@@ -476,7 +476,7 @@ final class Member implements RaftLog {
         } else {
             if (termAt(index) == UNKNOWN && last() > index) {
                 endLost = true;
-                core.repair().endLost(true);
+                core.repair().setEndLost(true);
             }
             log.clear();
             faults.clear();

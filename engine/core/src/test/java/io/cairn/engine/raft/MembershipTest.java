@@ -24,12 +24,12 @@ final class MembershipTest {
         final long[] match = new long[Membership.MEMBERS_MAX];
         match[0] = 9;
         match[1] = 9;
-        assertEquals(0, quorum.reached(joint, match));
+        assertEquals(0, quorum.quorumValue(joint, match));
         match[2] = 5;
         match[3] = 7;
-        assertEquals(5, quorum.reached(joint, match));
-        assertFalse(Quorum.isWon(joint, 0b00011));
-        assertTrue(Quorum.isWon(joint, 0b01101));
+        assertEquals(5, quorum.quorumValue(joint, match));
+        assertFalse(Quorum.isQuorum(joint, 0b00011));
+        assertTrue(Quorum.isQuorum(joint, 0b01101));
     }
 
     @Test
@@ -43,10 +43,10 @@ final class MembershipTest {
                 match[i] = i + 1;
             }
             final Membership membership = Membership.of(voters);
-            final long reached = quorum.reached(membership, match);
+            final long reached = quorum.quorumValue(membership, match);
             assertEquals((count + 1) / 2, reached, "of " + count);
-            assertFalse(Quorum.isWon(membership, (1L << count / 2) - 1));
-            assertTrue(Quorum.isWon(membership, (1L << count / 2 + 1) - 1));
+            assertFalse(Quorum.isQuorum(membership, (1L << count / 2) - 1));
+            assertTrue(Quorum.isQuorum(membership, (1L << count / 2 + 1) - 1));
         }
     }
 
@@ -222,12 +222,12 @@ final class MembershipTest {
         cluster.run(1_000);
         final long blocked = leader.propose(1);
         assertTrue(leader.core.commitIndex() < blocked, "it leads on, and commits nothing");
-        assertEquals(Proposal.CHANGE_PENDING, leader.core.withdraw(Membership.of(1)), "only the old voters can be restored");
+        assertEquals(Proposal.CHANGE_PENDING, leader.core.withdrawChange(Membership.of(1)), "only the old voters can be restored");
 
-        assertEquals(Proposal.ACCEPTED, leader.core.withdraw(leader.core.withdrawn().change(0b01, 0b10)));
+        assertEquals(Proposal.ACCEPTED, leader.core.withdrawChange(leader.core.membershipAfterWithdrawal().change(0b01, 0b10)));
         cluster.run(100);
         assertTrue(leader.core.commitIndex() > blocked);
-        assertFalse(leader.core.mayWithdraw());
+        assertFalse(leader.core.mayWithdrawChange());
         assertEquals(Role.LEARNER, cluster.member(1).core.role());
     }
 
@@ -239,13 +239,13 @@ final class MembershipTest {
         cluster.lost = packet -> packet.message().type == Message.APPEND_RESPONSE;
         old.core.proposeChange(0b110, NO_LEARNERS);
         cluster.exchange();
-        assertTrue(old.core.mayWithdraw());
+        assertTrue(old.core.mayWithdrawChange());
         old.crash(99);
 
         final Member fresh = cluster.elect(1);
         assertTrue(fresh.core.membership().isJoint());
-        assertFalse(fresh.core.mayWithdraw());
-        assertEquals(Proposal.CHANGE_PENDING, fresh.core.withdraw(Membership.of(0, 1, 2)));
+        assertFalse(fresh.core.mayWithdrawChange());
+        assertEquals(Proposal.CHANGE_PENDING, fresh.core.withdrawChange(Membership.of(0, 1, 2)));
     }
 
     @Test
@@ -497,6 +497,6 @@ final class MembershipTest {
         leader.propose(1);
         cluster.exchange();
         assertEquals(committed, leader.core.commitIndex(), "a directory that was made anew has promised nothing");
-        assertTrue(leader.core.refusedCount() > 0);
+        assertTrue(leader.core.rejectedMessageCount() > 0);
     }
 }

@@ -223,9 +223,9 @@ final class RandomScheduleTest {
 
         private void changeMembers() {
             final Member leader = cluster.leader();
-            if (leader != null && leader.core.mayWithdraw()) {
-                final Membership staged = leader.core.withdrawn();
-                leader.core.withdraw(random.nextBoolean() ? staged : staged.change(staged.voters(), staged.learners()));
+            if (leader != null && leader.core.mayWithdrawChange()) {
+                final Membership staged = leader.core.membershipAfterWithdrawal();
+                leader.core.withdrawChange(random.nextBoolean() ? staged : staged.change(staged.voters(), staged.learners()));
             } else if (leader != null) {
                 final long voters = 1 + random.nextInt((1 << MEMBERS) - 1);
                 final long learners = random.nextInt(1 << MEMBERS) & ~voters;
@@ -238,7 +238,7 @@ final class RandomScheduleTest {
         private void handOver() {
             final Member leader = cluster.leader();
             if (leader != null) {
-                leader.core.transfer(random.nextInt(MEMBERS));
+                leader.core.transferLeadership(random.nextInt(MEMBERS));
             }
         }
 

@@ -176,7 +176,7 @@ final class ReadTest {
         final Member old = cluster.elect(0);
         cluster.exchange();
         old.propose(1);
-        assertEquals(Proposal.ACCEPTED, old.core.transfer(2));
+        assertEquals(Proposal.ACCEPTED, old.core.transferLeadership(2));
         assertFalse(old.core.acceptsCommands());
         cluster.exchange();
         assertEquals(Role.LEADER, cluster.member(2).core.role(), "at once, although the others heard the old leader a moment ago");
@@ -196,7 +196,7 @@ final class ReadTest {
         }
         cluster.exchange();
         cluster.heal();
-        old.core.transfer(2);
+        old.core.transferLeadership(2);
         cluster.run(60);
         assertEquals(Role.LEADER, cluster.member(2).core.role());
     }
@@ -206,7 +206,7 @@ final class ReadTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         cluster.isolate(2);
-        leader.core.transfer(2);
+        leader.core.transferLeadership(2);
         cluster.run(150);
         assertFalse(leader.core.acceptsCommands());
         cluster.run(100);
@@ -218,9 +218,9 @@ final class ReadTest {
     void shouldRefuseToHandOverToOneThatDoesNotVote() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
-        assertEquals(Proposal.NOT_A_VOTER, leader.core.transfer(7));
-        assertEquals(Proposal.NOT_A_VOTER, leader.core.transfer(0));
-        assertEquals(Proposal.NOT_LEADER, cluster.member(1).core.transfer(2));
+        assertEquals(Proposal.NOT_A_VOTER, leader.core.transferLeadership(7));
+        assertEquals(Proposal.NOT_A_VOTER, leader.core.transferLeadership(0));
+        assertEquals(Proposal.NOT_LEADER, cluster.member(1).core.transferLeadership(2));
     }
 
     @Test

@@ -327,7 +327,7 @@ final class ReplicationTest {
         assertEquals(Outcome.IGNORED, follower.receive(new Packet(message, List.of(new Entry(4, 1, null)))), "above the leader's term");
         assertEquals(
             Outcome.IGNORED, follower.receive(new Packet(message, List.of(new Entry(2, 1, null), new Entry(1, 2, null)))), "a term goes back");
-        assertEquals(2, follower.core.refusedCount());
+        assertEquals(2, follower.core.rejectedMessageCount());
         assertEquals(0, follower.last());
     }
 

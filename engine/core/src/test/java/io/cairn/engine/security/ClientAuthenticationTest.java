@@ -71,10 +71,10 @@ final class ClientAuthenticationTest {
     @Test
     void shouldCloseTheConnectionOnARequestWithoutAMac() {
         try (RawClient client = launchAndOpen()) {
-            final byte[] hello = ConnectionMac.mark(SECRET.hello());
+            final byte[] hello = ConnectionMac.markMacSupport(SECRET.hello());
             client.say(ClientMessage.CONNECT, hello);
             final byte[] challenge = client.await(ClientMessage.CHALLENGE).body();
-            client.authenticate(ConnectionMac.keysOf(SECRET).get(0), hello, challenge);
+            client.authenticate(ConnectionMac.deriveKeys(SECRET).get(0), hello, challenge);
             client.sayWithMac(ClientMessage.ANSWER, SECRET.answer(hello, challenge));
             assertTrue(client.await(ClientMessage.CONNECTED).hasMac());
             client.sayWithMac(ClientMessage.REQUESTS, put("signed"));
@@ -92,7 +92,7 @@ final class ClientAuthenticationTest {
             final byte[] unmarked = SECRET.hello();
             client.say(ClientMessage.CONNECT, unmarked);
             final byte[] challenge = client.await(ClientMessage.CHALLENGE).body();
-            client.say(ClientMessage.ANSWER, SECRET.answer(ConnectionMac.mark(unmarked), challenge));
+            client.say(ClientMessage.ANSWER, SECRET.answer(ConnectionMac.markMacSupport(unmarked), challenge));
             assertEquals(CloseReason.NOT_AUTHENTICATED, client.await(ClientMessage.CLOSED).status());
         }
     }

@@ -154,8 +154,8 @@ final class StrangersTest {
         Members.await(() -> {
             for (final byte[] message : messages(1)) {
                 final UnsafeBuffer buffer = new UnsafeBuffer(message);
-                if (AuthenticatedStream.isSealed(buffer, 0, message.length) && buffer.getShort(AuthenticatedStream.SEAL_LENGTH + 2) == 1) {
-                    found[0] = buffer.getLong(AuthenticatedStream.SEAL_LENGTH + 8, ByteOrder.LITTLE_ENDIAN);
+                if (AuthenticatedStream.hasMacHeader(buffer, 0, message.length) && buffer.getShort(AuthenticatedStream.MAC_HEADER_LENGTH + 2) == 1) {
+                    found[0] = buffer.getLong(AuthenticatedStream.MAC_HEADER_LENGTH + 8, ByteOrder.LITTLE_ENDIAN);
                 }
             }
             return found[0] != 0;
@@ -263,7 +263,8 @@ final class StrangersTest {
                     }
                 }
                 final int member = to;
-                final long sealed = messages.stream().filter(said -> AuthenticatedStream.isSealed(new UnsafeBuffer(said), 0, said.length)).count();
+                final long sealed = messages.stream().filter(
+                    said -> AuthenticatedStream.hasMacHeader(new UnsafeBuffer(said), 0, said.length)).count();
                 assertTrue(distance == 3 || sealed > 0, "nothing was recorded");
                 Members.await(() -> refused(member) >= refusedBefore + sealed);
             }
@@ -319,7 +320,7 @@ final class StrangersTest {
         Members.await(() -> {
             final MemberControl control = EngineAccess.control(members.engine(members.leader()));
             final CompletableFuture<Integer> asked = new CompletableFuture<>();
-            control.submit(() -> asked.complete(control.handOver(leader)));
+            control.submit(() -> asked.complete(control.transferLeadership(leader)));
             asked.join();
             return members.engine(leader).isLeader();
         });

@@ -141,7 +141,7 @@ final class TlsClusterTest {
         // In the order of their numbers, so an admin's DIGEST follows its MARK.
         final long[] mark = {0};
         IntStream.rangeClosed(AdminRequest.MARK, AdminRequest.COMPACTION + 1).forEach(operation -> admin.put("request " + operation, () -> {
-            final AdminRequest request = operation == AdminRequest.DIGEST ? AdminRequest.digest(mark[0]) : AdminRequest.of(operation);
+            final AdminRequest request = operation == AdminRequest.DIGEST ? AdminRequest.digest(mark[0]) : AdminRequest.withOperation(operation);
             mark[0] = client.administer(members.target(0), request, PATIENCE).join().index();
         }));
         return Map.of(
@@ -150,7 +150,7 @@ final class TlsClusterTest {
                 "scan", () -> assertEquals(1, store.scan(KEY, 10).size()),
                 "tables", store::tableNames,
                 "digest", () -> client.digest(false),
-                "status", () -> client.administer(members.target(0), AdminRequest.of(AdminRequest.STATUS), PATIENCE).join(),
+                "status", () -> client.administer(members.target(0), AdminRequest.withOperation(AdminRequest.STATUS), PATIENCE).join(),
                 "iterator", () -> {
                     try (RowIterator rows = store.iterate(KeyRange.all())) {
                         assertTrue(rows.hasNext());

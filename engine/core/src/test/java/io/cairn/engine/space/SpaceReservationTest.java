@@ -129,7 +129,7 @@ final class SpaceReservationTest {
         rig.driveFor(500);
         rig.isSnapshotterBlocked = () -> true;
         EngineInternals.positions(rig.members[0]).space.growthLimit = Long.MAX_VALUE / 4;
-        EngineInternals.positions(rig.members[0]).writeLimit.isLifted = true;
+        EngineInternals.positions(rig.members[0]).writeLimit.isDisabled = true;
         for (int round = 0; round < 15; round++) {
             assertEquals(ReplyStatus.OK, updateSmallRows(100), rig::describe);
         }

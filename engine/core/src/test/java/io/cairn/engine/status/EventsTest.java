@@ -209,7 +209,7 @@ final class EventsTest {
                 final AtomicInteger verdict = new AtomicInteger(Integer.MIN_VALUE);
                 final PendingChange change = new PendingChange(
                     List.of(new PendingChange.Edit(MemberChange.ADD, 3, "127.0.0.1:9")), false, (text, code) -> verdict.set(code));
-                EngineAccess.control(members.engine(second)).submit(() -> EngineAccess.control(members.engine(second)).change(change));
+                EngineAccess.control(members.engine(second)).submit(() -> EngineAccess.control(members.engine(second)).changeMembership(change));
                 await(() -> verdict.get() != Integer.MIN_VALUE);
                 assertEquals(Proposal.ACCEPTED, verdict.get());
                 await(() -> has("member 3: belongs to cluster [0-9a-f]+: .*"));

@@ -43,7 +43,7 @@ class PrometheusEndpointTest {
 
     @Test
     void shouldGiveTheClusterIdAsALabel() {
-        final String text = PrometheusText.of(List.of(new CounterSample(EngineCounter.CLUSTER_INFO, null, 3, 0x7e81ba0336145bf7L)), List.of());
+        final String text = PrometheusText.format(List.of(new CounterSample(EngineCounter.CLUSTER_INFO, null, 3, 0x7e81ba0336145bf7L)), List.of());
         assertTrue(text.endsWith("\ncairn_cluster_info{node=\"3\",cluster_id=\"7e81ba0336145bf7\"} 1\n"), text);
     }
 

@@ -27,9 +27,9 @@ final class KeyHistory {
     /** For each response, the answered operations in flight at that moment, including its own, sorted by response time. */
     final int[][] pending;
     /** For each response, the number of unanswered operations that were invoked by then. */
-    final int[] openBegun;
+    final int[] openInvokedCounts;
     /** For each unanswered operation, the previous one with the same effect, or -1. The search applies such equivalent operations in order. */
-    final int[] alike;
+    final int[] previousEquivalent;
 
     private KeyHistory(final Operation[] operations, final int closedCount, final int[] slots, final int slotCount, final int[][] pending) {
         this.operations = operations;
@@ -38,8 +38,8 @@ final class KeyHistory {
         this.slots = slots;
         this.slotCount = slotCount;
         this.pending = pending;
-        openBegun = openBegun(operations, closedCount);
-        alike = alike();
+        openInvokedCounts = openInvokedCounts(operations, closedCount);
+        previousEquivalent = previousEquivalent();
     }
 
     /**
@@ -48,7 +48,7 @@ final class KeyHistory {
      * @param pendingMax the limit on the total number of entries in {@link #pending}.
      * @return the history, or null if so many operations overlap that the limit is exceeded.
      */
-    static KeyHistory of(final List<Operation> all, final long pendingMax) {
+    static KeyHistory build(final List<Operation> all, final long pendingMax) {
         final Operation[] closed = all.stream().filter(one -> one.outcome() == Operation.Outcome.OK)
             .sorted(Comparator.comparingLong(Operation::end).thenComparingLong(Operation::start)).toArray(Operation[]::new);
         // A read without a response constrains nothing, so it is left out.
@@ -68,10 +68,10 @@ final class KeyHistory {
         int begun = 0;
         for (int answer = 0; answer < closed.length; answer++) {
             while (begun < closed.length && closed[byStart[begun]].start() <= closed[answer].end()) {
-                slots[byStart[begun]] = pool.take(byStart[begun]);
+                slots[byStart[begun]] = pool.acquire(byStart[begun]);
                 begun++;
             }
-            pending[answer] = pool.taken();
+            pending[answer] = pool.pendingOperations();
             pendingSum += pending[answer].length;
             if (pendingSum > pendingMax) {
                 return null;
@@ -81,7 +81,7 @@ final class KeyHistory {
         return new KeyHistory(operations, closed.length, slots, pool.size(), pending);
     }
 
-    private static int[] openBegun(final Operation[] operations, final int closedCount) {
+    private static int[] openInvokedCounts(final Operation[] operations, final int closedCount) {
         final int[] begun = new int[closedCount];
         int count = 0;
         for (int answer = 0; answer < closedCount; answer++) {
@@ -93,11 +93,11 @@ final class KeyHistory {
         return begun;
     }
 
-    private int[] alike() {
+    private int[] previousEquivalent() {
         final int[] found = new int[openCount()];
         final Map<Object, Integer> last = new HashMap<>();
         for (int i = 0; i < found.length; i++) {
-            final Integer before = last.put(model.likeness(closedCount + i), i);
+            final Integer before = last.put(model.equivalenceKey(closedCount + i), i);
             found[i] = before == null ? -1 : before;
         }
         return found;
@@ -105,9 +105,9 @@ final class KeyHistory {
 
     /**
      * Returns the prefix of the history up to the given response. Later invocations are dropped, and operations still in flight become unanswered.
-     * Returns null if {@code pendingMax} is exceeded, as {@link #of} does.
+     * Returns null if {@code pendingMax} is exceeded, as {@link #build} does.
      */
-    KeyHistory until(final int answer, final long pendingMax) {
+    KeyHistory prefixUntil(final int answer, final long pendingMax) {
         final long end = operations[answer].end();
         final List<Operation> prefix = new ArrayList<>();
         for (int i = 0; i < operations.length; i++) {
@@ -115,7 +115,7 @@ final class KeyHistory {
                 prefix.add(i <= answer || i >= closedCount ? operations[i] : operations[i].unanswered());
             }
         }
-        return of(prefix, pendingMax);
+        return build(prefix, pendingMax);
     }
 
     int openCount() {
@@ -124,34 +124,34 @@ final class KeyHistory {
 
     /** Assigns the lowest free slot (bit index) to each operation in flight. */
     private static final class SlotPool {
-        private int[] holders = new int[16];
+        private int[] operationBySlot = new int[16];
         private int size;
-        private int takenCount;
+        private int usedCount;
 
         private SlotPool() {
-            Arrays.fill(holders, -1);
+            Arrays.fill(operationBySlot, -1);
         }
 
-        private int take(final int operation) {
+        private int acquire(final int operation) {
             int slot = 0;
-            while (slot < size && holders[slot] >= 0) {
+            while (slot < size && operationBySlot[slot] >= 0) {
                 slot++;
             }
-            if (slot == holders.length) {
-                holders = Arrays.copyOf(holders, slot * 2);
+            if (slot == operationBySlot.length) {
+                operationBySlot = Arrays.copyOf(operationBySlot, slot * 2);
             }
             size = Math.max(size, slot + 1);
-            holders[slot] = operation;
-            takenCount++;
+            operationBySlot[slot] = operation;
+            usedCount++;
             return slot;
         }
 
-        private int[] taken() {
-            final int[] taken = new int[takenCount];
+        private int[] pendingOperations() {
+            final int[] taken = new int[usedCount];
             int next = 0;
             for (int slot = 0; slot < size; slot++) {
-                if (holders[slot] >= 0) {
-                    taken[next++] = holders[slot];
+                if (operationBySlot[slot] >= 0) {
+                    taken[next++] = operationBySlot[slot];
                 }
             }
             Arrays.sort(taken);
@@ -159,8 +159,8 @@ final class KeyHistory {
         }
 
         private void release(final int slot) {
-            holders[slot] = -1;
-            takenCount--;
+            operationBySlot[slot] = -1;
+            usedCount--;
         }
 
         private int size() {

@@ -53,18 +53,18 @@ public final class LinearizabilityChecker {
         Verdict.Violation first = null;
         long configurations = 0;
         for (final Map.Entry<String, List<Operation>> entry : byKey.entrySet()) {
-            final KeyHistory key = KeyHistory.of(entry.getValue(), PENDING_MAX);
+            final KeyHistory key = KeyHistory.build(entry.getValue(), PENDING_MAX);
             if (key == null) {
                 undecided.add(entry.getKey());
                 continue;
             }
             final Search search = new Search(key, budget);
-            final Search.End end = search.run();
+            final Search.Outcome end = search.run();
             configurations += search.configurationCount();
-            if (end == Search.End.OVER_BUDGET) {
+            if (end == Search.Outcome.OVER_BUDGET) {
                 undecided.add(entry.getKey());
-            } else if (end == Search.End.IMPOSSIBLE) {
-                final Verdict.Violation violation = violation(entry.getKey(), key, search.furthest());
+            } else if (end == Search.Outcome.IMPOSSIBLE) {
+                final Verdict.Violation violation = violation(entry.getKey(), key, search.furthestResponse());
                 if (first == null || violation.operation().end() < first.operation().end()) {
                     first = violation;
                 }
@@ -84,12 +84,12 @@ public final class LinearizabilityChecker {
         int low = furthest;
         boolean isSmallest = true;
         for (int guess = furthest; low < failing; guess = low + failing >>> 1) {
-            final KeyHistory prefix = key.until(guess, PENDING_MAX);
-            final Search.End end = prefix == null ? Search.End.OVER_BUDGET : new Search(prefix, budget).run();
-            if (end == Search.End.IMPOSSIBLE) {
+            final KeyHistory prefix = key.prefixUntil(guess, PENDING_MAX);
+            final Search.Outcome end = prefix == null ? Search.Outcome.OVER_BUDGET : new Search(prefix, budget).run();
+            if (end == Search.Outcome.IMPOSSIBLE) {
                 failing = guess;
             } else {
-                isSmallest &= end == Search.End.FOUND;
+                isSmallest &= end == Search.Outcome.FOUND;
                 low = guess + 1;
             }
         }
@@ -99,7 +99,7 @@ public final class LinearizabilityChecker {
     private Verdict.Violation explain(final String name, final KeyHistory key, final int answer, final boolean isSmallest) {
         final Operation last = key.operations[answer];
         final long begun = Arrays.stream(key.operations).filter(one -> one.start() <= last.end()).count();
-        final KeyHistory prefix = key.until(answer, PENDING_MAX);
+        final KeyHistory prefix = key.prefixUntil(answer, PENDING_MAX);
         final List<String> possible = new ArrayList<>();
         final Set<Operation> writers = new LinkedHashSet<>();
         if (prefix != null) {
@@ -117,7 +117,7 @@ public final class LinearizabilityChecker {
                 concurrent.add(key.operations[operation]);
             }
         }
-        for (int open = 0; open < key.openBegun[answer] && concurrent.size() < SHOWN_MAX; open++) {
+        for (int open = 0; open < key.openInvokedCounts[answer] && concurrent.size() < SHOWN_MAX; open++) {
             concurrent.add(key.operations[key.closedCount + open]);
         }
         return new Verdict.Violation(

@@ -17,39 +17,39 @@ final class RegisterModel {
     /**
      * One shared state for all values that only unanswered writes store and that no response or condition mentions. Such values are interchangeable.
      */
-    static final int UNSPOKEN = 1;
+    static final int UNOBSERVED = 1;
     /** Returned by {@link #step} if the operation's recorded response is impossible in the given state. */
     static final int IMPOSSIBLE = -1;
 
-    private final Map<String, Integer> numbers = new HashMap<>();
+    private final Map<String, Integer> idByValue = new HashMap<>();
     private final List<String> values = new ArrayList<>();
     private final Operation[] operations;
-    private final int[] value;
-    private final int[] other;
+    private final int[] valueIds;
+    private final int[] comparedValueIds;
 
     RegisterModel(final Operation[] operations) {
         this.operations = operations;
         values.add(null);
         values.add("(stored by a write of unknown outcome, and never read)");
-        value = new int[operations.length];
-        other = new int[operations.length];
+        valueIds = new int[operations.length];
+        comparedValueIds = new int[operations.length];
         for (int i = 0; i < operations.length; i++) {
             final Operation operation = operations[i];
             if (operation.kind() == Operation.Kind.CAS) {
-                other[i] = number(operation.expected());
+                comparedValueIds[i] = idOf(operation.expected());
             }
             if (operation.outcome() == Operation.Outcome.OK) {
-                value[i] = switch (operation.kind()) {
-                    case GET, INCR -> number(operation.result());
-                    case PUT, CAS -> number(operation.value());
+                valueIds[i] = switch (operation.kind()) {
+                    case GET, INCR -> idOf(operation.result());
+                    case PUT, CAS -> idOf(operation.value());
                     case DELETE -> ABSENT;
                 };
             }
         }
         for (int i = 0; i < operations.length; i++) {
             if (operations[i].outcome() != Operation.Outcome.OK && operations[i].value() != null) {
-                value[i] = numbers.containsKey(operations[i].value()) || isDecimal(operations[i].value()) ?
-                    number(operations[i].value()) : UNSPOKEN;
+                valueIds[i] = idByValue.containsKey(operations[i].value()) || isDecimal(operations[i].value()) ?
+                    idOf(operations[i].value()) : UNOBSERVED;
             }
         }
     }
@@ -64,19 +64,19 @@ final class RegisterModel {
     }
 
     /** Returns a key that is equal for unanswered operations that have the same effect in every state. */
-    Object likeness(final int operation) {
-        return List.of(operations[operation].kind(), value[operation], other[operation], operations[operation].delta());
+    Object equivalenceKey(final int operation) {
+        return List.of(operations[operation].kind(), valueIds[operation], comparedValueIds[operation], operations[operation].delta());
     }
 
-    private int number(final String text) {
+    private int idOf(final String text) {
         if (text == null) {
             return ABSENT;
         }
-        final Integer known = numbers.get(text);
+        final Integer known = idByValue.get(text);
         if (known != null) {
             return known;
         }
-        numbers.put(text, values.size());
+        idByValue.put(text, values.size());
         values.add(text);
         return values.size() - 1;
     }
@@ -86,11 +86,11 @@ final class RegisterModel {
         final Operation it = operations[operation];
         final boolean isAnswered = it.outcome() == Operation.Outcome.OK;
         return switch (it.kind()) {
-            case GET -> !isAnswered || state == value[operation] ? state : IMPOSSIBLE;
-            case PUT -> value[operation];
+            case GET -> !isAnswered || state == valueIds[operation] ? state : IMPOSSIBLE;
+            case PUT -> valueIds[operation];
             case CAS -> {
-                final boolean matches = state == other[operation];
-                yield isAnswered && it.success() != matches ? IMPOSSIBLE : matches ? value[operation] : state;
+                final boolean matches = state == comparedValueIds[operation];
+                yield isAnswered && it.success() != matches ? IMPOSSIBLE : matches ? valueIds[operation] : state;
             }
             case DELETE -> isAnswered && it.success() != null && it.success() != (state != ABSENT) ? IMPOSSIBLE : ABSENT;
             case INCR -> increment(state, operation, isAnswered);
@@ -108,9 +108,9 @@ final class RegisterModel {
             return isAnswered ? IMPOSSIBLE : state;
         }
         if (isAnswered) {
-            return sum == Long.parseLong(operations[operation].result()) ? value[operation] : IMPOSSIBLE;
+            return sum == Long.parseLong(operations[operation].result()) ? valueIds[operation] : IMPOSSIBLE;
         }
-        return number(Long.toString(sum));
+        return idOf(Long.toString(sum));
     }
 
     /** Returns true if the operation with the given index could have written this state, regardless of the state before it. */
@@ -118,9 +118,9 @@ final class RegisterModel {
         final Operation it = operations[operation];
         return switch (it.kind()) {
             case GET -> false;
-            case PUT, DELETE -> state == value[operation];
-            case CAS -> state == value[operation] && !Boolean.FALSE.equals(it.success());
-            case INCR -> it.outcome() == Operation.Outcome.UNKNOWN ? state != ABSENT : state == value[operation];
+            case PUT, DELETE -> state == valueIds[operation];
+            case CAS -> state == valueIds[operation] && !Boolean.FALSE.equals(it.success());
+            case INCR -> it.outcome() == Operation.Outcome.UNKNOWN ? state != ABSENT : state == valueIds[operation];
             default -> throw new IllegalStateException("unknown kind " + it.kind());
         };
     }

@@ -19,7 +19,7 @@ import java.util.TreeSet;
  */
 final class Search {
     /** The result of a search for a linearization. */
-    enum End {
+    enum Outcome {
         /** A linearization exists. */
         FOUND,
         /** No linearization exists. */
@@ -32,32 +32,32 @@ final class Search {
     private final RegisterModel model;
     private final long budget;
     private final VisitedConfigurations configurations;
-    private final int words;
+    private final int wordCount;
     private final int openBase;
 
     private int depth;
-    private int[] answers = new int[64];
+    private int[] responseIndexes = new int[64];
     private int[] states = new int[64];
     private int[] candidates = new int[64];
     private long[] bits;
-    private int furthest;
+    private int furthestResponse;
 
     Search(final KeyHistory history, final long budget) {
         this.history = history;
         model = history.model;
         this.budget = budget;
         openBase = Math.max(1, history.slotCount + Long.SIZE - 1 >>> 6);
-        words = openBase + (history.openCount() + Long.SIZE - 1 >>> 6);
-        configurations = new VisitedConfigurations(openBase, words - openBase);
-        bits = new long[64 * words];
+        wordCount = openBase + (history.openCount() + Long.SIZE - 1 >>> 6);
+        configurations = new VisitedConfigurations(openBase, wordCount - openBase);
+        bits = new long[64 * wordCount];
     }
 
-    End run() {
+    Outcome run() {
         depth = 0;
-        answers[0] = 0;
+        responseIndexes[0] = 0;
         states[0] = RegisterModel.ABSENT;
-        if (settle()) {
-            return End.FOUND;
+        if (advance()) {
+            return Outcome.FOUND;
         }
         while (depth >= 0) {
             final int next = nextCandidate();
@@ -66,19 +66,19 @@ final class Search {
                 continue;
             }
             push(next);
-            if (settle()) {
-                return End.FOUND;
+            if (advance()) {
+                return Outcome.FOUND;
             }
             if (configurations.count() > budget) {
-                return End.OVER_BUDGET;
+                return Outcome.OVER_BUDGET;
             }
         }
-        return End.IMPOSSIBLE;
+        return Outcome.IMPOSSIBLE;
     }
 
     /** Returns the index of the furthest response that the search reached but could not linearize. */
-    int furthest() {
-        return furthest;
+    int furthestResponse() {
+        return furthestResponse;
     }
 
     long configurationCount() {
@@ -88,7 +88,7 @@ final class Search {
     /** Returns the distinct register states in which the search reached the given response. */
     int[] states(final int answer) {
         final Set<Integer> found = new TreeSet<>();
-        configurations.states(answer, found::add);
+        configurations.forEachState(answer, found::add);
         return found.stream().mapToInt(Integer::intValue).toArray();
     }
 
@@ -97,11 +97,11 @@ final class Search {
      *
      * @return true if all responses are linearized.
      */
-    private boolean settle() {
-        final int base = depth * words;
-        int answer = answers[depth];
+    private boolean advance() {
+        final int base = depth * wordCount;
+        int answer = responseIndexes[depth];
         while (answer < history.closedCount) {
-            takeWhatFits(answer, base);
+            linearizeReads(answer, base);
             final int slot = history.slots[answer];
             if (!isSet(base, slot)) {
                 break;
@@ -109,19 +109,19 @@ final class Search {
             bits[base + (slot >>> 6)] &= ~(1L << slot);
             answer++;
         }
-        answers[depth] = answer;
+        responseIndexes[depth] = answer;
         candidates[depth] = 0;
         if (answer == history.closedCount) {
             return true;
         }
-        furthest = Math.max(furthest, answer);
+        furthestResponse = Math.max(furthestResponse, answer);
         if (!configurations.add(answer, states[depth], bits, base)) {
             depth--;
         }
         return false;
     }
 
-    private void takeWhatFits(final int answer, final int base) {
+    private void linearizeReads(final int answer, final int base) {
         final int state = states[depth];
         for (final int operation : history.pending[answer]) {
             final int slot = history.slots[operation];
@@ -133,8 +133,8 @@ final class Search {
 
     /** Returns the next operation to try linearizing, or -1 if none is left. Answered operations come first, in response order. */
     private int nextCandidate() {
-        final int answer = answers[depth];
-        final int base = depth * words;
+        final int answer = responseIndexes[depth];
+        final int base = depth * wordCount;
         final int[] pending = history.pending[answer];
         while (candidates[depth] < pending.length) {
             final int operation = pending[candidates[depth]++];
@@ -142,7 +142,7 @@ final class Search {
                 return operation;
             }
         }
-        while (candidates[depth] - pending.length < history.openBegun[answer]) {
+        while (candidates[depth] - pending.length < history.openInvokedCounts[answer]) {
             final int open = candidates[depth]++ - pending.length;
             if (isOpenUsable(base, open) && states[depth] != model.step(states[depth], history.closedCount + open)) {
                 return history.closedCount + open;
@@ -152,23 +152,23 @@ final class Search {
     }
 
     private boolean isOpenUsable(final int base, final int open) {
-        final int alike = history.alike[open];
+        final int alike = history.previousEquivalent[open];
         return !isSet(base + openBase, open) && (alike < 0 || isSet(base + openBase, alike));
     }
 
     private void push(final int operation) {
-        if (depth + 1 == answers.length) {
-            answers = Arrays.copyOf(answers, answers.length * 2);
-            states = Arrays.copyOf(states, answers.length);
-            candidates = Arrays.copyOf(candidates, answers.length);
+        if (depth + 1 == responseIndexes.length) {
+            responseIndexes = Arrays.copyOf(responseIndexes, responseIndexes.length * 2);
+            states = Arrays.copyOf(states, responseIndexes.length);
+            candidates = Arrays.copyOf(candidates, responseIndexes.length);
             bits = Arrays.copyOf(bits, bits.length * 2);
         }
-        final int from = depth * words;
+        final int from = depth * wordCount;
         depth++;
-        System.arraycopy(bits, from, bits, depth * words, words);
-        answers[depth] = answers[depth - 1];
+        System.arraycopy(bits, from, bits, depth * wordCount, wordCount);
+        responseIndexes[depth] = responseIndexes[depth - 1];
         states[depth] = model.step(states[depth - 1], operation);
-        final int base = operation < history.closedCount ? depth * words : depth * words + openBase;
+        final int base = operation < history.closedCount ? depth * wordCount : depth * wordCount + openBase;
         final int bit = operation < history.closedCount ? history.slots[operation] : operation - history.closedCount;
         bits[base + (bit >>> 6)] |= 1L << bit;
     }

@@ -56,7 +56,7 @@ final class VisitedConfigurations {
             final int head = heads[table[slot]];
             if (isSame(head, place, bits, at)) {
                 for (int entry = head; entry != NONE; entry = chain[entry]) {
-                    if (isWithin(entry, bits, at)) {
+                    if (isSubset(entry, bits, at)) {
                         return false;
                     }
                 }
@@ -81,7 +81,7 @@ final class VisitedConfigurations {
     }
 
     /** Passes the consumer the register state of every visited configuration at the given response. States may repeat. */
-    void states(final int answer, final IntConsumer states) {
+    void forEachState(final int answer, final IntConsumer states) {
         for (int entry = 0; entry < count; entry++) {
             final long place = entries[entry * stride];
             if ((int)(place >>> 32) == answer) {
@@ -107,7 +107,7 @@ final class VisitedConfigurations {
     }
 
     /** Returns true if the unanswered operations that the entry has used are a subset of those in {@code bits}. */
-    private boolean isWithin(final int entry, final long[] bits, final int at) {
+    private boolean isSubset(final int entry, final long[] bits, final int at) {
         final int base = entry * stride + 1 + closedWords;
         for (int word = 0; word < openWords; word++) {
             if ((entries[base + word] & ~bits[at + closedWords + word]) != 0) {

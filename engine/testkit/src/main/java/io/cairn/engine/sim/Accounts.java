@@ -41,7 +41,7 @@ final class Accounts {
     private Boolean transfer(final KeyValueStore store, final Transaction transaction) {
         final long amount = 1 + random.nextInt(9);
         add(transaction, key(random.nextInt(COUNT)), -amount);
-        interfere(store);
+        writeConcurrently(store);
         add(transaction, key(random.nextInt(COUNT)), amount);
         return true;
     }
@@ -52,7 +52,7 @@ final class Accounts {
      */
     private Boolean merge(final KeyValueStore store, final Transaction transaction) {
         final long sum = sumOfFirstHalf(transaction);
-        interfere(store);
+        writeConcurrently(store);
         IntStream.range(0, HALF).forEach(account -> transaction.delete(key(account)));
         add(transaction, key(HALF), sum);
         return true;
@@ -60,7 +60,7 @@ final class Accounts {
 
     private Long audit(final KeyValueStore store, final Transaction transaction) {
         final long sum = sumOfFirstHalf(transaction);
-        interfere(store);
+        writeConcurrently(store);
         return sum + IntStream.range(HALF, COUNT).mapToLong(account -> number(transaction.get(key(account)))).sum();
     }
 
@@ -69,13 +69,13 @@ final class Accounts {
         try (RowIterator rows = store.iterate(KeyRange.prefix(Rows.bytes(PREFIX)))) {
             while (rows.hasNext()) {
                 sum += number(rows.next().value());
-                interfere(store);
+                writeConcurrently(store);
             }
         }
         return sum;
     }
 
-    private void interfere(final KeyValueStore store) {
+    private void writeConcurrently(final KeyValueStore store) {
         if (random.nextInt(3) == 0) {
             final long amount = 1 + random.nextInt(9);
             final WriteBatch batch = new WriteBatch().increment(key(random.nextInt(COUNT)), -amount).increment(key(random.nextInt(COUNT)), amount);

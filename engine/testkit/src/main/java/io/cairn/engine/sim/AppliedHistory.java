@@ -26,16 +26,16 @@ final class AppliedHistory {
             return term == other.term && timestampMs == other.timestampMs && Arrays.equals(command, other.command);
         }
 
-        boolean isAnswered(final int otherStatus, final byte[] otherAnswer) {
+        boolean hasReply(final int otherStatus, final byte[] otherAnswer) {
             return status == otherStatus && Arrays.equals(answer, otherAnswer);
         }
 
-        private String described() {
+        private String describeReply() {
             return "status " + status + " and " + Payloads.text(answer);
         }
     }
 
-    void applied(final int member, final LogEntry entry, final Reply reply) {
+    void onApplied(final int member, final LogEntry entry, final Reply reply) {
         add(member, entry.index(), new Applied(
             entry.term(),
             entry.timestampMs(),
@@ -44,11 +44,11 @@ final class AppliedHistory {
             Payloads.copy(reply.buffer(), reply.offset(), reply.length())));
     }
 
-    void ticked(final int member, final LogEntry entry) {
+    void onTick(final int member, final LogEntry entry) {
         add(member, entry.index(), new Applied(entry.term(), entry.timestampMs(), null, 0, new byte[0]));
     }
 
-    void upgraded(final int member, final LogEntry entry) {
+    void onUpgrade(final int member, final LogEntry entry) {
         final Integer before = upgrades.put(entry.index(), entry.machineVersion());
         if (before != null && before != entry.machineVersion() || Collections.frequency(upgrades.values(), entry.machineVersion()) > 1) {
             throw new AssertionError("member " + member + " switched to version " + entry.machineVersion() + " at entry " + entry.index() +
@@ -67,9 +67,9 @@ final class AppliedHistory {
             commandCount += applied.command == null ? 0 : 1;
         } else if (!before.isSameEntry(applied)) {
             throw new AssertionError("member " + member + " applied another entry " + index + " than was applied before");
-        } else if (!before.isAnswered(applied.status, applied.answer)) {
+        } else if (!before.hasReply(applied.status, applied.answer)) {
             throw new AssertionError("the machine of member " + member + " answered entry " + index + " (" + Payloads.text(applied.command) +
-                ") with " + applied.described() + ", another one had answered " + before.described() +
+                ") with " + applied.describeReply() + ", another one had answered " + before.describeReply() +
                 ": the machine depends on something that is not in the log, or its snapshot does not hold all of its state");
         }
     }

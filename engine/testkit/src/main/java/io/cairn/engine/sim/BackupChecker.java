@@ -26,9 +26,9 @@ import java.util.function.Supplier;
 final class BackupChecker {
     private static final long CHECKPOINT_MAX_NS = 600_000_000L;
     private static final long ATTEMPT_MAX_NS = 2_000_000_000L;
-    private static final long HEALED_MAX_NS = 30_000_000_000L;
+    private static final long FINAL_BACKUP_TIMEOUT_NS = 30_000_000_000L;
     /** How old a backup is, in simulated time, when it is restored for verification. */
-    private static final long AGE_NS = 3_600_000_000_000L;
+    private static final long BACKUP_AGE_NS = 3_600_000_000_000L;
     private static final int POWER_LOSS_OPERATIONS_MAX = 40;
 
     private final List<SimulatedMember> members;
@@ -86,13 +86,13 @@ final class BackupChecker {
         }
         if (includesLog && nowNs >= checkpointAtNs) {
             checkpointAtNs = nowNs + random.nextLong(CHECKPOINT_MAX_NS);
-            checkpoints.put(member.engine().appliedIndex(), Rows.of(member.engine()).withoutExpiring());
+            checkpoints.put(member.engine().appliedIndex(), Rows.copyOf(member.engine()).withoutExpiring());
         }
         if (nowNs >= backupAtNs) {
             if (random.nextDouble() < mix.features().backupFaultShare()) {
                 injectFault();
             }
-            takeAndVerify(member, Math.min(untilNs, nowNs + ATTEMPT_MAX_NS));
+            backUpAndVerify(member, Math.min(untilNs, nowNs + ATTEMPT_MAX_NS));
             schedule();
         }
     }
@@ -117,12 +117,13 @@ final class BackupChecker {
      * @param current supplies the cluster's members, which a pending membership change may still replace; empty while there is no leader.
      * @return the member that was backed up.
      */
-    SimulatedMember takeAfterHealing(final Supplier<List<SimulatedMember>> current) {
-        final long deadlineNs = host.simulatedNs() + HEALED_MAX_NS;
+    SimulatedMember backUpAfterHealing(final Supplier<List<SimulatedMember>> current) {
+        final long deadlineNs = host.simulatedNs() + FINAL_BACKUP_TIMEOUT_NS;
         while (host.simulatedNs() < deadlineNs) {
             final List<SimulatedMember> core = current.get();
             final SimulatedMember member = core.isEmpty() ? null : core.get(random.nextInt(core.size()));
-            if (member != null && isServing(member) && takeAndVerify(member, Math.min(deadlineNs, host.simulatedNs() + HEALED_MAX_NS / 4))) {
+            if (member != null && isServing(member) && backUpAndVerify(
+                member, Math.min(deadlineNs, host.simulatedNs() + FINAL_BACKUP_TIMEOUT_NS / 4))) {
                 return member;
             }
             if (isDamaged && String.valueOf(lastFailure).contains("may belong to another history") && hasLostItsIdentity()) {
@@ -149,13 +150,13 @@ final class BackupChecker {
      * Backs up a restored cluster into the lost cluster's directory. This must be refused unless the cluster was restored from the newest backup
      * there.
      */
-    void takeOfRestored(final SimulatedMember member, final long restoredIndex) {
+    void backUpRestoredCluster(final SimulatedMember member, final long restoredIndex) {
         if (restoredIndex == newestIndex) {
             checkpoints.tailMap(restoredIndex, false).clear();
-            takeAndVerify(member, host.simulatedNs() + ATTEMPT_MAX_NS);
+            backUpAndVerify(member, host.simulatedNs() + ATTEMPT_MAX_NS);
             return;
         }
-        if (take(member, host.simulatedNs() + ATTEMPT_MAX_NS) != null) {
+        if (backUp(member, host.simulatedNs() + ATTEMPT_MAX_NS) != null) {
             throw new AssertionError("backup mixes two histories: member " + member.id() + " was accepted in the directory of the lost cluster");
         }
         if (String.valueOf(lastFailure.getMessage()).contains("history")) {
@@ -168,11 +169,11 @@ final class BackupChecker {
         return images.isEmpty() ? null : images.get(random.nextInt(images.size()));
     }
 
-    private boolean takeAndVerify(final SimulatedMember member, final long deadlineNs) {
+    private boolean backUpAndVerify(final SimulatedMember member, final long deadlineNs) {
         final long leastIndex = acknowledged.lastIndex();
         final long startMs = epochMs();
         final boolean isFollower = !member.engine().isLeader();
-        final Backup backup = take(member, deadlineNs);
+        final Backup backup = backUp(member, deadlineNs);
         if (backup == null) {
             return false;
         }
@@ -193,14 +194,14 @@ final class BackupChecker {
     }
 
     /** Takes a backup of the member. Returns null if it failed. */
-    private Backup take(final SimulatedMember member, final long deadlineNs) {
+    private Backup backUp(final SimulatedMember member, final long deadlineNs) {
         final StorageEngine engine = member.engine();
         final Runnable pause = () -> pause(member, engine, deadlineNs);
         final Backup backup = EngineAccess.backup(disk, BackupImage.DIRECTORY, this::epochMs, random::nextLong)
             .includeLog(includesLog).retain(retain).progress((name, copiedBytes, allBytes) -> pause.run());
         host.event("backup of member " + member.id() + " begins");
         try {
-            member.errors().productRuns(true);
+            member.errors().setEnabled(true);
             EngineAccess.takeBackup(backup, engine, random.nextBoolean(), pause);
             disk.losePowerAt(Long.MAX_VALUE);
             host.event("backup succeeds");
@@ -214,7 +215,7 @@ final class BackupChecker {
             disk.processCrash();
             coverage.add(Coverage.Event.BACKUP_FAILED);
         } finally {
-            member.errors().productRuns(false);
+            member.errors().setEnabled(false);
         }
         host.event("backup fails: " + lastFailure);
         return null;
@@ -225,7 +226,7 @@ final class BackupChecker {
     }
 
     private void pause(final SimulatedMember member, final StorageEngine engine, final long deadlineNs) {
-        member.errors().productRuns(false);
+        member.errors().setEnabled(false);
         do {
             try {
                 host.advance();
@@ -237,11 +238,11 @@ final class BackupChecker {
                 throw new Aborted();
             }
         } while (!member.isAwake());
-        member.errors().productRuns(true);
+        member.errors().setEnabled(true);
     }
 
     private BackupImage.Restored open(final BackupImage image) {
-        final BackupImage.Restored restored = image.open(mix.afterRestore(), random.split(), host.simulatedNs() + AGE_NS);
+        final BackupImage.Restored restored = image.open(mix.afterRestore(), random.split(), host.simulatedNs() + BACKUP_AGE_NS);
         acknowledged.check(restored.rows(), restored.index(), "the backup of entry " + restored.index());
         images.add(image);
         return restored;

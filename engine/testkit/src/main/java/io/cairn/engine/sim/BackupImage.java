@@ -64,7 +64,7 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
         member.launch();
         final StorageEngine engine = member.engine();
         final long recoveryIndex = EngineAccess.log(engine).recovery().lastIndex();
-        final boolean dependsOnTime = untilIndex == NEWEST && Rows.of(engine).hasExpiring();
+        final boolean dependsOnTime = untilIndex == NEWEST && Rows.copyOf(engine).hasExpiring();
         while (!engine.isLeader() || engine.appliedIndex() <= recoveryIndex) {
             if (nowNs.addAndGet(STEP_NS) - startNs > START_MAX_NS) {
                 throw new AssertionError("backup cannot be restored: no progress; " + SimulatedMember.describe(List.of(member)));
@@ -75,7 +75,7 @@ record BackupImage(SimulatedStorageIo disk, long untilIndex, long offsetMs) {
             checkLogTime(member);
         }
         // In a cluster, recovery appended a configuration entry, which is not part of the restored history.
-        return new Restored(mix.variant().isSingleNode() ? recoveryIndex : recoveryIndex - 1, Rows.of(engine));
+        return new Restored(mix.variant().isSingleNode() ? recoveryIndex : recoveryIndex - 1, Rows.copyOf(engine));
     }
 
     /** Checks that log time has advanced by the age of the backup, so that keys that expired in the meantime are not revived. */

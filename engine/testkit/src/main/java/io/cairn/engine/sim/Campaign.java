@@ -15,38 +15,38 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class Campaign {
     /** A campaign with at least this many runs must reach every kind of fault and every required code path. */
-    private static final int COMPLETE_RUNS = 1_000;
+    private static final int FULL_COVERAGE_RUNS = 1_000;
 
-    private final long last;
+    private final long lastSeed;
     private final long deadlineNs;
     private final int workers;
     private final int failuresMax;
-    private final AtomicLong next;
+    private final AtomicLong nextSeed;
     private final Coverage coverage = new Coverage();
     private final TreeMap<Long, AssertionError> failures = new TreeMap<>();
     private final TreeMap<Long, Long> traces = new TreeMap<>();
-    private final Set<AssertionError> printed = new HashSet<>();
+    private final Set<AssertionError> printedFailures = new HashSet<>();
     private final long startNs = System.nanoTime();
     private Reduction reduction = Reduction.NONE;
     private boolean isTracing;
     private boolean isUntilCovered;
-    private Throwable broken;
+    private Throwable internalError;
     private long runs;
     private long operations;
     private long steps;
     private long simulatedNs;
-    private long undecided;
+    private long undecidedCount;
     private long endNs;
 
     /**
-     * Creates a campaign for the seeds from {@code first} to {@code last}, inclusive.
+     * Creates a campaign for the seeds from {@code first} to {@code lastSeed}, inclusive.
      *
      * @param minutes the time after which no new seed starts; 0 for no limit.
      * @param failuresMax the number of failed seeds after which no new seed starts.
      */
-    Campaign(final long first, final long last, final int workers, final double minutes, final int failuresMax) {
-        this.next = new AtomicLong(first);
-        this.last = last;
+    Campaign(final long first, final long lastSeed, final int workers, final double minutes, final int failuresMax) {
+        this.nextSeed = new AtomicLong(first);
+        this.lastSeed = lastSeed;
         this.workers = workers;
         this.failuresMax = failuresMax;
         deadlineNs = minutes > 0 ? startNs + (long)(minutes * 60e9) : Long.MAX_VALUE;
@@ -63,7 +63,7 @@ final class Campaign {
         return this;
     }
 
-    /** Makes the campaign continue past the last seed until coverage is complete, up to {@link #COMPLETE_RUNS} runs. */
+    /** Makes the campaign continue past the last seed until coverage is complete, up to {@link #FULL_COVERAGE_RUNS} runs. */
     Campaign untilCovered() {
         isUntilCovered = true;
         return this;
@@ -85,20 +85,20 @@ final class Campaign {
             }
         }
         endNs = System.nanoTime();
-        if (broken != null) {
-            throw new IllegalStateException("a simulation could not be run: " + broken, broken);
+        if (internalError != null) {
+            throw new IllegalStateException("a simulation could not be run: " + internalError, internalError);
         }
         return this;
     }
 
     private boolean mayRun(final long seed) {
-        final boolean isWanted = seed <= last || needsMoreRuns();
+        final boolean isWanted = seed <= lastSeed || needsMoreRuns();
         return isWanted && System.nanoTime() - deadlineNs < 0 && !isFailed();
     }
 
     private void work() {
         try {
-            long seed = next.getAndIncrement();
+            long seed = nextSeed.getAndIncrement();
             while (mayRun(seed)) {
                 final Simulation simulation = new Simulation(seed, reduction);
                 AssertionError failure = null;
@@ -107,32 +107,32 @@ final class Campaign {
                 } catch (final AssertionError ex) {
                     failure = ex;
                 }
-                done(seed, simulation, failure);
-                seed = next.getAndIncrement();
+                onRunFinished(seed, simulation, failure);
+                seed = nextSeed.getAndIncrement();
             }
         } catch (final Throwable ex) {
-            broken(ex);
+            onInternalError(ex);
         }
     }
 
-    private synchronized void broken(final Throwable ex) {
-        broken = broken == null ? ex : broken;
+    private synchronized void onInternalError(final Throwable ex) {
+        internalError = internalError == null ? ex : internalError;
     }
 
     private synchronized boolean needsMoreRuns() {
-        return isUntilCovered && runs < COMPLETE_RUNS && !coverage.missing().isEmpty();
+        return isUntilCovered && runs < FULL_COVERAGE_RUNS && !coverage.missing().isEmpty();
     }
 
     private synchronized boolean isFailed() {
-        return failures.size() >= failuresMax || broken != null;
+        return failures.size() >= failuresMax || internalError != null;
     }
 
-    private synchronized void done(final long seed, final Simulation simulation, final AssertionError failure) {
+    private synchronized void onRunFinished(final long seed, final Simulation simulation, final AssertionError failure) {
         runs++;
         operations += simulation.operationCount();
         steps += simulation.stepCount();
         simulatedNs += simulation.simulatedNs();
-        undecided += simulation.undecidedCount();
+        undecidedCount += simulation.undecidedCount();
         coverage.addAll(simulation.coverage());
         if (failure != null) {
             failures.put(seed, failure);
@@ -143,7 +143,7 @@ final class Campaign {
 
     /** Prints the failures that earlier calls have not printed. Only the thread that calls {@link #run} may call it. */
     void printNewFailures(final PrintWriter err) {
-        failures().values().stream().filter(printed::add).forEach(failure -> print(failure, err));
+        failures().values().stream().filter(printedFailures::add).forEach(failure -> print(failure, err));
     }
 
     static void print(final AssertionError failure, final PrintWriter err) {
@@ -160,14 +160,14 @@ final class Campaign {
     /** Prints the recorded trace hashes, the totals and the coverage. */
     synchronized void printResult(final PrintWriter out) {
         traces.forEach((seed, hash) -> out.println("seed " + seed + " trace " + Long.toHexString(hash)));
-        out.println(this + (undecided == 0 ? "" : "; histories of " + undecided + " keys were too long to be judged"));
+        out.println(this + (undecidedCount == 0 ? "" : "; histories of " + undecidedCount + " keys were too long to be judged"));
         out.println(coverage);
         out.flush();
     }
 
     /** Returns the faults and code paths that no run reached. The list is empty if there were too few runs to expect full coverage. */
-    synchronized List<Coverage.Event> unreached() {
-        return runs < COMPLETE_RUNS ? List.of() : coverage.missing();
+    synchronized List<Coverage.Event> uncoveredEvents() {
+        return runs < FULL_COVERAGE_RUNS ? List.of() : coverage.missing();
     }
 
     synchronized Coverage coverage() {

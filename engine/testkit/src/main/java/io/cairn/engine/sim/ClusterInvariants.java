@@ -28,33 +28,33 @@ import java.util.function.IntPredicate;
  */
 final class ClusterInvariants {
     private static final long NONE = -1;
-    private static final int COMPARED_ONE_OF = 64;
+    private static final int COMPARED_ONE_IN = 64;
 
     private final List<SimulatedMember> members;
-    private final boolean isForced;
+    private final boolean isSynced;
     private final boolean isSingleNode;
     private final Coverage coverage;
-    private final Promises promises = new Promises();
+    private final HardStateChecker hardStateChecker = new HardStateChecker();
     private final Long2LongHashMap committedTerms = new Long2LongHashMap(NONE);
     private final long[] committed;
     private final long[] acknowledged;
     private final long[] acknowledgedTerm;
-    private final int[] disks;
+    private final int[] diskCounts;
     private long committedIndex;
     private long committedTerm;
-    private long commits;
+    private long commitCount;
 
     /** @param members the simulation's members, indexed by id. The caller fills the list later. */
     ClusterInvariants(final List<SimulatedMember> members, final FaultMix mix, final Coverage coverage) {
         this.members = members;
         this.coverage = coverage;
-        isForced = "group".equals(mix.durability());
+        isSynced = "group".equals(mix.durability());
         isSingleNode = mix.variant().isSingleNode();
         final int all = mix.members() + mix.spares();
         committed = new long[all];
         acknowledged = new long[all];
         acknowledgedTerm = new long[all];
-        disks = new int[all];
+        diskCounts = new int[all];
     }
 
     /** Returns true once any member has committed an entry. */
@@ -62,8 +62,8 @@ final class ClusterInvariants {
         return committedIndex > 0;
     }
 
-    Promises promises() {
-        return promises;
+    HardStateChecker hardStateChecker() {
+        return hardStateChecker;
     }
 
     private StorageEngine engine(final int id) {
@@ -74,14 +74,14 @@ final class ClusterInvariants {
         return index <= log.lastIndex() ? log.termAt(index) : NONE;
     }
 
-    private long heldIndex(final WriteAheadLog log) {
-        return isForced ? WriteAheadLog.index(log.durablePosition()) : log.lastIndex();
+    private long storedIndex(final WriteAheadLog log) {
+        return isSynced ? WriteAheadLog.index(log.durablePosition()) : log.lastIndex();
     }
 
     /** Checks a message that a member is about to send. */
     void onSent(final Message message) {
-        final boolean isNewLeader = message.type == Message.APPEND && !message.isRepairingLeader && promises.leader(message.term) < 0;
-        promises.onSent(message);
+        final boolean isNewLeader = message.type == Message.APPEND && !message.isRepairingLeader && hardStateChecker.leader(message.term) < 0;
+        hardStateChecker.onSent(message);
         if (isNewLeader) {
             onElected(message);
         } else if (message.type == Message.APPEND_RESPONSE) {
@@ -96,7 +96,7 @@ final class ClusterInvariants {
             return;
         }
         final WriteAheadLog log = EngineAccess.log(engine);
-        if (log.lastIndex() < committedIndex || isOther(termAt(log, committedIndex), committedTerm)) {
+        if (log.lastIndex() < committedIndex || isKnownMismatch(termAt(log, committedIndex), committedTerm)) {
             throw new AssertionError("leader completeness: member " + message.from + " leads term " + message.term + " without entry " +
                 committedIndex + " of term " + committedTerm + ", which is committed; its log ends at " + log.lastIndex() + describe());
         }
@@ -116,7 +116,7 @@ final class ClusterInvariants {
         return text.toString();
     }
 
-    private static boolean isOther(final long found, final long expected) {
+    private static boolean isKnownMismatch(final long found, final long expected) {
         return found >= 0 && expected >= 0 && found != expected;
     }
 
@@ -128,17 +128,17 @@ final class ClusterInvariants {
         }
         final WriteAheadLog log = EngineAccess.log(engine);
         final long index = message.logIndex;
-        if (index > heldIndex(log)) {
-            throw new AssertionError("durability: member " + message.from + " acknowledges entry " + index + " and holds " + heldIndex(log));
+        if (index > storedIndex(log)) {
+            throw new AssertionError("durability: member " + message.from + " acknowledges entry " + index + " and holds " + storedIndex(log));
         }
         if (message.term > acknowledgedTerm[message.from] || index > acknowledged[message.from]) {
             acknowledgedTerm[message.from] = message.term;
             acknowledged[message.from] = index;
         }
-        final int leader = promises.leader(message.term);
+        final int leader = hardStateChecker.leader(message.term);
         if (leader == message.to && engine(leader) != null) {
             final WriteAheadLog other = EngineAccess.log(engine(leader));
-            if (index <= other.lastIndex() && isOther(termAt(log, index), termAt(other, index)) && isLeading(leader, message.term)) {
+            if (index <= other.lastIndex() && isKnownMismatch(termAt(log, index), termAt(other, index)) && isLeading(leader, message.term)) {
                 throw new AssertionError("log matching: member " + message.from + " acknowledges entry " + index + " of term " +
                     termAt(log, index) + ", which is of term " + termAt(other, index) + " at the leader " + leader + " of term " + message.term);
             }
@@ -174,18 +174,18 @@ final class ClusterInvariants {
             committedIndex = index;
             committedTerm = term;
         }
-        final int newest = promises.leader(promises.newestTerm());
-        if (newest >= 0 && newest != id && engine(newest) != null && promises.newestTerm() > term) {
+        final int newest = hardStateChecker.leader(hardStateChecker.newestTerm());
+        if (newest >= 0 && newest != id && engine(newest) != null && hardStateChecker.newestTerm() > term) {
             final WriteAheadLog log = EngineAccess.log(engine(newest));
-            if ((log.lastIndex() < index || isOther(termAt(log, index), term)) && isLeading(newest, promises.newestTerm())) {
+            if ((log.lastIndex() < index || isKnownMismatch(termAt(log, index), term)) && isLeading(newest, hardStateChecker.newestTerm())) {
                 throw new AssertionError("leader completeness: member " + id + " commits entry " + index + " of term " + term +
-                    ", which the leader " + newest + " of term " + promises.newestTerm() + " does not hold");
+                    ", which the leader " + newest + " of term " + hardStateChecker.newestTerm() + " does not hold");
             }
         }
         if (newest == id || engine.isLeader()) {
             onCommittedByLeader(id, index, term);
         }
-        if (commits++ % COMPARED_ONE_OF == 0) {
+        if (commitCount++ % COMPARED_ONE_IN == 0) {
             compare();
         }
     }
@@ -206,16 +206,16 @@ final class ClusterInvariants {
         final Membership membership = status.configuration().membership();
         long holding = 0;
         for (int other = 0; other < members.size(); other++) {
-            if (engine(other) == null || members.get(other).isWeak() || holds(EngineAccess.log(engine(other)), index, term)) {
+            if (engine(other) == null || members.get(other).hasUnreliableDisk() || hasEntry(EngineAccess.log(engine(other)), index, term)) {
                 holding |= 1L << other;
             }
         }
         // The old configuration may have committed this entry in the same step that appended the new one. Then only the old voters count.
         final WriteAheadLog log = EngineAccess.log(engine(id));
-        final boolean isYoung = log.configurationAtOrBelow(log.lastIndex()) > index;
-        final boolean isHeldByOldVoters = isYoung && (membership.isJoint() || isHeldBeforeSingleChange(holding, membership));
-        final boolean lacksIncomingMajority = !isHeldByOldVoters && isLess(holding, membership.voters());
-        final boolean lacksOutgoingMajority = membership.isJoint() && isLess(holding, membership.outgoing());
+        final boolean isConfigurationNewer = log.configurationAtOrBelow(log.lastIndex()) > index;
+        final boolean isHeldByOldVoters = isConfigurationNewer && (membership.isJoint() || hadMajorityBeforeSingleChange(holding, membership));
+        final boolean lacksIncomingMajority = !isHeldByOldVoters && lacksMajority(holding, membership.voters());
+        final boolean lacksOutgoingMajority = membership.isJoint() && lacksMajority(holding, membership.outgoing());
         if (lacksIncomingMajority || lacksOutgoingMajority) {
             throw new AssertionError("durability: member " + id + " leads term " + status.term() + " and commits entry " + index +
                 ", which of " + membership + " only " + Long.toBinaryString(holding) + " (mask) hold");
@@ -223,21 +223,21 @@ final class ClusterInvariants {
     }
 
     /** Returns true if a majority holds the entry among voters that differ from the membership's in one member, as they do before a single step. */
-    private static boolean isHeldBeforeSingleChange(final long holding, final Membership membership) {
+    private static boolean hadMajorityBeforeSingleChange(final long holding, final Membership membership) {
         for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
-            if (!isLess(holding, membership.voters() ^ Long.lowestOneBit(rest))) {
+            if (!lacksMajority(holding, membership.voters() ^ Long.lowestOneBit(rest))) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean isLess(final long holding, final long voters) {
+    private static boolean lacksMajority(final long holding, final long voters) {
         return Long.bitCount(holding & voters) <= Long.bitCount(voters) / 2;
     }
 
-    private boolean holds(final WriteAheadLog log, final long index, final long term) {
-        return log.firstIndex() > index || heldIndex(log) >= index && !isOther(termAt(log, index), term);
+    private boolean hasEntry(final WriteAheadLog log, final long index, final long term) {
+        return log.firstIndex() > index || storedIndex(log) >= index && !isKnownMismatch(termAt(log, index), term);
     }
 
     /** Checks that members with the same applied index have the same state digest. */
@@ -277,7 +277,7 @@ final class ClusterInvariants {
         try {
             return EngineAccess.digest(engine(id));
         } catch (final DamagedPageException ex) {
-            members.get(id).expect(ex);
+            members.get(id).requireExplained(ex);
             return 0;
         }
     }
@@ -289,15 +289,15 @@ final class ClusterInvariants {
      *
      * @param isGone tests whether a member is permanently down.
      */
-    boolean isLeftToAPerson(final IntPredicate isGone) {
+    boolean needsOperator(final IntPredicate isGone) {
         for (int id = 0; id < members.size(); id++) {
             final FaultyRange range = engine(id) == null ? null : EngineAccess.log(engine(id)).repairs().from(0);
             if (range != null) {
                 final MemberStatus status = EngineAccess.control(engine(id)).status();
                 final boolean isSaid = status.notice().contains("is damaged and no member that answers can send it");
                 final Membership membership = status.configuration().membership();
-                final boolean isOpen = range.isUndecided() ? isPromiseLost(membership, isGone) :
-                    isMajorityInDoubt(membership.voters(), id) || isMajorityInDoubt(membership.outgoing(), id);
+                final boolean isOpen = range.isUndecided() ? isHardStateLost(membership, isGone) :
+                    isMajorityUnverified(membership.voters(), id) || isMajorityUnverified(membership.outgoing(), id);
                 if (isSaid && isOpen) {
                     return true;
                 }
@@ -307,7 +307,7 @@ final class ClusterInvariants {
     }
 
     /** Returns true if, because of unverified logs, no majority can confirm that it never acknowledged the holder's damaged entry. */
-    private boolean isMajorityInDoubt(final long voters, final int holder) {
+    private boolean isMajorityUnverified(final long voters, final int holder) {
         long unverified = 0;
         for (int id = 0; id < members.size(); id++) {
             unverified |= id != holder && engine(id) != null && EngineAccess.log(engine(id)).repairs().isUnverified() ? 1L << id : 0;
@@ -315,10 +315,10 @@ final class ClusterInvariants {
         return (voters & unverified) != 0 && 2 * Long.bitCount(voters & ~unverified & ~(1L << holder)) <= Long.bitCount(voters);
     }
 
-    private boolean isPromiseLost(final Membership membership, final IntPredicate isGone) {
+    private boolean isHardStateLost(final Membership membership, final IntPredicate isGone) {
         for (final SimulatedMember member : members) {
             final boolean isVoter = ((membership.voters() | membership.outgoing()) & 1L << member.id()) != 0;
-            final boolean isOfAnotherDisk = member.diskCount() > 0 && member.isUp() &&
+            final boolean isOfAnotherDisk = member.diskGeneration() > 0 && member.isUp() &&
                 EngineAccess.control(member.engine()).status().incarnation() != membership.incarnation(member.id());
             if (isVoter && (isOfAnotherDisk || isGone.test(member.id()))) {
                 return true;
@@ -332,7 +332,7 @@ final class ClusterInvariants {
      *
      * @param mayForget true if the member's disk may have lost entries that it acknowledged.
      */
-    void onGone(final int id, final StorageEngine engine, final boolean mayForget) {
+    void onStopped(final int id, final StorageEngine engine, final boolean mayForget) {
         committed[id] = 0;
         // In a later term a new leader may have truncated the member's log, so its earlier acknowledgements no longer apply.
         if (mayForget || EngineAccess.control(engine).status().term() != acknowledgedTerm[id]) {
@@ -345,15 +345,15 @@ final class ClusterInvariants {
         final SimulatedMember member = members.get(id);
         final WriteAheadLog log = EngineAccess.log(member.engine());
         committed[id] = 0;
-        if (disks[id] != member.diskCount()) {
-            disks[id] = member.diskCount();
+        if (diskCounts[id] != member.diskGeneration()) {
+            diskCounts[id] = member.diskGeneration();
             acknowledged[id] = 0;
         }
         if (isSingleNode) {
             acknowledged[id] = committedIndex;
         }
         // A single flipped bit must be detected: the log keeps its length and marks the damaged entries, or it reports that its tail is lost.
-        if (member.isProvable() && log.lastIndex() < acknowledged[id] && !(member.isWeak() && log.repairs().isEndLost())) {
+        if (member.isDamageDetectable() && log.lastIndex() < acknowledged[id] && !(member.hasUnreliableDisk() && log.repairs().isEndLost())) {
             throw new AssertionError("durability: member " + id + " acknowledged entry " + acknowledged[id] + " in term " + acknowledgedTerm[id] +
                 " and its log ends at " + log.lastIndex() + " after a restart");
         }

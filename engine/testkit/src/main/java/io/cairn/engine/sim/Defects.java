@@ -185,7 +185,7 @@ final class Defects {
             simulate.setAccessible(true);
             int tried = 0;
             for (int seed = defect.firstSeed(); tried < defect.seedsMax(); seed++) {
-                if (!defect.where().test(FaultMix.of(seed, defect.reduction()))) {
+                if (!defect.where().test(FaultMix.forSeed(seed, defect.reduction()))) {
                     continue;
                 }
                 tried++;

@@ -30,13 +30,13 @@ final class DiskDamage {
     private DiskDamage() {
     }
 
-    static void befall(final SimulatedStorageIo disk, final SplittableRandom random, final Coverage coverage) {
+    static void inject(final SimulatedStorageIo disk, final SplittableRandom random, final Coverage coverage) {
         for (int left = 1 + random.nextInt(KINDS_MAX); left > 0; left--) {
-            befallOnce(disk, random, coverage);
+            injectOne(disk, random, coverage);
         }
     }
 
-    private static void befallOnce(final SimulatedStorageIo disk, final SplittableRandom random, final Coverage coverage) {
+    private static void injectOne(final SimulatedStorageIo disk, final SplittableRandom random, final Coverage coverage) {
         final List<Path> files = disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
         if (files.isEmpty()) {
             return;
@@ -64,12 +64,12 @@ final class DiskDamage {
             case 4 -> {
                 // Misdirected write: a sector was written to the wrong place.
                 final Path other = files.get(random.nextInt(files.size()));
-                copySector(disk, other, sector(disk, other, random), path, sector(disk, path, random));
+                copySector(disk, other, randomSector(disk, other, random), path, randomSector(disk, path, random));
                 coverage.add(Coverage.Event.MISDIRECTED_WRITE);
             }
             case 5 -> {
                 // Lost write: the sector keeps its previous contents, modelled as zeros.
-                final int from = sector(disk, path, random);
+                final int from = randomSector(disk, path, random);
                 for (int at = from; at < Math.min(size, from + SECTOR); at++) {
                     disk.damage(path, at, (byte)0);
                 }
@@ -86,18 +86,18 @@ final class DiskDamage {
      * Flips one bit in a live log segment, usually in written data. If the log is intact, the flip often hits the last record's header, where only
      * the log's durability marks distinguish corruption from a torn write.
      */
-    static void flipOneOfTheLog(final SimulatedStorageIo disk, final boolean isIntact, final SplittableRandom random, final Coverage coverage) {
+    static void flipLogBit(final SimulatedStorageIo disk, final boolean isIntact, final SplittableRandom random, final Coverage coverage) {
         final List<Path> files = segments(disk);
         if (!files.isEmpty()) {
             final Path path = files.get(random.nextBoolean() ? files.size() - 1 : random.nextInt(files.size()));
-            int at = random.nextInt(bound(disk, path, random));
+            int at = random.nextInt(offsetBound(disk, path, random));
             for (int draws = random.nextInt(DRAWS_MAX); draws > 0 && disk.byteAt(path, at) == 0; draws--) {
-                at = random.nextInt(bound(disk, path, random));
+                at = random.nextInt(offsetBound(disk, path, random));
             }
             if (random.nextBoolean()) {
                 final int distance = random.nextInt(TAIL);
                 at = isIntact && distance % 5 != 0 ?
-                    lastRecord(disk, path) + distance % RecordDescriptor.HEADER_LENGTH : Math.max(0, end(disk, path) - 1 - distance);
+                    lastRecord(disk, path) + distance % RecordDescriptor.HEADER_LENGTH : Math.max(0, dataEnd(disk, path) - 1 - distance);
             }
             disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
             coverage.add(Coverage.Event.BIT_OF_THE_LOG_FLIPPED);
@@ -133,7 +133,7 @@ final class DiskDamage {
     }
 
     /** Returns the offset after the segment's last non-zero byte. Damage near it is easily mistaken for a torn write. */
-    private static int end(final SimulatedStorageIo disk, final Path path) {
+    private static int dataEnd(final SimulatedStorageIo disk, final Path path) {
         int end = (int)disk.sizeOf(path);
         while (end > 1 && disk.byteAt(path, end - 1) == 0) {
             end--;
@@ -150,7 +150,7 @@ final class DiskDamage {
     }
 
     private static void flip(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
-        final int bound = bound(disk, path, random);
+        final int bound = offsetBound(disk, path, random);
         for (int i = random.nextInt(FLIPS_MAX); i >= 0; i--) {
             final int at = random.nextInt(bound);
             disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
@@ -158,13 +158,13 @@ final class DiskDamage {
     }
 
     /** Returns an upper bound for a random offset. It favours the start of the file, because most of a segment is unused space. */
-    private static int bound(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
+    private static int offsetBound(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
         final int size = (int)disk.sizeOf(path);
         return random.nextInt(4) == 0 ? size : Math.min(size, random.nextBoolean() ? 8 * 1024 : 20 * 1024);
     }
 
-    private static int sector(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
-        return random.nextInt(bound(disk, path, random)) & -SECTOR;
+    private static int randomSector(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
+        return random.nextInt(offsetBound(disk, path, random)) & -SECTOR;
     }
 
     private static void copySector(

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * @param values the randomized settings by key, which override the simulator's fixed settings.
  */
 record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
-    static DrawnSettings of(final FaultMix mix) {
+    static DrawnSettings draw(final FaultMix mix) {
         final Map<String, String> values = new TreeMap<>();
         if (mix.variant().settings() == 0) {
             return new DrawnSettings(1, values);
@@ -23,32 +23,32 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
         if (random.nextInt(3) > 0) {
             // The first choice for each setting is its production default.
             values.put("snapshot.trigger.entries", "50000000");
-            values.put("snapshot.trigger.bytes", any(random, "256m", "256m", "0"));
-            values.put("snapshot.trigger.ratio", any(random, "4", "4", "0.5", "0"));
-            values.put("snapshot.trigger.replay", any(random, "4s", "4s", "0"));
-            values.put("snapshot.trigger.idle", any(random, "10s", "20ms", "80ms"));
-            values.put("snapshot.trigger.interval", any(random, "0", "0", "1s"));
+            values.put("snapshot.trigger.bytes", pickOne(random, "256m", "256m", "0"));
+            values.put("snapshot.trigger.ratio", pickOne(random, "4", "4", "0.5", "0"));
+            values.put("snapshot.trigger.replay", pickOne(random, "4s", "4s", "0"));
+            values.put("snapshot.trigger.idle", pickOne(random, "10s", "20ms", "80ms"));
+            values.put("snapshot.trigger.interval", pickOne(random, "0", "0", "1s"));
         }
-        values.put("snapshot.chain.max", isLarge ? any(random, "64", "8", "8") : any(random, "64", "64", "8", "2", "1"));
+        values.put("snapshot.chain.max", isLarge ? pickOne(random, "64", "8", "8") : pickOne(random, "64", "64", "8", "2", "1"));
         values.put("snapshot.incremental", Boolean.toString(isLarge || random.nextInt(6) > 0));
-        values.put("snapshot.retain", any(random, "2", "2", "3"));
-        final String fallback = any(random, "", "", "true", "false");
+        values.put("snapshot.retain", pickOne(random, "2", "2", "3"));
+        final String fallback = pickOne(random, "", "", "true", "false");
         if (!fallback.isEmpty()) {
             values.put("snapshot.fallback", fallback);
         }
-        values.put("snapshot.rate", any(random, "0", "64m", "8m"));
-        values.put("snapshot.verify.structure", any(random, "false", "false", "true"));
-        values.put("state.preload", any(random, "false", "false", "true"));
-        values.put("verify.on.open", any(random, "false", "false", "false", "true"));
-        values.put("scrub.interval", any(random, "0", "0", "0", "1s"));
-        values.put("wal.force.method", any(random, "auto", "msync", "fdatasync", "pwrite"));
-        values.put("wal.segment.size", any(random, "64k", "64k", "64k", "128k"));
-        values.put("wal.segments.ahead", any(random, "1", "1", "2"));
-        values.put("durability.interval", any(random, "10ms", "1ms", "100ms"));
-        values.put("log.trailing.bytes", any(random, "0", "0", "0", "128k"));
-        values.put("cluster.snapshot.increments", any(random, "true", "true", "false"));
-        values.put("cluster.snapshot.rate", any(random, "64m", "0", "4m"));
-        final String pageSize = any(random, "512", "512", "1k", "4k");
+        values.put("snapshot.rate", pickOne(random, "0", "64m", "8m"));
+        values.put("snapshot.verify.structure", pickOne(random, "false", "false", "true"));
+        values.put("state.preload", pickOne(random, "false", "false", "true"));
+        values.put("verify.on.open", pickOne(random, "false", "false", "false", "true"));
+        values.put("scrub.interval", pickOne(random, "0", "0", "0", "1s"));
+        values.put("wal.force.method", pickOne(random, "auto", "msync", "fdatasync", "pwrite"));
+        values.put("wal.segment.size", pickOne(random, "64k", "64k", "64k", "128k"));
+        values.put("wal.segments.ahead", pickOne(random, "1", "1", "2"));
+        values.put("durability.interval", pickOne(random, "10ms", "1ms", "100ms"));
+        values.put("log.trailing.bytes", pickOne(random, "0", "0", "0", "128k"));
+        values.put("cluster.snapshot.increments", pickOne(random, "true", "true", "false"));
+        values.put("cluster.snapshot.rate", pickOne(random, "64m", "0", "4m"));
+        final String pageSize = pickOne(random, "512", "512", "1k", "4k");
         if (mix.cache().cachePages() == 0 && !isLarge) {
             values.put("state.page.size", pageSize);
             values.put("state.memory.max", "32m");
@@ -56,14 +56,14 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
         if (mix.variant().hasVolume()) {
             // Segments and file headers are not scaled down. Use a small divisor so that the snapshot planner's space margin still exceeds them, as
             // on a real volume.
-            values.put("snapshot.chain.max", any(random, "8", "4"));
+            values.put("snapshot.chain.max", pickOne(random, "8", "4"));
             values.put("state.memory.max", "16m");
             return new DrawnSettings(random.nextBoolean() ? 32 : 64, values);
         }
         return new DrawnSettings(1 << (11 + random.nextInt(4)), values);
     }
 
-    private static String any(final SplittableRandom random, final String... choices) {
+    private static String pickOne(final SplittableRandom random, final String... choices) {
         return choices[random.nextInt(choices.length)];
     }
 

@@ -101,6 +101,6 @@ final class ExpiryChecker {
     }
 
     private int storedCount() {
-        return Rows.of(engine).table(0).subMap("x", "y").size();
+        return Rows.copyOf(engine).table(0).subMap("x", "y").size();
     }
 }

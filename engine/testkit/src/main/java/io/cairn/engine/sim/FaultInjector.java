@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
  */
 final class FaultInjector {
     private static final long MS = 1_000_000L;
-    private static final long CUT_MAX_NS = 1_000 * MS;
-    private static final int LINKS = 8;
+    private static final long PARTITION_MAX_NS = 1_000 * MS;
+    private static final int FLOOD_LINKS = 8;
     private static final int LINK_REQUESTS_MAX = 40;
     private static final int FLOOD_KEYS = 12;
     private static final int FLOOD_VALUE_LENGTH = 600;
@@ -30,16 +30,16 @@ final class FaultInjector {
         void event(String text);
 
         /** Reports that a member has crashed. */
-        void onGone(int id, StorageEngine engine, String how);
+        void onStopped(int id, StorageEngine engine, String how);
 
         /** Returns true once all initial members have finished bootstrap. */
-        boolean isFounded();
+        boolean isBootstrapped();
 
         /** Starts the next scheduled fault and assigns it a number. Returns false if that fault is to be skipped. */
         boolean beginFault();
 
         /** Returns the random stream of the current scheduled fault. */
-        SplittableRandom chances();
+        SplittableRandom faultRandom();
     }
 
     private final List<SimulatedMember> members;
@@ -54,17 +54,17 @@ final class FaultInjector {
     private final UnsafeBuffer text = new UnsafeBuffer(new byte[16 + FLOOD_VALUE_LENGTH]);
     private final Bytes key = new Bytes();
     private final Bytes value = new Bytes();
-    private boolean isOver;
+    private boolean isStopped;
     private long quietUntilNs;
-    private int doomed = NONE;
-    private String lastWords;
-    private boolean isBlackoutDue;
-    private long blackoutAtNs;
+    private int pendingCrashId = NONE;
+    private String pendingCrashReason;
+    private boolean isPowerLossDue;
+    private long powerLossAtNs;
     private long floodAtNs;
-    private long rotAtNs;
+    private long bitRotAtNs;
     private long pageFlipAtNs;
     private long readErrorAtNs;
-    private long mendAtNs = Long.MAX_VALUE;
+    private long healAtNs = Long.MAX_VALUE;
 
     FaultInjector(
         final List<SimulatedMember> members,
@@ -85,19 +85,19 @@ final class FaultInjector {
         this.clock = clock;
         this.coverage = coverage;
         this.host = host;
-        blackoutAtNs = next(mix.moments().blackoutMeanNs());
-        floodAtNs = next(isKeyValue ? mix.bounds().floodMeanNs() : 0);
-        rotAtNs = next(mix.bounds().rotMeanNs());
-        pageFlipAtNs = next(mix.hasPageDamage() ? mix.cache().pageFlipMeanNs() : 0);
-        readErrorAtNs = next(mix.hasPageDamage() ? mix.cache().readErrorMeanNs() : 0);
+        powerLossAtNs = nextFaultNs(mix.moments().blackoutMeanNs());
+        floodAtNs = nextFaultNs(isKeyValue ? mix.bounds().floodMeanNs() : 0);
+        bitRotAtNs = nextFaultNs(mix.bounds().rotMeanNs());
+        pageFlipAtNs = nextFaultNs(mix.hasPageDamage() ? mix.cache().pageFlipMeanNs() : 0);
+        readErrorAtNs = nextFaultNs(mix.hasPageDamage() ? mix.cache().readErrorMeanNs() : 0);
     }
 
-    private long next(final long meanNs) {
+    private long nextFaultNs(final long meanNs) {
         return meanNs == 0 ? Long.MAX_VALUE : clock.getAsLong() + 1 + schedule.nextLong(2 * meanNs);
     }
 
-    private boolean happens(final double probability) {
-        return !isOver && doomed == NONE && probability > 0 && clock.getAsLong() >= quietUntilNs && random.nextDouble() < probability;
+    private boolean shouldInject(final double probability) {
+        return !isStopped && pendingCrashId == NONE && probability > 0 && clock.getAsLong() >= quietUntilNs && random.nextDouble() < probability;
     }
 
     /** Suppresses message-triggered faults until the given time. */
@@ -109,141 +109,142 @@ final class FaultInjector {
      * Inspects a message that a member is about to send, and may schedule the sender's crash. Returns false if the sender crashes before sending it.
      */
     boolean onSent(final Message message) {
-        if (doomed == message.from) {
+        if (pendingCrashId == message.from) {
             return false;
         }
-        final boolean isNewLeader = message.type == Message.APPEND && !message.isRepairingLeader && invariants.promises().leader(message.term) < 0;
-        if (isNewLeader && happens(mix.moments().youngLeader())) {
-            return onYoungLeader(message);
+        final boolean isNewLeader = message.type == Message.APPEND && !message.isRepairingLeader && invariants.hardStateChecker().leader(
+            message.term) < 0;
+        if (isNewLeader && shouldInject(mix.moments().youngLeader())) {
+            return onNewLeader(message);
         }
         invariants.onSent(message);
         final boolean isVote = message.type == Message.VOTE || message.type == Message.VOTE_RESPONSE && message.isGranted;
-        if (isVote && happens(mix.moments().afterVote())) {
-            doom(message.from, "dies after a vote", Coverage.Event.DEATH_AFTER_A_VOTE);
-        } else if (message.type == Message.APPEND_RESPONSE && happens(mix.moments().afterAcknowledgement())) {
-            doom(message.from, "dies after an acknowledgement", Coverage.Event.DEATH_AFTER_AN_ACKNOWLEDGEMENT);
+        if (isVote && shouldInject(mix.moments().afterVote())) {
+            scheduleCrash(message.from, "dies after a vote", Coverage.Event.DEATH_AFTER_A_VOTE);
+        } else if (message.type == Message.APPEND_RESPONSE && shouldInject(mix.moments().afterAcknowledgement())) {
+            scheduleCrash(message.from, "dies after an acknowledgement", Coverage.Event.DEATH_AFTER_AN_ACKNOWLEDGEMENT);
         }
         return true;
     }
 
     /** Crashes or isolates a new leader that has appended its first entry, just before or after it sends that entry (Raft paper, figure 8). */
-    private boolean onYoungLeader(final Message message) {
+    private boolean onNewLeader(final Message message) {
         final boolean isHeard = random.nextBoolean();
         if (isHeard) {
             invariants.onSent(message);
         }
         if (random.nextBoolean()) {
-            doom(message.from, "dies as a young leader", Coverage.Event.DEATH_OF_A_YOUNG_LEADER);
+            scheduleCrash(message.from, "dies as a young leader", Coverage.Event.DEATH_OF_A_YOUNG_LEADER);
             return isHeard;
         }
         for (int other = 0; other < members.size(); other++) {
-            network.cut(message.from, other, true);
-            network.cut(other, message.from, true);
+            network.setLinkDown(message.from, other, true);
+            network.setLinkDown(other, message.from, true);
         }
-        mendAtNs = clock.getAsLong() + random.nextLong(CUT_MAX_NS);
+        healAtNs = clock.getAsLong() + random.nextLong(PARTITION_MAX_NS);
         coverage.add(Coverage.Event.CUT_OF_A_YOUNG_LEADER);
         host.event("member " + message.from + " is cut off as a young leader of term " + message.term);
         return isHeard;
     }
 
-    private void doom(final int id, final String how, final Coverage.Event event) {
-        doomed = id;
-        lastWords = how;
+    private void scheduleCrash(final int id, final String how, final Coverage.Event event) {
+        pendingCrashId = id;
+        pendingCrashReason = how;
         coverage.add(event);
     }
 
     /** Called after a member's step. Crashes the member if a message sent during that step triggered a crash. */
     void onWork() {
-        if (doomed != NONE) {
-            final int id = doomed;
-            doomed = NONE;
+        if (pendingCrashId != NONE) {
+            final int id = pendingCrashId;
+            pendingCrashId = NONE;
             if (members.get(id).isUp()) {
-                kill(id, lastWords);
+                kill(id, pendingCrashReason);
             }
         }
     }
 
     private void kill(final int id, final String how) {
         final StorageEngine engine = members.get(id).engine();
-        members.get(id).die(random.nextBoolean());
-        host.onGone(id, engine, how);
+        members.get(id).crashNow(random.nextBoolean());
+        host.onStopped(id, engine, how);
     }
 
     /** Called after a client receives a reply. Cuts the power to all members if a blackout is pending. */
-    void onAnswered() {
-        if (isBlackoutDue && !isOver) {
-            isBlackoutDue = false;
+    void onClientReply() {
+        if (isPowerLossDue && !isStopped) {
+            isPowerLossDue = false;
             coverage.add(Coverage.Event.BLACKOUT);
             host.event("blackout");
             for (int id = 0; id < members.size(); id++) {
                 if (members.get(id).isUp()) {
                     final StorageEngine engine = members.get(id).engine();
-                    members.get(id).die(true);
-                    host.onGone(id, engine, "dies with all others");
+                    members.get(id).crashNow(true);
+                    host.onStopped(id, engine, "dies with all others");
                 }
             }
         }
     }
 
     /** Injects all timed faults that are due. */
-    void fault() {
+    void injectDueFaults() {
         final long nowNs = clock.getAsLong();
-        if (nowNs >= blackoutAtNs) {
-            blackoutAtNs = next(mix.moments().blackoutMeanNs());
-            isBlackoutDue |= host.beginFault() && host.isFounded();
+        if (nowNs >= powerLossAtNs) {
+            powerLossAtNs = nextFaultNs(mix.moments().blackoutMeanNs());
+            isPowerLossDue |= host.beginFault() && host.isBootstrapped();
         }
-        if (nowNs >= mendAtNs) {
-            mendAtNs = Long.MAX_VALUE;
-            network.mend();
+        if (nowNs >= healAtNs) {
+            healAtNs = Long.MAX_VALUE;
+            network.restoreLinks();
             host.event("all links are mended");
         }
         if (nowNs >= floodAtNs) {
-            floodAtNs = next(mix.bounds().floodMeanNs());
+            floodAtNs = nextFaultNs(mix.bounds().floodMeanNs());
             if (host.beginFault()) {
-                flood(members.get(host.chances().nextInt(members.size())), host.chances());
+                flood(members.get(host.faultRandom().nextInt(members.size())), host.faultRandom());
             }
         }
-        if (nowNs >= rotAtNs) {
-            rotAtNs = next(mix.bounds().rotMeanNs());
+        if (nowNs >= bitRotAtNs) {
+            bitRotAtNs = nextFaultNs(mix.bounds().rotMeanNs());
             final boolean isDue = host.beginFault();
-            final SimulatedMember member = members.get(host.chances().nextInt(members.size()));
-            if (isDue && member.isUp() && member.rot(host.chances())) {
+            final SimulatedMember member = members.get(host.faultRandom().nextInt(members.size()));
+            if (isDue && member.isUp() && member.injectBitRot(host.faultRandom())) {
                 host.event("bits flip on the disk of member " + member.id());
             }
         }
         if (nowNs >= pageFlipAtNs) {
-            pageFlipAtNs = next(mix.cache().pageFlipMeanNs());
+            pageFlipAtNs = nextFaultNs(mix.cache().pageFlipMeanNs());
             damagePages(false);
         }
         if (nowNs >= readErrorAtNs) {
-            readErrorAtNs = next(mix.cache().readErrorMeanNs());
+            readErrorAtNs = nextFaultNs(mix.cache().readErrorMeanNs());
             damagePages(true);
         }
     }
 
     private void damagePages(final boolean isUnreadable) {
         if (host.beginFault()) {
-            final List<SimulatedMember> weak = members.stream().filter(SimulatedMember::isWeak).toList();
-            final SimulatedMember member = weak.get(host.chances().nextInt(weak.size()));
-            if (member.isUp() && member.damagePages(host.chances(), isUnreadable)) {
+            final List<SimulatedMember> weak = members.stream().filter(SimulatedMember::hasUnreliableDisk).toList();
+            final SimulatedMember member = weak.get(host.faultRandom().nextInt(weak.size()));
+            if (member.isUp() && member.damagePages(host.faultRandom(), isUnreadable)) {
                 host.event("pages of member " + member.id() + (isUnreadable ? " cannot be read" : " have flipped bits"));
             }
         }
     }
 
     /** Overloads a member with puts from clients that do not wait for replies. The keys usually have a short time to live. */
-    private void flood(final SimulatedMember member, final SplittableRandom chances) {
+    private void flood(final SimulatedMember member, final SplittableRandom faultRandom) {
         if (!member.isAwake() || !member.engine().isServing()) {
             return;
         }
         coverage.add(Coverage.Event.FLOOD);
-        for (int link = 0; link < LINKS; link++) {
+        for (int link = 0; link < FLOOD_LINKS; link++) {
             try (AsyncKeyValue client = member.engine().newClient()) {
                 long correlationId = 0;
                 for (int i = 0; i < LINK_REQUESTS_MAX && correlationId >= 0; i++) {
-                    final int keyLength = text.putStringWithoutLengthAscii(0, "f" + chances.nextInt(FLOOD_KEYS));
-                    text.putLong(8, chances.nextLong());
-                    final int ttlMs = mix.variant().isPermanentKeys() ? 0 : 1 + chances.nextInt(2_000);
+                    final int keyLength = text.putStringWithoutLengthAscii(0, "f" + faultRandom.nextInt(FLOOD_KEYS));
+                    text.putLong(8, faultRandom.nextLong());
+                    final int ttlMs = mix.variant().isPermanentKeys() ? 0 : 1 + faultRandom.nextInt(2_000);
                     correlationId = client.put(0, key.wrap(text, 0, keyLength), value.wrap(text, 8, FLOOD_VALUE_LENGTH), ttlMs);
                 }
                 if (correlationId == ReplyStatus.BACK_PRESSURED) {
@@ -256,6 +257,6 @@ final class FaultInjector {
 
     /** Stops injecting message-triggered faults and blackouts. */
     void end() {
-        isOver = true;
+        isStopped = true;
     }
 }

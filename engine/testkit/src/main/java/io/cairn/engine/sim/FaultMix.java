@@ -87,13 +87,13 @@ record FaultMix(
     Variant variant) {
 
     private static final int MESSAGE_BYTES_MIN = 256;
-    private static final long TURN_NS = 10_000_000;
+    private static final long SLOW_AGENT_CYCLE_NS = 10_000_000;
     private static final int ROUND_TRIPS = 4;
     private static final long MS = 1_000_000L;
-    private static final int ALL_MAX = 8;
+    private static final int MEMBERS_MAX = 8;
     /** Three days, the largest injected wall-clock error. */
     static final long DAYS_MS = 259_200_000L;
-    private static final int AGENTS = 5;
+    private static final int AGENT_COUNT = 5;
     /** The smallest page cache that uses 2Q eviction. */
     private static final int TWO_QUEUE_PAGES_MIN = 1_024;
 
@@ -113,7 +113,7 @@ record FaultMix(
                 random.nextInt(3) == 0 ? random.nextDouble() / 2 : 0,
                 random.nextInt(3) == 0 ? 0.03 * Math.exp(-5 * random.nextDouble()) : 0,
                 random.nextInt(3) == 0 ? random.nextDouble() : 0,
-                random.nextInt(4) == 0 ? often(random, 3_000 * MS) : 0,
+                random.nextInt(4) == 0 ? drawIntervalNs(random, 3_000 * MS) : 0,
                 MS * restarts[random.nextInt(restarts.length)]);
         }
     }
@@ -131,7 +131,7 @@ record FaultMix(
      * message per turn, each with a single entry.
      */
     long replicationNs(final long entries) {
-        return entries * TURN_NS * MESSAGE_BYTES_MIN / bounds.messageBytesMax();
+        return entries * SLOW_AGENT_CYCLE_NS * MESSAGE_BYTES_MIN / bounds.messageBytesMax();
     }
 
     /**
@@ -148,10 +148,10 @@ record FaultMix(
             final int[] messages = {MESSAGE_BYTES_MIN, 1_024, 8_192, 8_192};
             return new Bounds(
                 messages[random.nextInt(messages.length)],
-                random.nextInt(2) == 0 ? random.nextInt(AGENTS) : -1,
-                random.nextInt(4) == 0 ? often(random, 2_000 * MS) : 0,
-                random.nextInt(4) == 0 ? 0 : often(random, 2_000 * MS),
-                random.nextInt(2) == 0 ? often(random, 500 * MS) : 0);
+                random.nextInt(2) == 0 ? random.nextInt(AGENT_COUNT) : -1,
+                random.nextInt(4) == 0 ? drawIntervalNs(random, 2_000 * MS) : 0,
+                random.nextInt(4) == 0 ? 0 : drawIntervalNs(random, 2_000 * MS),
+                random.nextInt(2) == 0 ? drawIntervalNs(random, 500 * MS) : 0);
         }
     }
 
@@ -190,7 +190,7 @@ record FaultMix(
                 return NONE;
             }
             final long backupMeanNs = random.nextInt(3) == 0 ? 0 : 400 * MS + random.nextLong(1_000 * MS);
-            return new Features(true, true, random.nextInt(4) == 0, backupMeanNs, some(random, 1.0), backupMeanNs > 0 && random.nextBoolean());
+            return new Features(true, true, random.nextInt(4) == 0, backupMeanNs, drawRate(random, 1.0), backupMeanNs > 0 && random.nextBoolean());
         }
     }
 
@@ -205,7 +205,7 @@ record FaultMix(
         private static Cache draw(final SplittableRandom random) {
             final int[] sizes = {8, 12, 24, 48};
             return random.nextBoolean() ? new Cache(0, 0, 0) :
-                new Cache(sizes[random.nextInt(sizes.length)], often(random, 3_000 * MS), often(random, 3_000 * MS));
+                new Cache(sizes[random.nextInt(sizes.length)], drawIntervalNs(random, 3_000 * MS), drawIntervalNs(random, 3_000 * MS));
         }
     }
 
@@ -232,12 +232,12 @@ record FaultMix(
     }
 
     /** Returns the fault mix that a simulation with this seed uses. */
-    static FaultMix of(final long seed) {
-        return of(seed, Reduction.NONE);
+    static FaultMix forSeed(final long seed) {
+        return forSeed(seed, Reduction.NONE);
     }
 
-    static FaultMix of(final long seed, final Reduction reduction) {
-        return reduction.of(draw(new SplittableRandom(seed).split())).withVariant();
+    static FaultMix forSeed(final long seed, final Reduction reduction) {
+        return reduction.applyTo(draw(new SplittableRandom(seed).split())).withVariant();
     }
 
     /** Returns a copy of this mix without the faults and features that are incompatible with its variant. */
@@ -265,42 +265,42 @@ record FaultMix(
         final String[] durabilities = {"group", "group", "group", "group", "os", "interval"};
         final int[] trails = {0, 0, 0, 10, 100, 1_000_000};
         final int members = sizes[random.nextInt(sizes.length)];
-        final long weak = random.nextInt(5) < 3 ? minority(random, members) : 0;
+        final long weak = random.nextInt(5) < 3 ? drawMinority(random, members) : 0;
         final boolean isChanging = weak == 0 && random.nextBoolean();
-        final long crashMeanNs = often(random, 4_000 * MS);
+        final long crashMeanNs = drawIntervalNs(random, 4_000 * MS);
         return new FaultMix(
             members,
             1 + random.nextInt(10),
             durabilities[random.nextInt(durabilities.length)],
-            some(random, 0.2),
-            some(random, 0.1),
-            some(random, 0.05),
-            some(random, 0.3),
+            drawRate(random, 0.2),
+            drawRate(random, 0.1),
+            drawRate(random, 0.05),
+            drawRate(random, 0.3),
             MS * (1 + random.nextInt(100)),
             1_000L * (10 + random.nextInt(random.nextInt(4) == 0 ? 20_000 : 2_000)),
-            some(random, 0.3),
-            often(random, 4_000 * MS),
+            drawRate(random, 0.3),
+            drawIntervalNs(random, 4_000 * MS),
             crashMeanNs == 0 && weak != 0 ? 500 * MS : crashMeanNs,
-            some(random, 1.0),
-            some(random, 1.0),
-            often(random, 4_000 * MS),
-            often(random, 2_000 * MS),
+            drawRate(random, 1.0),
+            drawRate(random, 1.0),
+            drawIntervalNs(random, 4_000 * MS),
+            drawIntervalNs(random, 2_000 * MS),
             random.nextBoolean(),
-            some(random, 0.3),
-            random.nextInt(2) == 0 ? often(random, 4_000 * MS) : 0,
+            drawRate(random, 0.3),
+            random.nextInt(2) == 0 ? drawIntervalNs(random, 4_000 * MS) : 0,
             (random.nextBoolean() ? 5 : 20) + random.nextInt(random.nextInt(3) > 0 ? 60 : 400),
             timeoutMinMs,
             timeoutMinMs + (random.nextInt(3) == 0 ? 1 + random.nextInt(15) : 10 + random.nextInt(500)),
-            Math.min(random.nextInt(4), ALL_MAX - members),
+            Math.min(random.nextInt(4), MEMBERS_MAX - members),
             trails[random.nextInt(trails.length)],
             random.nextInt(3) == 0 ? 200 + random.nextInt(2_000) : 20_000,
             weak,
-            some(random, 1.0),
-            some(random, 1.0),
-            random.nextInt(3) == 0 ? often(random, 4_000 * MS) : 0,
-            isChanging ? 100 * MS + random.nextLong(900 * MS) : often(random, 2_000 * MS),
+            drawRate(random, 1.0),
+            drawRate(random, 1.0),
+            random.nextInt(3) == 0 ? drawIntervalNs(random, 4_000 * MS) : 0,
+            isChanging ? 100 * MS + random.nextLong(900 * MS) : drawIntervalNs(random, 2_000 * MS),
             isChanging,
-            standing(random, members),
+            drawStoppedClocks(random, members),
             weak == 0 && !isChanging && random.nextInt(4) > 0,
             Moments.draw(random),
             Bounds.draw(random),
@@ -323,7 +323,7 @@ record FaultMix(
     }
 
     /** Returns a bit mask of a random minority, the largest that the cluster can lose and still have a quorum. */
-    private static long minority(final SplittableRandom random, final int members) {
+    private static long drawMinority(final SplittableRandom random, final int members) {
         long mask = 0;
         while (Long.bitCount(mask) < (members - 1) / 2) {
             mask |= 1L << random.nextInt(members);
@@ -331,7 +331,7 @@ record FaultMix(
         return mask;
     }
 
-    private static long standing(final SplittableRandom random, final int members) {
+    private static long drawStoppedClocks(final SplittableRandom random, final int members) {
         return switch (random.nextInt(8)) {
             case 0 -> (1L << members) - 1;
             case 1 -> random.nextLong(1L << members);
@@ -343,12 +343,12 @@ record FaultMix(
         return (weak & 1L << id) != 0;
     }
 
-    private static double some(final SplittableRandom random, final double max) {
+    private static double drawRate(final SplittableRandom random, final double max) {
         return random.nextInt(3) == 0 ? 0 : random.nextDouble() * max;
     }
 
     /** Returns 0 (never) for a third of the draws, and otherwise a log-uniform interval between about {@code meanNs / 50} and {@code meanNs}. */
-    private static long often(final SplittableRandom random, final long meanNs) {
+    private static long drawIntervalNs(final SplittableRandom random, final long meanNs) {
         return random.nextInt(3) == 0 ? 0 : (long)(meanNs * Math.exp(-4 * random.nextDouble()));
     }
 }

@@ -23,10 +23,10 @@ final class FaultSchedule {
     private long partitionAtNs;
     private long crashAtNs;
     private long pauseAtNs;
-    private long clockAtNs;
-    private long diskAtNs;
-    private long fullAtNs;
-    private long changeAtNs;
+    private long clockFaultAtNs;
+    private long diskFaultAtNs;
+    private long diskFullAtNs;
+    private long memberChangeAtNs;
     private long errorsAtNs;
     private long hangAtNs;
     private long upgradeAtNs;
@@ -44,46 +44,46 @@ final class FaultSchedule {
     void begin(final SimulatedCluster target) {
         cluster = target;
         mix = target.mix;
-        partitionAtNs = next(mix.partitionMeanNs());
-        crashAtNs = next(mix.crashMeanNs());
-        pauseAtNs = next(mix.pauseMeanNs());
-        clockAtNs = next(mix.clockMeanNs());
-        diskAtNs = next(mix.diskFaultMeanNs());
-        fullAtNs = next(mix.fullMeanNs());
-        changeAtNs = next(mix.changeMeanNs());
-        errorsAtNs = next(mix.variant().passingErrorMeanNs());
-        hangAtNs = next(mix.variant().isSickDisk() ? HANG_MEAN_NS : 0);
-        upgradeAtNs = next(mix.variant().isUpgrade() ? UPGRADE_MEAN_NS : 0);
+        partitionAtNs = nextFaultNs(mix.partitionMeanNs());
+        crashAtNs = nextFaultNs(mix.crashMeanNs());
+        pauseAtNs = nextFaultNs(mix.pauseMeanNs());
+        clockFaultAtNs = nextFaultNs(mix.clockMeanNs());
+        diskFaultAtNs = nextFaultNs(mix.diskFaultMeanNs());
+        diskFullAtNs = nextFaultNs(mix.fullMeanNs());
+        memberChangeAtNs = nextFaultNs(mix.changeMeanNs());
+        errorsAtNs = nextFaultNs(mix.variant().passingErrorMeanNs());
+        hangAtNs = nextFaultNs(mix.variant().isSickDisk() ? HANG_MEAN_NS : 0);
+        upgradeAtNs = nextFaultNs(mix.variant().isUpgrade() ? UPGRADE_MEAN_NS : 0);
     }
 
     void injectDueFaults() {
         if (timeline.nowNs() >= partitionAtNs) {
-            partitionAtNs = next(mix.partitionMeanNs());
+            partitionAtNs = nextFaultNs(mix.partitionMeanNs());
             if (cluster.beginFault()) {
-                partitionAtNs = Math.max(partitionAtNs, timeline.nowNs() + cluster.partitions.next(random.current(), cluster::leader));
+                partitionAtNs = Math.max(partitionAtNs, timeline.nowNs() + cluster.partitions.repartition(random.current(), cluster::leader));
             }
         }
         if (timeline.nowNs() >= crashAtNs) {
-            crashAtNs = next(mix.crashMeanNs());
+            crashAtNs = nextFaultNs(mix.crashMeanNs());
             if (cluster.beginFault()) {
                 crash();
             }
         }
         if (timeline.nowNs() >= pauseAtNs) {
-            pauseAtNs = next(mix.pauseMeanNs());
+            pauseAtNs = nextFaultNs(mix.pauseMeanNs());
             if (cluster.beginFault()) {
                 pause();
             }
         }
-        if (timeline.nowNs() >= clockAtNs) {
-            clockAtNs = next(mix.clockMeanNs());
+        if (timeline.nowNs() >= clockFaultAtNs) {
+            clockFaultAtNs = nextFaultNs(mix.clockMeanNs());
             if (cluster.beginFault()) {
                 final long byMs = Math.max(1, mix.clocks().wallStep());
-                any().clocks().step(random.current().nextLong(-byMs, byMs));
+                randomMember().clocks().step(random.current().nextLong(-byMs, byMs));
             }
         }
-        if (timeline.nowNs() >= diskAtNs) {
-            diskAtNs = next(mix.diskFaultMeanNs());
+        if (timeline.nowNs() >= diskFaultAtNs) {
+            diskFaultAtNs = nextFaultNs(mix.diskFaultMeanNs());
             final boolean isDue = cluster.beginFault();
             final int id = random.current().nextInt(members.size());
             if (isDue && members.get(id).isUp()) {
@@ -93,13 +93,13 @@ final class FaultSchedule {
         }
         injectFaultsOfVariant();
         fillDisksAndChangeMembers();
-        cluster.injector.fault();
+        cluster.injector.injectDueFaults();
         cluster.views.step();
         random.endFaults();
         if (snapshotMessages != coverage.count(Coverage.Event.SNAPSHOT_MESSAGE)) {
             snapshotMessages = coverage.count(Coverage.Event.SNAPSHOT_MESSAGE);
             if (random.current().nextInt(4) == 0) {
-                cluster.changes.snapshotBeside(Coverage.Event.SNAPSHOT_BESIDE_AN_INSTALLATION);
+                cluster.changes.maybeSnapshot(Coverage.Event.SNAPSHOT_BESIDE_AN_INSTALLATION);
             }
         }
         if (random.current().nextInt(4_000) == 0) {
@@ -109,23 +109,23 @@ final class FaultSchedule {
 
     private void injectFaultsOfVariant() {
         if (timeline.nowNs() >= errorsAtNs) {
-            errorsAtNs = next(mix.variant().passingErrorMeanNs());
+            errorsAtNs = nextFaultNs(mix.variant().passingErrorMeanNs());
             if (cluster.beginFault()) {
                 beginErrors(random.current());
             }
         }
         if (timeline.nowNs() >= upgradeAtNs) {
-            upgradeAtNs = next(UPGRADE_MEAN_NS / members.size());
+            upgradeAtNs = nextFaultNs(UPGRADE_MEAN_NS / members.size());
             if (cluster.beginFault()) {
-                cluster.upgrade(any());
+                cluster.upgrade(randomMember());
             }
         }
         if (timeline.nowNs() >= hangAtNs) {
-            hangAtNs = next(HANG_MEAN_NS);
+            hangAtNs = nextFaultNs(HANG_MEAN_NS);
             if (cluster.beginFault()) {
                 final int id = victim();
                 final long forNs = random.current().nextLong(2 * HANG_MEAN_NS);
-                members.get(id).hooks().block(random.current().nextBoolean() ? MemberHooks.SYNCER : MemberHooks.ALL_THAT_WRITE, forNs);
+                members.get(id).hooks().block(random.current().nextBoolean() ? MemberHooks.SYNCER : MemberHooks.WRITING_AGENTS, forNs);
                 timeline.event("the disk of member " + id + " hangs for " + forNs / Timeline.MS + " ms");
             }
         }
@@ -133,8 +133,8 @@ final class FaultSchedule {
 
     /** Starts a period of transient I/O errors on one member or all. Affected members are often restarted during it. */
     private void beginErrors(final SplittableRandom chances) {
-        final PassingErrors.Period period = PassingErrors.Period.draw(chances, timeline.nowNs());
-        for (final SimulatedMember member : chances.nextInt(3) == 0 ? members : List.of(any())) {
+        final TransientErrors.Period period = TransientErrors.Period.draw(chances, timeline.nowNs());
+        for (final SimulatedMember member : chances.nextInt(3) == 0 ? members : List.of(randomMember())) {
             member.errors().begin(period, chances.split());
             timeline.event("member " + member.id() + " has errors: " + period);
             if (member.isAwake() && chances.nextInt(3) == 0) {
@@ -152,23 +152,23 @@ final class FaultSchedule {
 
     private void fillDisksAndChangeMembers() {
         cluster.checkBootstrap();
-        if (timeline.nowNs() >= fullAtNs) {
-            fullAtNs = next(mix.fullMeanNs());
+        if (timeline.nowNs() >= diskFullAtNs) {
+            diskFullAtNs = nextFaultNs(mix.fullMeanNs());
             if (cluster.beginFault()) {
-                fillOrFree(any());
+                toggleFullDisk(randomMember());
             }
         }
-        if (timeline.nowNs() >= changeAtNs) {
-            changeAtNs = next(mix.changeMeanNs());
+        if (timeline.nowNs() >= memberChangeAtNs) {
+            memberChangeAtNs = nextFaultNs(mix.changeMeanNs());
             final boolean isDue = cluster.beginFault();
             final int id = cluster.leader();
-            if (isDue && cluster.isFounded() && members.get(id).isAwake() && members.get(id).engine().isServing()) {
+            if (isDue && cluster.isBootstrapped() && members.get(id).isAwake() && members.get(id).engine().isServing()) {
                 timeline.event(cluster.changes.change(id, members.get(id).engine()));
             }
         }
     }
 
-    private void fillOrFree(final SimulatedMember member) {
+    private void toggleFullDisk(final SimulatedMember member) {
         if (member.isFull()) {
             member.freeDisk();
             timeline.event("the disk of member " + member.id() + " has room again");
@@ -178,7 +178,7 @@ final class FaultSchedule {
         }
     }
 
-    private SimulatedMember any() {
+    private SimulatedMember randomMember() {
         return members.get(random.current().nextInt(members.size()));
     }
 
@@ -206,12 +206,12 @@ final class FaultSchedule {
             if (member.isUp()) {
                 timeline.event("member " + id + " dies soon");
             } else {
-                cluster.onGone(id, engine, "dies");
+                cluster.onStopped(id, engine, "dies");
             }
         }
     }
 
-    private long next(final long meanNs) {
+    private long nextFaultNs(final long meanNs) {
         return meanNs == 0 ? Long.MAX_VALUE : timeline.nowNs() + 1 + schedule.nextLong(2 * meanNs);
     }
 }

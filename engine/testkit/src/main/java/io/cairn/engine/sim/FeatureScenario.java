@@ -71,7 +71,7 @@ final class FeatureScenario {
         return new BackupChecker(members, mix, random.split(), acknowledged, coverage, host);
     }
 
-    Workload extend(final int client, final Workload base) {
+    Workload wrapWorkload(final int client, final Workload base) {
         return features.isMixedWrites() ? new MixedWorkload(client, base, random.split(), acknowledged, coverage) : base;
     }
 
@@ -97,11 +97,11 @@ final class FeatureScenario {
     void verify(final Supplier<List<SimulatedMember>> current) {
         final List<SimulatedMember> core = current.get();
         if (features.isMixedWrites()) {
-            acknowledged.check(Rows.of(core.get(0).engine()), Long.MAX_VALUE, "the final state");
+            acknowledged.check(Rows.copyOf(core.get(0).engine()), Long.MAX_VALUE, "the final state");
         }
         if (application != null) {
             application.disconnect();
-            application.verify(Rows.of(core.get(0).engine()));
+            application.verify(Rows.copyOf(core.get(0).engine()));
         }
         mirrors.forEach(mirror -> mirror.follow(core.get(random.nextInt(core.size()))));
         if (features.isExpiryBurst() && backupsOfLostCluster == null) {
@@ -111,9 +111,9 @@ final class FeatureScenario {
             }
         }
         if (backups != null) {
-            final SimulatedMember source = backups.takeAfterHealing(current);
+            final SimulatedMember source = backups.backUpAfterHealing(current);
             if (backupsOfLostCluster != null) {
-                backupsOfLostCluster.takeOfRestored(source, restoredIndex);
+                backupsOfLostCluster.backUpRestoredCluster(source, restoredIndex);
             }
         }
     }

@@ -51,21 +51,21 @@ final class FinalChecks {
             goal[i] = clients.get(i).acknowledgedCount() + 5;
         }
         boolean isInTime = true;
-        while (isInTime && !hasReached(goal)) {
+        while (isInTime && !haveClientsReached(goal)) {
             isInTime = stepWithin(deadlineNs, "clients get no answers");
         }
         clients.forEach(SimulatedClient::stop);
         while (isInTime && !clients.stream().allMatch(SimulatedClient::isIdle)) {
             isInTime = stepWithin(deadlineNs, "clients get no answers");
         }
-        final long settledNs = deadlineNs + cluster.mix.replicationNs(lackingMax());
+        final long settledNs = deadlineNs + cluster.mix.replicationNs(logLagMax());
         while (isInTime && !isSettled()) {
             isInTime = stepWithin(settledNs, "members do not come to the same index and version");
         }
         // Restart in half of the runs: transient errors that harmed files show only after a restart, and those that harmed in-memory state show only
         // without one.
         if (isInTime && members.stream().anyMatch(member -> member.errors().hasHitDisk()) && shared.random().current().nextBoolean()) {
-            restart(PassingErrors::hasHitDisk, Coverage.Event.RESTART_AFTER_ERRORS);
+            restart(TransientErrors::hasHitDisk, Coverage.Event.RESTART_AFTER_ERRORS);
             final long restartedNs = timeline.nowNs() + PROGRESS_MAX_NS;
             do {
                 isInTime = stepWithin(restartedNs, "members do not recover from a restart after passing errors");
@@ -74,7 +74,7 @@ final class FinalChecks {
         return isInTime;
     }
 
-    private void restart(final Predicate<PassingErrors> isChosen, final Coverage.Event event) {
+    private void restart(final Predicate<TransientErrors> isChosen, final Coverage.Event event) {
         restartNs = Long.MAX_VALUE;
         backlog = Long.MAX_VALUE;
         for (final SimulatedMember member : members) {
@@ -97,12 +97,12 @@ final class FinalChecks {
             cluster.volume.addSpaceIfDue();
         }
         if (timeline.nowNs() >= restartNs) {
-            restart(PassingErrors::hasHitProcess, Coverage.Event.RESTART_NEEDED_AFTER_ERRORS);
+            restart(TransientErrors::hasHitProcess, Coverage.Event.RESTART_NEEDED_AFTER_ERRORS);
         }
         if (timeline.nowNs() < Math.max(deadlineNs, extendedNs)) {
             return true;
         }
-        if (cluster.invariants.isLeftToAPerson(cluster::isGoneForGood)) {
+        if (cluster.invariants.needsOperator(cluster::isPermanentlyDown)) {
             return false;
         }
         if (!extendWhileBacklogShrinks()) {
@@ -124,12 +124,12 @@ final class FinalChecks {
     }
 
     /** Returns how many entries the shortest log lacks compared with the longest, among running members. */
-    private long lackingMax() {
+    private long logLagMax() {
         final long[] ends = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().appendedIndex()).sorted().toArray();
         return ends.length == 0 ? 0 : ends[ends.length - 1] - ends[0];
     }
 
-    private boolean hasReached(final long[] goal) {
+    private boolean haveClientsReached(final long[] goal) {
         for (int i = 0; i < goal.length; i++) {
             if (clients.get(i).acknowledgedCount() < goal[i]) {
                 return false;
@@ -145,7 +145,7 @@ final class FinalChecks {
         if (leading.isUp() && leading.engine().isLeader()) {
             final Membership membership = EngineAccess.control(leading.engine()).status().configuration().membership();
             for (final SimulatedMember member : members) {
-                if (membership.isMember(member.id()) && !cluster.isGoneForGood(member.id())) {
+                if (membership.isMember(member.id()) && !cluster.isPermanentlyDown(member.id())) {
                     survivors.add(member);
                 }
             }
@@ -185,7 +185,7 @@ final class FinalChecks {
                 return;
             } catch (final DamagedPageException ex) {
                 members.stream().filter(member -> member.isUp() && EngineAccess.isRebuilding(member.engine())).findFirst().orElseThrow(() -> ex)
-                    .expect(ex);
+                    .requireExplained(ex);
             }
             do {
                 isInTime = stepWithin(deadlineNs, "a member does not recover from a damaged page");
@@ -197,7 +197,7 @@ final class FinalChecks {
         try {
             return EngineAccess.isRebuilding(member.engine()) ? 0 : EngineAccess.leakedPages(member.engine());
         } catch (final DamagedPageException ex) {
-            member.expect(ex);
+            member.requireExplained(ex);
             return 0;
         }
     }
@@ -209,7 +209,7 @@ final class FinalChecks {
         // tick.
         final long digest = EngineAccess.digest(first);
         for (final SimulatedMember member : survivors) {
-            cluster.follow(member);
+            cluster.checkCommitted(member);
             final StorageEngine engine = member.engine();
             final long own = EngineAccess.digest(engine);
             timeline.record(own);
@@ -220,7 +220,7 @@ final class FinalChecks {
         }
         shared.machine().verify(survivors.stream().map(SimulatedMember::id).toList());
         if (cluster.volume != null) {
-            cluster.volume.verify(Rows.of(first));
+            cluster.volume.verify(Rows.copyOf(first));
         }
         shared.features().verify(this::survivors);
     }
@@ -233,8 +233,8 @@ final class FinalChecks {
                 if (leaked != 0) {
                     throw new AssertionError("member " + member.id() + " has " + leaked + " live pages that nothing reaches");
                 }
-                timeline.runBlocking(member::end);
-                final int handles = member.handlesLeft();
+                timeline.runBlocking(member::closeAndVerify);
+                final int handles = member.openHandleCount();
                 if (handles != 0) {
                     throw new AssertionError("member " + member.id() + " closed and left " + handles + " files, regions and locks open");
                 }

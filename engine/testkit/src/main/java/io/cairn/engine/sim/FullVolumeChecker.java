@@ -17,9 +17,9 @@ import static java.util.stream.Collectors.joining;
  * throughout. Single-threaded.
  */
 final class FullVolumeChecker {
-    private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
+    private static final long STALL_MAX_NS = 30_000 * Timeline.MS;
     private static final long CRASH_MEAN_NS = 200 * Timeline.MS;
-    private static final long OPERATOR_NS = 2_000 * Timeline.MS;
+    private static final long OPERATOR_INTERVAL_NS = 2_000 * Timeline.MS;
     private static final int CRASHES_PER_PHASE_MAX = 2;
 
     private final SimulatedCluster cluster;
@@ -46,7 +46,7 @@ final class FullVolumeChecker {
     /** Checks the invariant of the member's volume after one of its steps. */
     void onWork(final SimulatedMember member) {
         final SpaceInvariant invariant = invariants.computeIfAbsent(member.id(),
-            id -> new SpaceInvariant(id, SimulatedMember.SNAPSHOTS, DrawnSettings.of(cluster.mix).keepsFallback(false)));
+            id -> new SpaceInvariant(id, SimulatedMember.SNAPSHOTS, DrawnSettings.draw(cluster.mix).keepsFallback(false)));
         if (member.isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
             invariant.suspend();
         } else {
@@ -68,7 +68,7 @@ final class FullVolumeChecker {
         while (isInTime && filler.phase() != VolumeFiller.Phase.DONE) {
             if (progress != filler.progressCount()) {
                 progress = filler.progressCount();
-                deadlineNs = timeline.nowNs() + GAP_MAX_NS;
+                deadlineNs = timeline.nowNs() + STALL_MAX_NS;
             }
             isInTime = checks.stepWithin(deadlineNs, this);
             if ((timeline.stepCount() & 63) == 0) {
@@ -89,10 +89,10 @@ final class FullVolumeChecker {
         if (timeline.nowNs() < operatorAtNs) {
             return;
         }
-        operatorAtNs = timeline.nowNs() + OPERATOR_NS;
-        final boolean mayNeedFallback = members.size() > 1 || members.get(0).hasMetDiskErrors();
+        operatorAtNs = timeline.nowNs() + OPERATOR_INTERVAL_NS;
+        final boolean mayNeedFallback = members.size() > 1 || members.get(0).hasHadDiskErrors();
         final boolean isHeldByFallback =
-            mayNeedFallback && filler.progressCount() == seenProgress && DrawnSettings.of(cluster.mix).keepsFallback(false);
+            mayNeedFallback && filler.progressCount() == seenProgress && DrawnSettings.draw(cluster.mix).keepsFallback(false);
         final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
         final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
         for (int id = 0; id < seenApplied.length; id++) {
@@ -120,22 +120,22 @@ final class FullVolumeChecker {
         } else if (crashesLeft > 0 && timeline.nowNs() >= crashAtNs) {
             crashesLeft--;
             crashAtNs = 0;
-            members.forEach(this::damageIfWeak);
+            members.forEach(this::damageIfAllowed);
             for (final SimulatedMember member : random.nextInt(3) == 0 ? members : List.of(members.get(cluster.leader()))) {
                 if (member.isAwake() && random.nextInt(4) == 0) {
                     cluster.restart(member);
                 } else if (member.isUp()) {
                     final StorageEngine engine = member.engine();
-                    member.die(random.nextBoolean());
-                    cluster.onGone(member.id(), engine, "dies on a full volume");
+                    member.crashNow(random.nextBoolean());
+                    cluster.onStopped(member.id(), engine, "dies on a full volume");
                 }
             }
         }
     }
 
-    private void damageIfWeak(final SimulatedMember member) {
-        member.mayBeDamaged(cluster.isFounded() && member.isUp() && cluster.mix.damageShare() > 0);
-        if (member.damagePages(random, false) || member.rot(random)) {
+    private void damageIfAllowed(final SimulatedMember member) {
+        member.mayBeDamaged(cluster.isBootstrapped() && member.isUp() && cluster.mix.damageShare() > 0);
+        if (member.damagePages(random, false) || member.injectBitRot(random)) {
             timeline.event("bits flip on the full volume of member " + member.id());
         }
         member.mayBeDamaged(false);

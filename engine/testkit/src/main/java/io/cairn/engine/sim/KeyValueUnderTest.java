@@ -72,7 +72,7 @@ final class KeyValueUnderTest implements MachineUnderTest {
     }
 
     @Override
-    public String again(final long seed) {
+    public String replayCommand(final long seed) {
         return "bench/bin/cairn-bench simulate --seed " + seed;
     }
 }

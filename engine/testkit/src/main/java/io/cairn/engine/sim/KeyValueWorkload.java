@@ -37,7 +37,7 @@ final class KeyValueWorkload implements Workload {
      */
     private final boolean isReadingBack;
     private final boolean isPermanentKeys;
-    private final LivingKey living;
+    private final ExpiringKey expiringKey;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final KeyValueReplies replies = new KeyValueReplies();
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[16]);
@@ -45,7 +45,7 @@ final class KeyValueWorkload implements Workload {
     private final Bytes expectedBytes = new Bytes();
     private final Bytes valueBytes = new Bytes();
 
-    private boolean isOfLiving;
+    private boolean isOnExpiringKey;
     private Operation.Kind kind;
     private String keyText;
     private String expected;
@@ -72,16 +72,16 @@ final class KeyValueWorkload implements Workload {
         this.history = history;
         readPercent = random.nextInt(100);
         isReadingBack = id == 0 && random.nextInt(4) == 0;
-        living = new LivingKey(id, random.split(), clock, coverage);
+        expiringKey = new ExpiringKey(id, random.split(), clock, coverage);
         padding = ".".repeat(random.nextInt(3) == 0 ? PADDING_MAX / 4 + random.nextInt(PADDING_MAX) : 0);
     }
 
     @Override
     public void next(final int life) {
-        isOfLiving = random.nextInt(6) == 0 && !isPermanentKeys;
-        if (isOfLiving) {
-            kind = living.next() ? Operation.Kind.PUT : Operation.Kind.GET;
-            keyText = living.name();
+        isOnExpiringKey = random.nextInt(6) == 0 && !isPermanentKeys;
+        if (isOnExpiringKey) {
+            kind = expiringKey.next() ? Operation.Kind.PUT : Operation.Kind.GET;
+            keyText = expiringKey.name();
             value = "alive";
             return;
         }
@@ -123,7 +123,7 @@ final class KeyValueWorkload implements Workload {
         return switch (kind) {
             case PUT -> {
                 final UnsafeBuffer bytes = bytes(value);
-                yield commands.encodePut(command, 0, 0, key, 0, keyLength, bytes, 0, bytes.capacity(), isOfLiving ? living.ttlMs() : 0);
+                yield commands.encodePut(command, 0, 0, key, 0, keyLength, bytes, 0, bytes.capacity(), isOnExpiringKey ? expiringKey.ttlMs() : 0);
             }
             case CAS -> {
                 keyBytes.wrap(key, 0, keyLength);
@@ -147,11 +147,11 @@ final class KeyValueWorkload implements Workload {
         if (status < 0) {
             throw new AssertionError("client " + id + " was refused " + kind + " " + keyText + ": " + ReplyStatus.name(status));
         }
-        if (isOfLiving) {
+        if (isOnExpiringKey) {
             if (kind == Operation.Kind.PUT) {
-                living.onPut();
+                expiringKey.onPut();
             } else {
-                living.onFound(status == ApplyStatus.OK);
+                expiringKey.onRead(status == ApplyStatus.OK);
             }
             return;
         }
@@ -168,7 +168,7 @@ final class KeyValueWorkload implements Workload {
             default -> {
                 lastSeen = keyText.startsWith("k") ? value : lastSeen;
                 isWritten = keyText.startsWith("o");
-                judgeReadBack();
+                checkReadBack();
             }
         }
         history.add(new Operation(
@@ -195,10 +195,10 @@ final class KeyValueWorkload implements Workload {
     public void onReadBack(final int status, final DirectBuffer buffer, final int offset, final int length) {
         isReadBack = status >= 0;
         readBackResult = status == ApplyStatus.OK ? text(buffer, offset, length) : null;
-        judgeReadBack();
+        checkReadBack();
     }
 
-    private void judgeReadBack() {
+    private void checkReadBack() {
         if (isReadBack && isWritten && !readBackExpected.equals(readBackResult)) {
             throw new AssertionError(
                 "client " + id + " wrote " + readBackExpected + " and reads " + readBackResult + " right behind it, on the same connection");
@@ -207,14 +207,14 @@ final class KeyValueWorkload implements Workload {
 
     @Override
     public void onUnknown() {
-        if (!isOfLiving) {
+        if (!isOnExpiringKey) {
             history.add(new Operation(id, kind, keyText, expected, value, 1, startNs, startNs, Operation.Outcome.UNKNOWN, null, null));
         }
     }
 
     @Override
     public void onRestored() {
-        living.forget();
+        expiringKey.reset();
     }
 
     @Override

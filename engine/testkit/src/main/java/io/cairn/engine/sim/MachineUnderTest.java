@@ -62,5 +62,5 @@ interface MachineUnderTest {
     }
 
     /** Returns instructions for reproducing the run with this seed. */
-    String again(long seed);
+    String replayCommand(long seed);
 }

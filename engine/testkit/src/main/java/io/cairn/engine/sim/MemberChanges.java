@@ -41,10 +41,10 @@ final class MemberChanges {
                 return "member " + leader + " is asked for a snapshot";
             }
             case 1 -> {
-                final int verdict = control.handOver(random.nextBoolean() ? -1 : random.nextInt(mix.members()));
+                final int verdict = control.transferLeadership(random.nextBoolean() ? -1 : random.nextInt(mix.members()));
                 if (verdict == Proposal.ACCEPTED) {
                     coverage.add(Coverage.Event.LEADERSHIP_TRANSFER);
-                    snapshotBeside(Coverage.Event.SNAPSHOT_BESIDE_A_TRANSFER);
+                    maybeSnapshot(Coverage.Event.SNAPSHOT_BESIDE_A_TRANSFER);
                 }
                 return "member " + leader + " is to hand over: " + verdict;
             }
@@ -60,15 +60,15 @@ final class MemberChanges {
         if ((membership.isJoint() || membership.isStaging()) && random.nextInt(3) == 0) {
             edits.add(new PendingChange.Edit(MemberChange.ABANDON, 0, ""));
         } else if (mix.isChanging() && random.nextBoolean()) {
-            exchange(leader, membership, all, edits);
+            replaceMembers(leader, membership, all, edits);
         } else {
             // Unless isChanging is set, change only spares: removing healthy members could make those with damaged disks a majority.
             edits.add(edit(membership, mix.isChanging() ? random.nextInt(all) : mix.members() + random.nextInt(mix.spares())));
         }
-        control.change(new PendingChange(edits, random.nextInt(4) == 0, (text, code) -> {
+        control.changeMembership(new PendingChange(edits, random.nextInt(4) == 0, (text, code) -> {
             if (code == Proposal.ACCEPTED) {
-                edits.forEach(this::count);
-                snapshotBeside(Coverage.Event.SNAPSHOT_BESIDE_A_CHANGE);
+                edits.forEach(this::recordCoverage);
+                maybeSnapshot(Coverage.Event.SNAPSHOT_BESIDE_A_CHANGE);
                 if (edits.size() > 1) {
                     coverage.add(Coverage.Event.MEMBERS_EXCHANGED);
                 }
@@ -78,7 +78,7 @@ final class MemberChanges {
     }
 
     /** Adds edits that replace the membership with one to three random members, or with the leader alone. */
-    private void exchange(final int leader, final Membership membership, final int all, final List<PendingChange.Edit> edits) {
+    private void replaceMembers(final int leader, final Membership membership, final int all, final List<PendingChange.Edit> edits) {
         final boolean isAlone = random.nextInt(3) == 0;
         long wanted = isAlone ? 1L << leader : 0;
         for (int left = isAlone ? 0 : 1 + random.nextInt(Math.min(3, all)); left > 0; left--) {
@@ -95,7 +95,7 @@ final class MemberChanges {
     }
 
     /** With probability one half, requests a snapshot on a random member so that it overlaps another operation. */
-    void snapshotBeside(final Coverage.Event event) {
+    void maybeSnapshot(final Coverage.Event event) {
         final SimulatedMember member = members.get(random.nextInt(members.size()));
         if (random.nextBoolean() && member.isAwake() && member.engine().isServing()) {
             member.engine().takeSnapshot();
@@ -111,7 +111,7 @@ final class MemberChanges {
             membership.isLearner(id) && random.nextInt(4) > 0 ? MemberChange.PROMOTE : MemberChange.REMOVE, id, "");
     }
 
-    private void count(final PendingChange.Edit edit) {
+    private void recordCoverage(final PendingChange.Edit edit) {
         coverage.add(switch (edit.action()) {
             case MemberChange.REMOVE -> Coverage.Event.MEMBER_REMOVED;
             case MemberChange.ABANDON -> Coverage.Event.CHANGE_ABANDONED;

@@ -14,27 +14,27 @@ final class MemberClocks implements NanoClock {
     private static final double SLOW_RATE = 0.1;
     private static final long DAY_MS = 86_400_000L;
     /** A member does not persist wall-clock changes smaller than this. */
-    private static final long KEPT_MS = 250;
+    private static final long PERSISTED_STEP_MIN_MS = 250;
 
     private final LongSupplier clock;
     private final Coverage coverage;
     private final double wallRate;
-    private double ownRate = 1;
+    private double initialRate = 1;
     private double rate = 1;
     private long nanoBase;
     private long rateBaseNs;
     private long epochOffsetMs;
-    private boolean isClockStanding;
-    private long standingMs;
+    private boolean isWallClockStopped;
+    private long stoppedAtMs;
 
     MemberClocks(final int id, final FaultMix mix, final SplittableRandom random, final LongSupplier clock, final Coverage coverage) {
         this.clock = clock;
         this.coverage = coverage;
         if (mix.isClockDrifting()) {
-            ownRate = Math.exp(3 * random.nextDouble() - 2);
-            rate = ownRate;
+            initialRate = Math.exp(3 * random.nextDouble() - 2);
+            rate = initialRate;
         }
-        epochOffsetMs = anyOf(random, mix.clocks().wallSpread());
+        epochOffsetMs = drawOffsetMs(random, mix.clocks().wallSpread());
         wallRate = 1 + mix.clocks().wallDrift() * (2 * random.nextDouble() - 1);
         if (Math.abs(epochOffsetMs) > DAY_MS) {
             coverage.add(Coverage.Event.CLOCKS_DAYS_APART);
@@ -43,12 +43,12 @@ final class MemberClocks implements NanoClock {
             coverage.add(Coverage.Event.WALL_CLOCK_DRIFT);
         }
         if ((mix.standing() & 1L << id) != 0) {
-            isClockStanding = true;
+            isWallClockStopped = true;
             coverage.add(Coverage.Event.WALL_CLOCK_STANDS);
         }
     }
 
-    private static long anyOf(final SplittableRandom random, final long maxMs) {
+    private static long drawOffsetMs(final SplittableRandom random, final long maxMs) {
         return maxMs == 0 ? 0 : random.nextLong(-maxMs, maxMs);
     }
 
@@ -68,7 +68,7 @@ final class MemberClocks implements NanoClock {
         final long keptMs = file.read();
         if (keptMs != ClockFile.UNKNOWN) {
             final long wrongMs = epochMs() + keptMs - logTimeMs;
-            if (Math.abs(wrongMs) > KEPT_MS) {
+            if (Math.abs(wrongMs) > PERSISTED_STEP_MIN_MS) {
                 epochOffsetMs -= wrongMs;
                 coverage.add(Coverage.Event.CLOCK_SET_BACK_WHILE_OFF);
             }
@@ -76,20 +76,20 @@ final class MemberClocks implements NanoClock {
         return keptMs != ClockFile.UNKNOWN;
     }
 
-    void runSteadily() {
+    void runAtTrueRate() {
         runAt(1);
     }
 
     /** Slows the monotonic clock to a tenth of its rate, so that this member's timeouts fire much later than the others'. */
     void runSlowly() {
-        runAt(ownRate * SLOW_RATE);
+        runAt(initialRate * SLOW_RATE);
         coverage.add(Coverage.Event.CLOCK_NEARLY_STOPS);
     }
 
     /** Resets the monotonic clock to its initial rate. */
-    void runAsUsual() {
-        if (rate != ownRate) {
-            runAt(ownRate);
+    void runAtInitialRate() {
+        if (rate != initialRate) {
+            runAt(initialRate);
         }
     }
 
@@ -106,9 +106,9 @@ final class MemberClocks implements NanoClock {
     }
 
     long epochMs() {
-        if (!isClockStanding) {
-            standingMs = EPOCH_MS + (long)(clock.getAsLong() * wallRate / NS_PER_MS);
+        if (!isWallClockStopped) {
+            stoppedAtMs = EPOCH_MS + (long)(clock.getAsLong() * wallRate / NS_PER_MS);
         }
-        return epochOffsetMs + Math.max(EPOCH_MS, standingMs);
+        return epochOffsetMs + Math.max(EPOCH_MS, stoppedAtMs);
     }
 }

@@ -9,7 +9,7 @@ final class MemberHooks implements NanoClock, SimulationHooks {
     /** Bit masks of agents, numbered as in {@code EngineContext.handDriven}. */
     static final int SYNCER = 1 << 2;
     static final int SNAPSHOTTER = 1 << 4;
-    static final int ALL_THAT_WRITE = SYNCER | 1 << 3 | SNAPSHOTTER;
+    static final int WRITING_AGENTS = SYNCER | 1 << 3 | SNAPSHOTTER;
     private static final int PENDING_COMMANDS_MAX = 2_048;
 
     private final NanoClock clock;

@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * member. It loads the full state only at the start and when the stream cannot continue. Single-threaded.
  */
 final class Mirror {
-    private static final int MOVE_ONE_OF = 8;
+    private static final int MOVE_ONE_IN = 8;
     private static final int POLL_MAX = 50;
 
     private final List<SimulatedMember> members;
@@ -36,7 +36,7 @@ final class Mirror {
     private long nextIndex;
     private long comparedIndex;
     private long dueNs;
-    private boolean isOfLostHistory;
+    private boolean isFromBeforeRestore;
 
     /** @param pauseMaxNs the maximum time between polls. A long pause spans snapshots and restarts. */
     Mirror(final List<SimulatedMember> members, final SplittableRandom random, final long pauseMaxNs, final Coverage coverage) {
@@ -50,7 +50,7 @@ final class Mirror {
         if (nowNs < dueNs) {
             return;
         }
-        final boolean stays = member != null && member.engine() == engine && random.nextInt(MOVE_ONE_OF) > 0;
+        final boolean stays = member != null && member.engine() == engine && random.nextInt(MOVE_ONE_IN) > 0;
         final SimulatedMember source = stays ? member : members.get(random.nextInt(members.size()));
         if (source.isAwake() && source.hasState() && source.engine().appliedIndex() > 0) {
             dueNs = nowNs + random.nextLong(pauseMaxNs);
@@ -60,7 +60,7 @@ final class Mirror {
 
     /** Records a restore from backup, after which the change stream must reject this watcher's old position. */
     void onRestored() {
-        isOfLostHistory = true;
+        isFromBeforeRestore = true;
     }
 
     /** Catches up with a member's change stream and compares the mirror with its store. */
@@ -71,7 +71,7 @@ final class Mirror {
             }
             catchUp();
         } catch (final HistoryChangedException ex) {
-            if (!isOfLostHistory) {
+            if (!isFromBeforeRestore) {
                 throw ex;
             }
             coverage.add(Coverage.Event.OLD_WATCH_REFUSED);
@@ -110,12 +110,12 @@ final class Mirror {
 
     private void load() {
         unsubscribe();
-        rows = Rows.of(engine);
+        rows = Rows.copyOf(engine);
         comparedIndex = engine.appliedIndex();
         nextIndex = comparedIndex + 1;
         stream = engine.subscribe(nextIndex);
         historyId = stream.historyId();
-        isOfLostHistory = false;
+        isFromBeforeRestore = false;
     }
 
     private void catchUp() {
@@ -123,7 +123,7 @@ final class Mirror {
         do {
             count = stream.poll(changes, 1 + random.nextInt(POLL_MAX));
         } while (count > 0);
-        if (isOfLostHistory) {
+        if (isFromBeforeRestore) {
             throw new AssertionError("watch goes on after a restore: member " + member.id() + " accepts entry " + nextIndex + " of the lost history");
         }
         final long index = stream.nextIndex() - 1;
@@ -137,7 +137,7 @@ final class Mirror {
             coverage.add(Coverage.Event.MIRROR_RELOADED);
             load();
         } else if (index == engine.appliedIndex() && index != comparedIndex) {
-            final String difference = rows.differenceFrom(Rows.of(engine));
+            final String difference = rows.differenceFrom(Rows.copyOf(engine));
             if (difference != null) {
                 throw new AssertionError("mirror differs from the store: member " + member.id() + " at entry " + index + ", equal at entry " +
                     comparedIndex + ": " + difference);

@@ -37,7 +37,7 @@ final class PageDamage {
     }
 
     /** Damages a few pages, mostly in the newest snapshot and in the one that will be cleaned next. Returns false if no page was found. */
-    boolean befall(final boolean isUnreadable) {
+    boolean inject(final boolean isUnreadable) {
         final List<Element> all = snapshots.all();
         boolean isDamaged = false;
         for (int left = chain.isEmpty() ? 0 : 1 + random.nextInt(PAGES_MAX); left > 0; left--) {
@@ -51,7 +51,7 @@ final class PageDamage {
     }
 
     /** Flips one bit in the newest snapshot chain, in a page or anywhere in one of its files. Returns false if there was nothing to damage. */
-    boolean flipOneOfTheNewestChain() {
+    boolean flipBitInNewestChain() {
         if (chain.isEmpty()) {
             return false;
         }

@@ -7,20 +7,20 @@ import java.util.function.IntSupplier;
 
 /** Creates and heals network partitions between members. Single-threaded. */
 record Partitions(List<SimulatedMember> members, SimulatedNetwork network, FaultMix mix, Coverage coverage, Consumer<String> events) {
-    private static final long CUT_MAX_NS = 600_000_000L;
+    private static final long DURATION_MAX_NS = 600_000_000L;
 
     /** Replaces the current partition with a new random one, and returns its minimum duration in nanoseconds. */
-    long next(final SplittableRandom random, final IntSupplier leader) {
+    long repartition(final SplittableRandom random, final IntSupplier leader) {
         long durationNs = 0;
-        network.mend();
-        members.forEach(member -> member.clocks().runAsUsual());
+        network.restoreLinks();
+        members.forEach(member -> member.clocks().runAtInitialRate());
         final int count = members.size();
         switch (random.nextInt(8)) {
             case 0 -> events.accept("all links are mended");
             case 1 -> {
                 final int from = random.nextInt(count);
                 final int to = random.nextInt(count);
-                network.cut(from, to, from != to);
+                network.setLinkDown(from, to, from != to);
                 coverage.add(Coverage.Event.LINK_CUT_ONE_WAY);
                 events.accept("nothing gets from " + from + " to " + to);
             }
@@ -28,10 +28,10 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
                 final int id = leader.getAsInt();
                 final int ways = random.nextBoolean() ? 3 : 1 + random.nextInt(2);
                 // Isolate the leader long enough for a new one to be elected before it notices, so that both have clients.
-                durationNs = random.nextLong(CUT_MAX_NS);
+                durationNs = random.nextLong(DURATION_MAX_NS);
                 for (int other = 0; other < count; other++) {
-                    network.cut(id, other, other != id && (ways & 1) != 0);
-                    network.cut(other, id, other != id && (ways & 2) != 0);
+                    network.setLinkDown(id, other, other != id && (ways & 1) != 0);
+                    network.setLinkDown(other, id, other != id && (ways & 2) != 0);
                 }
                 if (mix.isClockDrifting() && random.nextBoolean()) {
                     members.get(id).clocks().runSlowly();
@@ -41,14 +41,14 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
             }
             case 6 -> {
                 final long side = random.nextLong(1L << count);
-                cutBetween(side, -1);
+                disconnectGroups(side, -1);
                 coverage.add(Coverage.Event.PARTITION);
                 events.accept("partition " + Long.toBinaryString(side));
             }
             default -> {
                 final long side = random.nextLong(1L << count);
                 final int bridge = random.nextInt(count);
-                cutBetween(side, bridge);
+                disconnectGroups(side, bridge);
                 coverage.add(Coverage.Event.BRIDGE);
                 events.accept("partition " + Long.toBinaryString(side) + " but for " + bridge);
             }
@@ -56,11 +56,11 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
         return durationNs;
     }
 
-    private void cutBetween(final long side, final int bridge) {
+    private void disconnectGroups(final long side, final int bridge) {
         for (int from = 0; from < members.size(); from++) {
             for (int to = 0; to < members.size(); to++) {
                 if ((side >> from & 1) != (side >> to & 1) && from != bridge && to != bridge) {
-                    network.cut(from, to, true);
+                    network.setLinkDown(from, to, true);
                 }
             }
         }

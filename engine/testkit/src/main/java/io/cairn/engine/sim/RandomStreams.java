@@ -29,7 +29,7 @@ final class RandomStreams {
     boolean beginFault(final long nowNs) {
         scheduledCount++;
         current = new SplittableRandom(seed * 1_000_003 + scheduledCount);
-        return reduction.keeps(scheduledCount, nowNs);
+        return reduction.keepsFault(scheduledCount, nowNs);
     }
 
     void endFaults() {

@@ -43,7 +43,7 @@ final class RecordingMachine implements StateMachine {
     public void apply(final LogEntry entry, final Reply reply) {
         machine.apply(entry, reply);
         lastIndex = entry.index();
-        history.applied(member, entry, reply);
+        history.onApplied(member, entry, reply);
     }
 
     @Override
@@ -54,7 +54,7 @@ final class RecordingMachine implements StateMachine {
     @Override
     public void upgrade(final LogEntry entry, final int fromVersion) {
         machine.upgrade(entry, fromVersion);
-        history.upgraded(member, entry);
+        history.onUpgrade(member, entry);
     }
 
     @Override
@@ -76,7 +76,7 @@ final class RecordingMachine implements StateMachine {
     public void tick(final LogEntry entry) {
         machine.tick(entry);
         lastIndex = entry.index();
-        history.ticked(member, entry);
+        history.onTick(member, entry);
     }
 
     @Override

@@ -26,7 +26,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
 
     private static final double NS_PER_SECOND = 1e9;
     /** The components of a {@link FaultMix} that describe the cluster's shape. They are not faults, so they cannot be disabled. */
-    private static final Set<String> SHAPE = Set.of(
+    private static final Set<String> SHAPE_COMPONENTS = Set.of(
         "members", "clients", "durability", "delayMaxNs", "latencyNs", "snapshotEntries", "timeoutMinMs", "timeoutMaxMs", "spares",
         "trailingEntries", "sessionTimeoutMs", "weak", "isChanging", "restartMaxNs", "messageBytesMax", "recordMax", "ringSize", "slowAgent",
         "valueLength", "isWindows");
@@ -34,7 +34,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     /**
      * Disables every {@link Variant}, leaving a cluster with fixed settings. Recorded seeds use this so that new variants do not change their runs.
      */
-    static final Reduction BASIC = NONE.withoutKinds(kindsOf(Variant.class));
+    static final Reduction WITHOUT_VARIANTS = NONE.withoutKinds(kindsOf(Variant.class));
 
     /** Returns the names of all kinds of fault that can be disabled. */
     static Set<String> kinds() {
@@ -51,7 +51,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         for (final RecordComponent component : mix.getRecordComponents()) {
             if (component.getType().isRecord()) {
                 addKinds(component.getType(), kinds);
-            } else if (!SHAPE.contains(component.getName())) {
+            } else if (!SHAPE_COMPONENTS.contains(component.getName())) {
                 kinds.add(kind(component.getName()));
             }
         }
@@ -64,17 +64,17 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     /** Returns a copy of the mix with this reduction applied. */
-    FaultMix of(final FaultMix mix) {
-        return this == NONE ? mix : (FaultMix)reduced(mix);
+    FaultMix applyTo(final FaultMix mix) {
+        return this == NONE ? mix : (FaultMix)reduce(mix);
     }
 
-    private Object reduced(final Object mix) {
+    private Object reduce(final Object mix) {
         final RecordComponent[] components = mix.getClass().getRecordComponents();
         final Object[] values = new Object[components.length];
         try {
             for (int i = 0; i < components.length; i++) {
                 components[i].getAccessor().setAccessible(true);
-                values[i] = reduced(components[i], components[i].getAccessor().invoke(mix));
+                values[i] = reduce(components[i], components[i].getAccessor().invoke(mix));
             }
             final Constructor<?> constructor =
                 mix.getClass().getDeclaredConstructor(Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
@@ -85,9 +85,9 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         }
     }
 
-    private Object reduced(final RecordComponent component, final Object value) {
+    private Object reduce(final RecordComponent component, final Object value) {
         if (component.getType().isRecord()) {
-            return reduced(value);
+            return reduce(value);
         }
         if ("clients".equals(component.getName())) {
             return Math.min((int)value, clients);
@@ -95,7 +95,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         if ("isWindows".equals(component.getName())) {
             return windows;
         }
-        if (SHAPE.contains(component.getName()) || !without.contains(kind(component.getName()))) {
+        if (SHAPE_COMPONENTS.contains(component.getName()) || !without.contains(kind(component.getName()))) {
             return value;
         }
         if (value instanceof Double) {
@@ -108,7 +108,7 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     /** Returns true if the scheduled fault with this number should be injected. */
-    boolean keeps(final int number, final long nowNs) {
+    boolean keepsFault(final int number, final long nowNs) {
         return nowNs >= fromNs && !skipped.contains(number);
     }
 
@@ -116,11 +116,11 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         return new Reduction(Set.copyOf(kinds), skipped, fromNs, untilNs, clients, windows);
     }
 
-    Reduction skipping(final Set<Integer> numbers) {
+    Reduction withSkipped(final Set<Integer> numbers) {
         return new Reduction(without, Set.copyOf(numbers), fromNs, untilNs, clients, windows);
     }
 
-    Reduction between(final long newFromNs, final long newUntilNs) {
+    Reduction withTimeRange(final long newFromNs, final long newUntilNs) {
         return new Reduction(without, skipped, newFromNs, newUntilNs, clients, windows);
     }
 

@@ -26,7 +26,7 @@ final class Rows {
     }
 
     /** Copies the engine's state as of its last applied entry. */
-    static Rows of(final StorageEngine engine) {
+    static Rows copyOf(final StorageEngine engine) {
         final Rows rows = new Rows();
         try (ReadView view = EngineAccess.view(engine)) {
             rows.load(view, 0);

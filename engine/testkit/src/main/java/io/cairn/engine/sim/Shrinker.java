@@ -18,7 +18,7 @@ final class Shrinker {
     private final Function<Reduction, Outcome> runs;
     private final LongSupplier clock;
     private final long deadlineNs;
-    private Reduction least = Reduction.NONE;
+    private Reduction smallest = Reduction.NONE;
     private Outcome failure;
     private int runCount;
 
@@ -49,19 +49,19 @@ final class Shrinker {
      * not fail.
      */
     Reduction shrink(final Reduction from) {
-        least = from;
+        smallest = from;
         failure = null;
         final Outcome first = run(from);
         if (first.failure == null) {
             return from;
         }
         failure = first;
-        shrinkTo(least.between(least.fromNs(), Math.min(least.untilNs(), up(first.atNs))));
+        shrinkTo(smallest.withTimeRange(smallest.fromNs(), Math.min(smallest.untilNs(), roundUpToMs(first.atNs))));
         shrinkKinds();
         shrinkClients();
         shrinkTime();
         shrinkEvents();
-        return least;
+        return smallest;
     }
 
     /** Returns the failure message of the smallest failing run, or null if the original run passed. */
@@ -73,7 +73,7 @@ final class Shrinker {
         return runCount;
     }
 
-    private static long up(final long ns) {
+    private static long roundUpToMs(final long ns) {
         return (ns / MS + 1) * MS;
     }
 
@@ -82,7 +82,7 @@ final class Shrinker {
         return runs.apply(reduction);
     }
 
-    private boolean isOver() {
+    private boolean isTimedOut() {
         return clock.getAsLong() - deadlineNs >= 0;
     }
 
@@ -93,32 +93,32 @@ final class Shrinker {
     }
 
     private boolean shrinkTo(final Reduction reduction) {
-        if (reduction.equals(least) || isOver()) {
+        if (reduction.equals(smallest) || isTimedOut()) {
             return false;
         }
         final Outcome outcome = run(reduction);
         if (outcome.failure == null || !invariant(outcome.failure).equals(invariant(failure.failure))) {
             return false;
         }
-        least = reduction;
+        smallest = reduction;
         failure = outcome;
         return true;
     }
 
     private void shrinkKinds() {
         final List<String> there = new ArrayList<>(Reduction.kinds());
-        there.removeAll(least.without());
+        there.removeAll(smallest.without());
         reduce(there, removed -> {
-            final Set<String> without = new LinkedHashSet<>(least.without());
+            final Set<String> without = new LinkedHashSet<>(smallest.without());
             without.addAll(removed);
-            return shrinkTo(least.withoutKinds(without));
+            return shrinkTo(smallest.withoutKinds(without));
         });
     }
 
     private void shrinkClients() {
         int clients = 1;
-        while (clients < failure.clients && !isOver()) {
-            if (shrinkTo(least.clients(clients))) {
+        while (clients < failure.clients && !isTimedOut()) {
+            if (shrinkTo(smallest.clients(clients))) {
                 return;
             }
             clients *= 2;
@@ -126,10 +126,10 @@ final class Shrinker {
     }
 
     private void shrinkTime() {
-        for (long stepNs = Math.max(MS, failure.atNs / 2); stepNs >= 20 * MS && !isOver(); stepNs /= 2) {
-            shrinkTo(least.between(least.fromNs() + stepNs, least.untilNs()));
-            if (least.untilNs() < Long.MAX_VALUE && least.untilNs() - stepNs > least.fromNs()) {
-                shrinkTo(least.between(least.fromNs(), least.untilNs() - stepNs));
+        for (long stepNs = Math.max(MS, failure.atNs / 2); stepNs >= 20 * MS && !isTimedOut(); stepNs /= 2) {
+            shrinkTo(smallest.withTimeRange(smallest.fromNs() + stepNs, smallest.untilNs()));
+            if (smallest.untilNs() < Long.MAX_VALUE && smallest.untilNs() - stepNs > smallest.fromNs()) {
+                shrinkTo(smallest.withTimeRange(smallest.fromNs(), smallest.untilNs() - stepNs));
             }
         }
     }
@@ -137,20 +137,20 @@ final class Shrinker {
     private void shrinkEvents() {
         final List<Integer> there = new ArrayList<>();
         for (int number = 1; number <= failure.events; number++) {
-            if (!least.skipped().contains(number)) {
+            if (!smallest.skipped().contains(number)) {
                 there.add(number);
             }
         }
         reduce(there, removed -> {
-            final Set<Integer> skipped = new LinkedHashSet<>(least.skipped());
+            final Set<Integer> skipped = new LinkedHashSet<>(smallest.skipped());
             skipped.addAll(removed);
-            return shrinkTo(least.skipping(skipped));
+            return shrinkTo(smallest.withSkipped(skipped));
         });
     }
 
     /** Tries to remove all parts at once. If that loses the failure, recurses into each half, down to single parts. */
     private <T> void reduce(final List<T> parts, final Function<List<T>, Boolean> isRemoved) {
-        if (parts.isEmpty() || isOver() || isRemoved.apply(parts) || parts.size() == 1) {
+        if (parts.isEmpty() || isTimedOut() || isRemoved.apply(parts) || parts.size() == 1) {
             return;
         }
         reduce(parts.subList(0, parts.size() / 2), isRemoved);

@@ -27,7 +27,7 @@ final class SickLearner {
     private final Timeline timeline;
     private final SplittableRandom random;
     private final Coverage coverage;
-    private final long observedNs;
+    private final long observationNs;
 
     private SimulatedMember learner;
 
@@ -37,12 +37,12 @@ final class SickLearner {
         timeline = shared.timeline();
         random = shared.random().current().split();
         coverage = shared.coverage();
-        observedNs = 2 * cluster.mix.timeoutMaxMs() * Timeline.MS;
+        observationNs = 2 * cluster.mix.timeoutMaxMs() * Timeline.MS;
     }
 
     /** Runs the check. Returns false if no member can be the learner; otherwise the caller must let the cluster converge again. */
     boolean check() {
-        final boolean isIntact = members.stream().noneMatch(member -> member.isDamaged() || cluster.isGoneForGood(member.id()));
+        final boolean isIntact = members.stream().noneMatch(member -> member.isDamaged() || cluster.isPermanentlyDown(member.id()));
         // As in MemberChanges, the initial members leave only in runs that allow it.
         final int firstId = cluster.mix.isChanging() ? 0 : cluster.mix.members();
         final List<SimulatedMember> candidates = members.stream().filter(member -> member.id() >= firstId && member != leader()).toList();
@@ -70,7 +70,7 @@ final class SickLearner {
         if (membership().isVoter(id) && !removeFromCluster()) {
             return false;
         }
-        if (!membership().isMember(id) && !ask(MemberChange.ADD_LEARNER, false)) {
+        if (!membership().isMember(id) && !sendRequestChange(MemberChange.ADD_LEARNER, false)) {
             return false;
         }
         return await(() -> isStable() && membership().isLearner(id) && isReady(learner), STEP_MAX_NS);
@@ -78,42 +78,42 @@ final class SickLearner {
 
     private boolean removeFromCluster() {
         final int id = learner.id();
-        return ask(MemberChange.REMOVE, false) && await(() -> isStable() && !membership().isMember(id), STEP_MAX_NS);
+        return sendRequestChange(MemberChange.REMOVE, false) && await(() -> isStable() && !membership().isMember(id), STEP_MAX_NS);
     }
 
     private void promoteAfterHang() {
         hang();
-        if (!ask(MemberChange.PROMOTE, random.nextBoolean())) {
+        if (!sendRequestChange(MemberChange.PROMOTE, random.nextBoolean())) {
             return;
         }
-        if (await(this::isVoter, observedNs)) {
+        if (await(this::isVoter, observationNs)) {
             throw new AssertionError("member " + learner.id() + " got a vote while its disk hangs; " + SimulatedMember.describe(members));
         }
         awaitCommit();
         coverage.add(Coverage.Event.SICK_LEARNER_NOT_PROMOTED);
         if (random.nextBoolean()) {
-            ask(MemberChange.ABANDON, false);
+            sendRequestChange(MemberChange.ABANDON, false);
         }
     }
 
     private void hangDuringPromotion() {
-        if (!ask(MemberChange.PROMOTE, false) || !await(this::isVoter, STEP_MAX_NS)) {
+        if (!sendRequestChange(MemberChange.PROMOTE, false) || !await(this::isVoter, STEP_MAX_NS)) {
             return;
         }
         hang();
         final long term = status(leader()).term();
-        if (await(this::isStable, observedNs) || !ask(MemberChange.ABANDON, false)) {
+        if (await(this::isStable, observationNs) || !sendRequestChange(MemberChange.ABANDON, false)) {
             return;
         }
         // A leader that is deposed before it has logged the withdrawal loses it.
-        if (await(() -> leader() != null && status(leader()).term() == term && !isVoter(), observedNs)) {
+        if (await(() -> leader() != null && status(leader()).term() == term && !isVoter(), observationNs)) {
             awaitCommit();
             coverage.add(Coverage.Event.BLOCKED_CHANGE_ABANDONED);
         }
     }
 
     private void hang() {
-        learner.hooks().block(MemberHooks.ALL_THAT_WRITE, FOREVER_NS);
+        learner.hooks().block(MemberHooks.WRITING_AGENTS, FOREVER_NS);
         timeline.event("the disk of member " + learner.id() + " hangs from now on");
     }
 
@@ -124,7 +124,7 @@ final class SickLearner {
     }
 
     /** Asks the leader for a change of the learner, and returns true if it was accepted. */
-    private boolean ask(final int action, final boolean isForced) {
+    private boolean sendRequestChange(final int action, final boolean isForced) {
         final SimulatedMember leader = leader();
         if (leader == null) {
             return false;
@@ -133,7 +133,7 @@ final class SickLearner {
         final PendingChange.Edit edit =
             new PendingChange.Edit(action, learner.id(), action == MemberChange.ADD_LEARNER ? MemberChanges.endpoint(learner.id()) : "");
         timeline.event("change " + edit + " is asked for, of " + membership());
-        EngineAccess.control(leader.engine()).change(new PendingChange(List.of(edit), isForced, (text, code) -> verdict[0] = code));
+        EngineAccess.control(leader.engine()).changeMembership(new PendingChange(List.of(edit), isForced, (text, code) -> verdict[0] = code));
         return await(() -> verdict[0] != UNANSWERED, STEP_MAX_NS) && verdict[0] == Proposal.ACCEPTED;
     }
 

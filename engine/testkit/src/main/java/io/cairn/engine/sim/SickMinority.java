@@ -22,9 +22,9 @@ import java.util.SplittableRandom;
  */
 final class SickMinority {
     /** The longest allowed stall. It is generous because a recently recovered member is avoided as leader for twenty election timeouts. */
-    private static final long GAP_MAX_NS = 30_000 * Timeline.MS;
+    private static final long STALL_MAX_NS = 30_000 * Timeline.MS;
     /** After a stall this long, the check verifies that the healthy members still form a majority. */
-    private static final long SUSPICIOUS_GAP_NS = 1_000 * Timeline.MS;
+    private static final long SUSPICIOUS_STALL_NS = 1_000 * Timeline.MS;
     private static final long FOREVER_NS = Long.MAX_VALUE / 4;
     /** The check ends after this many writes, enough to use up the log's preallocated segments, or at the first write after {@code DURATION_NS}. */
     private static final int WRITES = 160;
@@ -39,7 +39,7 @@ final class SickMinority {
     private final SplittableRandom random;
     private final Coverage coverage;
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[VALUE_BYTES]);
-    private long sick;
+    private long sickMask;
     private boolean isHanging;
     private boolean isFull;
     private SimulatedMember writeMember;
@@ -68,15 +68,15 @@ final class SickMinority {
         final Membership membership = membershipOf(leader);
         for (int i = 0; i < members.size(); i++) {
             final int id = i == 0 && random.nextInt(4) > 0 ? leader.id() : random.nextInt(members.size());
-            if (membership.isMember(id) && members.get(id).isUp() && !isSick(id) && hasHealthyMajority(membership, sick | 1L << id)) {
-                sicken(members.get(id));
+            if (membership.isMember(id) && members.get(id).isUp() && !isSick(id) && hasHealthyMajority(membership, sickMask | 1L << id)) {
+                injectDiskFault(members.get(id));
             }
         }
-        if (sick == 0) {
+        if (sickMask == 0) {
             return false;
         }
         watchedIndex = leader.engine().appliedIndex();
-        watchOn(members.get(Long.numberOfTrailingZeros(sick)));
+        openWatch(members.get(Long.numberOfTrailingZeros(sickMask)));
         if (run()) {
             coverage.add(Coverage.Event.PROGRESS_BESIDE_A_HANGING_DISK, isHanging ? 1 : 0);
             coverage.add(Coverage.Event.PROGRESS_BESIDE_A_FULL_SNAPSHOT_DISK, isFull ? 1 : 0);
@@ -89,15 +89,15 @@ final class SickMinority {
         return true;
     }
 
-    private void sicken(final SimulatedMember member) {
-        sick |= 1L << member.id();
+    private void injectDiskFault(final SimulatedMember member) {
+        sickMask |= 1L << member.id();
         if (random.nextInt(3) == 0) {
             isFull = true;
             member.fillSnapshotDisk();
             timeline.event("the snapshot disk of member " + member.id() + " is full from now on");
         } else {
             isHanging = true;
-            final int agents = random.nextBoolean() ? MemberHooks.SYNCER : MemberHooks.ALL_THAT_WRITE;
+            final int agents = random.nextBoolean() ? MemberHooks.SYNCER : MemberHooks.WRITING_AGENTS;
             member.hooks().block(agents, FOREVER_NS);
             timeline.event("the disk of member " + member.id() + " hangs from now on, agents " + Integer.toBinaryString(agents));
         }
@@ -119,13 +119,13 @@ final class SickMinority {
             }
             pollWatch();
             final long gapNs = timeline.nowNs() - Math.min(writtenNs, watchedNs);
-            if (gapNs > SUSPICIOUS_GAP_NS && !hasHealthyMajority(newestMembership(), sick)) {
+            if (gapNs > SUSPICIOUS_STALL_NS && !hasHealthyMajority(newestMembership(), sickMask)) {
                 return false;
             }
-            if (gapNs > GAP_MAX_NS) {
+            if (gapNs > STALL_MAX_NS) {
                 throw new AssertionError("no progress with a healthy majority: " + (writtenNs <= watchedNs ? "writes stop after " + writeCount :
                     "the watch on member " + watchMember.id() + " stops at entry " + watchedIndex + " of " + writtenIndex) + "; sick members " +
-                    Long.toBinaryString(sick) + " (mask); " + SimulatedMember.describe(members));
+                    Long.toBinaryString(sickMask) + " (mask); " + SimulatedMember.describe(members));
             }
         }
         return true;
@@ -168,14 +168,14 @@ final class SickMinority {
                 return;
             }
             coverage.add(Coverage.Event.WATCH_LEFT_A_SICK_MEMBER, isSick(watchMember.id()) ? 1 : 0);
-            watchOn(next);
+            openWatch(next);
         }
         final long before = watchedIndex;
         try {
             if (watch.poll((index, term, timestampMs, command, offset, length) -> { }, WRITES) == ChangeStream.COMPACTED) {
                 // A real watcher would reload the state here, so skip ahead to the applied index.
                 watchedIndex = Math.max(watchedIndex, watchEngine.appliedIndex());
-                watchOn(watchMember);
+                openWatch(watchMember);
             }
             watchedIndex = Math.max(watchedIndex, watch.nextIndex() - 1);
         } catch (final WalException | EngineException ex) {
@@ -189,7 +189,7 @@ final class SickMinority {
         }
     }
 
-    private void watchOn(final SimulatedMember member) {
+    private void openWatch(final SimulatedMember member) {
         closeWatch();
         watchMember = member;
         watchEngine = member.engine();
@@ -213,7 +213,7 @@ final class SickMinority {
     }
 
     private boolean isSick(final int id) {
-        return (sick & 1L << id) != 0;
+        return (sickMask & 1L << id) != 0;
     }
 
     private Membership newestMembership() {
@@ -236,7 +236,7 @@ final class SickMinority {
             final int id = member.id();
             final boolean needsReadmission =
                 member.isUp() && EngineAccess.control(member.engine()).status().incarnation() != membership.incarnation(id);
-            healthy |= member.isDamaged() || cluster.isGoneForGood(id) || needsReadmission ? 0 : 1L << id & ~unhealthy;
+            healthy |= member.isDamaged() || cluster.isPermanentlyDown(id) || needsReadmission ? 0 : 1L << id & ~unhealthy;
         }
         return isMajority(healthy, membership.voters()) && (!membership.isJoint() || isMajority(healthy, membership.outgoing()));
     }

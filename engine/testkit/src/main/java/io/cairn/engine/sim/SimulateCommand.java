@@ -110,8 +110,8 @@ public final class SimulateCommand implements Callable<Integer> {
         try {
             reduction = Reduction.NONE
                 .withoutKinds(without == null ? Set.of() : Reduction.parseKinds(without))
-                .skipping(skip == null ? Set.of() : Reduction.parseNumbers(skip))
-                .between(Reduction.parseNs(from), until == null ? Long.MAX_VALUE : Reduction.parseNs(until))
+                .withSkipped(skip == null ? Set.of() : Reduction.parseNumbers(skip))
+                .withTimeRange(Reduction.parseNs(from), until == null ? Long.MAX_VALUE : Reduction.parseNs(until))
                 .clients(clients);
         } catch (final IllegalArgumentException ex) {
             throw new ParameterException(spec.commandLine(), String.valueOf(ex.getMessage()));
@@ -193,14 +193,14 @@ public final class SimulateCommand implements Callable<Integer> {
         }
         campaign.printNewFailures(err);
         campaign.printResult(out);
-        if (!campaign.unreached().isEmpty()) {
-            out.println("never reached, and so not tested: " + campaign.unreached());
+        if (!campaign.uncoveredEvents().isEmpty()) {
+            out.println("never reached, and so not tested: " + campaign.uncoveredEvents());
         }
         out.flush();
         if (json != null) {
             write(campaign);
         }
-        return campaign.failures().isEmpty() && campaign.unreached().isEmpty() ? 0 : 1;
+        return campaign.failures().isEmpty() && campaign.uncoveredEvents().isEmpty() ? 0 : 1;
     }
 
     private void write(final Campaign campaign) throws IOException {

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * reply is lost. It reports each outcome to its workload. Single-threaded.
  */
 final class SimulatedClient implements ReplyHandler {
-    private static final long ANSWER_MAX_NS = 1_000_000_000L;
+    private static final long REPLY_TIMEOUT_MAX_NS = 1_000_000_000L;
     private static final int WINDOW = 8;
     private static final int NONE = -1;
 
@@ -32,9 +32,9 @@ final class SimulatedClient implements ReplyHandler {
     private final Coverage coverage;
     private final Workload workload;
     private final long sessionTimeoutMs;
-    private final int strayPercent;
-    private final int ficklePercent;
-    private long patienceNs;
+    private final int ignoreLeaderPercent;
+    private final int reconnectPercent;
+    private long replyTimeoutNs;
     private final ExpandableArrayBuffer command = new ExpandableArrayBuffer(256);
     private final ExpandableArrayBuffer query = new ExpandableArrayBuffer(64);
     /**
@@ -45,16 +45,16 @@ final class SimulatedClient implements ReplyHandler {
 
     private StorageEngine engine;
     private EmbeddedClient link;
-    private int life;
-    private long awaited = NONE;
-    private long sinceNs;
+    private int restartCount;
+    private long awaitedId = NONE;
+    private long sentNs;
     private boolean isOpening;
     /** The correlation id of a read that was pipelined after a write, or {@code NONE}. */
     private long readBack = NONE;
 
     private boolean isBusy;
     private int commandLength;
-    private long serial;
+    private long sequenceNumber;
     private long sessionId;
     private boolean isSent;
     private long acknowledgedCount;
@@ -76,9 +76,9 @@ final class SimulatedClient implements ReplyHandler {
         this.coverage = coverage;
         this.workload = workload;
         this.sessionTimeoutMs = sessionTimeoutMs;
-        strayPercent = random.nextInt(100);
-        ficklePercent = random.nextInt(3) == 0 ? random.nextInt(100) : 0;
-        patienceNs = (long)(ANSWER_MAX_NS * Math.exp(-4.6 * random.nextDouble()));
+        ignoreLeaderPercent = random.nextInt(100);
+        reconnectPercent = random.nextInt(3) == 0 ? random.nextInt(100) : 0;
+        replyTimeoutNs = (long)(REPLY_TIMEOUT_MAX_NS * Math.exp(-4.6 * random.nextDouble()));
     }
 
     /** Returns the number of operations that received a reply. */
@@ -102,8 +102,8 @@ final class SimulatedClient implements ReplyHandler {
     }
 
     /** Raises the client's reply timeout to the maximum. */
-    void bePatient() {
-        patienceNs = Math.max(patienceNs, ANSWER_MAX_NS);
+    void useLongestTimeout() {
+        replyTimeoutNs = Math.max(replyTimeoutNs, REPLY_TIMEOUT_MAX_NS);
     }
 
     boolean isIdle() {
@@ -111,17 +111,17 @@ final class SimulatedClient implements ReplyHandler {
     }
 
     /** Drops the client's connections to an engine that has stopped. */
-    void onEngineGone(final StorageEngine gone) {
+    void onEngineStopped(final StorageEngine gone) {
         idleLinks.remove(gone);
         if (engine == gone) {
-            forget();
+            resetConnection();
         }
     }
 
-    private void forget() {
+    private void resetConnection() {
         engine = null;
         link = null;
-        awaited = NONE;
+        awaitedId = NONE;
         isOpening = false;
         readBack = NONE;
     }
@@ -133,7 +133,7 @@ final class SimulatedClient implements ReplyHandler {
         } else if (link != null) {
             link.close();
         }
-        forget();
+        resetConnection();
     }
 
     /** Simulates a crash of the client. Its pending operation gets no reply, and its session is never closed. */
@@ -141,25 +141,25 @@ final class SimulatedClient implements ReplyHandler {
         coverage.add(Coverage.Event.CLIENT_CRASH);
         disconnect();
         if (isBusy) {
-            giveUp();
+            abandonOperation();
         }
-        life++;
+        restartCount++;
         sessionId = 0;
         keepsOldSession = false;
-        serial = 0;
+        sequenceNumber = 0;
     }
 
-    private void giveUp() {
+    private void abandonOperation() {
         coverage.add(Coverage.Event.OPERATION_UNKNOWN);
         if (isSent) {
             workload.onUnknown();
         }
         isBusy = false;
-        serial = 0;
+        sequenceNumber = 0;
     }
 
     /** Returns the engine that the client is connected to, or null. Each call of the client also runs that engine's agents. */
-    StorageEngine linkedTo() {
+    StorageEngine connectedEngine() {
         return link == null ? null : engine;
     }
 
@@ -169,7 +169,7 @@ final class SimulatedClient implements ReplyHandler {
             if (!isStopped || isBusy) {
                 connect(engines.get());
             }
-        } else if (awaited != NONE) {
+        } else if (awaitedId != NONE) {
             awaitAnswer();
         } else if (!isBusy) {
             if (!isStopped) {
@@ -187,7 +187,7 @@ final class SimulatedClient implements ReplyHandler {
             return;
         }
         StorageEngine chosen = engines.get(random.nextInt(engines.size()));
-        if (random.nextInt(100) >= strayPercent) {
+        if (random.nextInt(100) >= ignoreLeaderPercent) {
             // Several members may believe that they are the leader, so pick one of them at random.
             int leaders = 0;
             for (final StorageEngine one : engines) {
@@ -205,27 +205,27 @@ final class SimulatedClient implements ReplyHandler {
     }
 
     private void awaitAnswer() {
-        if (link.poll(this, 1) == 0 && link != null && clock.getAsLong() - sinceNs > patienceNs) {
+        if (link.poll(this, 1) == 0 && link != null && clock.getAsLong() - sentNs > replyTimeoutNs) {
             disconnect();
         }
     }
 
     private void open() {
         isOpening = true;
-        await(link.openSession(sessionTimeoutMs, WINDOW, ("client-" + id + "-" + life).getBytes(StandardCharsets.US_ASCII)));
+        await(link.openSession(sessionTimeoutMs, WINDOW, ("client-" + id + "-" + restartCount).getBytes(StandardCharsets.US_ASCII)));
     }
 
     private void await(final long correlationId) {
         if (correlationId >= 0) {
-            awaited = correlationId;
-            sinceNs = clock.getAsLong();
+            awaitedId = correlationId;
+            sentNs = clock.getAsLong();
         } else if (correlationId != ReplyStatus.BACK_PRESSURED) {
             disconnect();
         }
     }
 
     private void begin() {
-        workload.next(life);
+        workload.next(restartCount);
         isBusy = true;
         isSent = false;
         commandLength = workload.encode(command);
@@ -235,11 +235,11 @@ final class SimulatedClient implements ReplyHandler {
         if (isSent) {
             coverage.add(Coverage.Event.OPERATION_RETRIED);
         }
-        if (serial == 0 && !workload.isQuery()) {
-            serial = link.session().nextSerial();
+        if (sequenceNumber == 0 && !workload.isQuery()) {
+            sequenceNumber = link.session().nextSerial();
         }
         final long correlationId = workload.isQuery() ? link.query(command, 0, commandLength) :
-            link.sessionCommand(serial, serial - 1, command, 0, commandLength);
+            link.sessionCommand(sequenceNumber, sequenceNumber - 1, command, 0, commandLength);
         isSent |= correlationId >= 0;
         await(correlationId);
         final int length = correlationId >= 0 && !workload.isQuery() ? workload.encodeReadBack(query) : 0;
@@ -254,10 +254,10 @@ final class SimulatedClient implements ReplyHandler {
             workload.onReadBack(status, buffer, offset, length);
             return;
         }
-        if (correlationId != awaited) {
+        if (correlationId != awaitedId) {
             return;
         }
-        awaited = NONE;
+        awaitedId = NONE;
         if (status == ReplyStatus.UNKNOWN || status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED ||
             status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
             disconnect();
@@ -270,8 +270,8 @@ final class SimulatedClient implements ReplyHandler {
             coverage.add(Coverage.Event.SESSION_EXPIRED);
             coverage.add(Coverage.Event.OLD_SESSION_REFUSED, keepsOldSession ? 1 : 0);
             keepsOldSession = false;
-            giveUp();
-            life++;
+            abandonOperation();
+            restartCount++;
             sessionId = 0;
             disconnect();
         } else {
@@ -288,19 +288,19 @@ final class SimulatedClient implements ReplyHandler {
         // Compare session ids too: the old session may have expired and been reopened under the same name, with that reply lost.
         final boolean isResumed = status == ApplyStatus.SESSION_RESUMED && (sessionId == 0 || buffer.getLong(offset) == sessionId);
         sessionId = buffer.getLong(offset);
-        if (serial != 0) {
-            if (isResumed && lastSerial != serial && lastSerial != serial - 1) {
-                throw new AssertionError("client " + id + " is at serial " + serial + ", its session at " + lastSerial);
+        if (sequenceNumber != 0) {
+            if (isResumed && lastSerial != sequenceNumber && lastSerial != sequenceNumber - 1) {
+                throw new AssertionError("client " + id + " is at serial " + sequenceNumber + ", its session at " + lastSerial);
             }
             if (!isResumed) {
                 // The session in which the pending command was sent has expired, or never existed.
-                if (isSent && serial > 1) {
+                if (isSent && sequenceNumber > 1) {
                     coverage.add(Coverage.Event.SESSION_EXPIRED);
                 }
                 if (isSent) {
-                    giveUp();
+                    abandonOperation();
                 } else {
-                    serial = 0;
+                    sequenceNumber = 0;
                 }
             }
         }
@@ -312,18 +312,18 @@ final class SimulatedClient implements ReplyHandler {
         workload.onAnswer(index, status, buffer, offset, length);
         isBusy = false;
         if (index >= 0 && !workload.isQuery()) {
-            serial = 0;
+            sequenceNumber = 0;
         }
         acknowledgedCount++;
         coverage.add(Coverage.Event.OPERATION_ACKNOWLEDGED);
-        if (random.nextInt(100) < ficklePercent) {
+        if (random.nextInt(100) < reconnectPercent) {
             disconnect();
         }
     }
 
     @Override
     public String toString() {
-        return "client " + id + (isBusy ? " " + workload : " idle") + ", serial " + serial + (link == null ? ", no link" : "") +
-            (awaited == NONE ? "" : ", awaits since " + sinceNs / 1_000_000 + " ms") + ", " + acknowledgedCount + " acknowledged";
+        return "client " + id + (isBusy ? " " + workload : " idle") + ", serial " + sequenceNumber + (link == null ? ", no link" : "") +
+            (awaitedId == NONE ? "" : ", awaits since " + sentNs / 1_000_000 + " ms") + ", " + acknowledgedCount + " acknowledged";
     }
 }

@@ -27,7 +27,7 @@ final class SimulatedCluster implements FaultInjector.Host {
     final FaultInjector injector;
     final Partitions partitions;
     final MemberChanges changes;
-    final HeldViews views;
+    final OpenViewChecker views;
     /** Null unless the members have volumes of a fixed size. */
     final FullVolumeChecker volume;
 
@@ -42,10 +42,10 @@ final class SimulatedCluster implements FaultInjector.Host {
     private final Supplier<List<StorageEngine>> serving = this::servingEngines;
     private final CommittedHistory committed = new CommittedHistory();
     private final SimulatedNetwork network;
-    private final LogTimeJudge logTime;
+    private final LogTimeChecker logTime;
     private final long[] restartNs;
-    private long inTheCluster;
-    private boolean isFounded;
+    private long joinedMask;
+    private boolean isBootstrapped;
     private boolean isHealed;
 
     SimulatedCluster(final Shared shared, final FaultMix mix, final Reduction reduction) {
@@ -72,12 +72,12 @@ final class SimulatedCluster implements FaultInjector.Host {
         }
         for (int id = clients.size(); id < mix.clients(); id++) {
             final SplittableRandom own = random.current().split();
-            final Workload workload = features.extend(id, machine.newWorkload(id, own, timeline::readClock, coverage));
+            final Workload workload = features.wrapWorkload(id, machine.newWorkload(id, own, timeline::readClock, coverage));
             clients.add(new SimulatedClient(id, own, timeline::readClock, coverage, workload, mix.sessionTimeoutMs()));
         }
-        logTime = new LogTimeJudge(mix, coverage);
+        logTime = new LogTimeChecker(mix, coverage);
         changes = new MemberChanges(members, mix, random.current().split(), coverage);
-        views = new HeldViews(members, mix, random.current().split(), timeline::readClock, coverage);
+        views = new OpenViewChecker(members, mix, random.current().split(), timeline::readClock, coverage);
         volume = mix.variant().hasVolume() && machine.isKeyValue() ? new FullVolumeChecker(shared, this, random.current().split()) : null;
         if (mix.isClockDrifting()) {
             coverage.add(Coverage.Event.CLOCK_DRIFT);
@@ -116,14 +116,14 @@ final class SimulatedCluster implements FaultInjector.Host {
             final int work = member.doWork();
             timeline.record(7 * id + work);
             if (!member.isUp()) {
-                onGone(id, engine, "stops: " + engine.failure().getMessage());
+                onStopped(id, engine, "stops: " + engine.failure().getMessage());
             } else {
                 onWork(id);
                 if (volume != null && work > 0) {
                     volume.onWork(member);
                 }
-                if (member.isRead(timeline.stepCount())) {
-                    follow(member);
+                if (member.isStreamPollDue(timeline.stepCount())) {
+                    checkCommitted(member);
                 }
             }
             injector.onWork();
@@ -137,8 +137,8 @@ final class SimulatedCluster implements FaultInjector.Host {
 
     private void launch(final int id) {
         members.get(id).damage();
-        if (logTime.isKeptBy(id) && !members.get(id).setClockBack(logTime.nowMs(timeline.nowNs()))) {
-            logTime.onTimeOffLost(id, timeline.nowNs());
+        if (logTime.mustContinueTime(id) && !members.get(id).setClockBack(logTime.nowMs(timeline.nowNs()))) {
+            logTime.onDowntimeUnknown(id, timeline.nowNs());
         }
         if (mix.variant().isSingleNode()) {
             timeline.runBlocking(members.get(id)::launch);
@@ -158,33 +158,33 @@ final class SimulatedCluster implements FaultInjector.Host {
     }
 
     @Override
-    public void onGone(final int id, final StorageEngine engine, final String how) {
-        invariants.onGone(id, engine, members.get(id).mayForget());
-        clients.forEach(client -> client.onEngineGone(engine));
+    public void onStopped(final int id, final StorageEngine engine, final String how) {
+        invariants.onStopped(id, engine, members.get(id).mayHaveLostEntries());
+        clients.forEach(client -> client.onEngineStopped(engine));
         restartNs[id] = timeline.nowNs() + random.current().nextLong(mix.moments().restartMaxNs());
         timeline.event("member " + id + ' ' + how);
     }
 
     private void stepClient(final SimulatedClient client) {
-        final int driven = memberOf(client.linkedTo());
+        final int driven = memberOf(client.connectedEngine());
         if (driven >= 0 && !members.get(driven).isAwake()) {
             // Skip the client, because its calls would run the agents of a paused member.
             return;
         }
         final long before = client.acknowledgedCount();
         if (driven >= 0) {
-            members.get(driven).errors().productRuns(true);
+            members.get(driven).errors().setEnabled(true);
         }
         client.step(serving);
         if (driven >= 0) {
-            members.get(driven).errors().productRuns(false);
+            members.get(driven).errors().setEnabled(false);
         }
         if (driven >= 0 && members.get(driven).isUp()) {
             onWork(driven);
         }
         timeline.record(client.acknowledgedCount() - before);
         if (client.acknowledgedCount() > before) {
-            injector.onAnswered();
+            injector.onClientReply();
         }
     }
 
@@ -214,16 +214,16 @@ final class SimulatedCluster implements FaultInjector.Host {
 
     /** Enables disk damage once every initial member has finished bootstrap. Losing a disk before that would require an operator. */
     void checkBootstrap() {
-        if (isFounded) {
+        if (isBootstrapped) {
             return;
         }
         for (int id = 0; id < mix.members(); id++) {
             if (members.get(id).isUp() && members.get(id).engine().committedIndex() > 0) {
-                inTheCluster |= 1L << id;
+                joinedMask |= 1L << id;
             }
         }
-        if (Long.bitCount(inTheCluster) == mix.members()) {
-            isFounded = true;
+        if (Long.bitCount(joinedMask) == mix.members()) {
+            isBootstrapped = true;
             members.forEach(member -> member.mayBeDamaged(true));
         }
     }
@@ -246,20 +246,20 @@ final class SimulatedCluster implements FaultInjector.Host {
         isHealed = true;
         injector.end();
         views.end();
-        clients.forEach(SimulatedClient::bePatient);
+        clients.forEach(SimulatedClient::useLongestTimeout);
         network.heal();
         for (int id = 0; id < members.size(); id++) {
             members.get(id).wake();
-            members.get(id).clocks().runSteadily();
+            members.get(id).clocks().runAtTrueRate();
             members.get(id).healDisk();
             restartNs[id] = timeline.nowNs();
         }
         members.forEach(this::upgrade);
         // Only under group durability: with os or interval, an election after unclean stops may need a reply from every voter.
-        if (mix.isQuorumAlone() && "group".equals(mix.durability()) && isFounded && mix.members() > 1) {
+        if (mix.isQuorumAlone() && "group".equals(mix.durability()) && isBootstrapped && mix.members() > 1) {
             coverage.add(Coverage.Event.QUORUM_ALONE_HEALED);
             for (int left = (mix.members() - 1) / 2; left > 0; left--) {
-                loseForGood(random.current().nextInt(mix.members()));
+                stopPermanently(random.current().nextInt(mix.members()));
             }
         }
     }
@@ -268,7 +268,7 @@ final class SimulatedCluster implements FaultInjector.Host {
     void restart(final SimulatedMember member) {
         final StorageEngine engine = member.engine();
         timeline.runBlocking(member::close);
-        onGone(member.id(), engine, "is closed");
+        onStopped(member.id(), engine, "is closed");
     }
 
     /** Restarts a member with the new version of the state machine, unless it already runs that version. */
@@ -282,23 +282,23 @@ final class SimulatedCluster implements FaultInjector.Host {
         }
     }
 
-    void loseForGood(final int id) {
+    void stopPermanently(final int id) {
         final SimulatedMember member = members.get(id);
         if (member.isUp()) {
             final StorageEngine engine = member.engine();
-            member.die();
-            onGone(id, engine, "is gone for good");
+            member.crashNow();
+            onStopped(id, engine, "is gone for good");
         }
         restartNs[id] = Long.MAX_VALUE;
     }
 
-    boolean isGoneForGood(final int id) {
+    boolean isPermanentlyDown(final int id) {
         return restartNs[id] == Long.MAX_VALUE;
     }
 
     /** Checks the member's newly committed commands against those that other members have committed. */
-    void follow(final SimulatedMember member) {
-        member.follow(committed);
+    void checkCommitted(final SimulatedMember member) {
+        member.pollChanges(committed);
     }
 
     boolean isHealed() {
@@ -306,8 +306,8 @@ final class SimulatedCluster implements FaultInjector.Host {
     }
 
     @Override
-    public boolean isFounded() {
-        return isFounded;
+    public boolean isBootstrapped() {
+        return isBootstrapped;
     }
 
     @Override
@@ -316,7 +316,7 @@ final class SimulatedCluster implements FaultInjector.Host {
     }
 
     @Override
-    public SplittableRandom chances() {
+    public SplittableRandom faultRandom() {
         return random.current();
     }
 

@@ -32,7 +32,7 @@ import java.util.function.LongSupplier;
 final class SimulatedMember {
     private static final Path DATA = Path.of("/data");
     static final Path SNAPSHOTS = DATA.resolve("snapshots");
-    private static final int MIDWAY_OPERATIONS_MAX = 40;
+    private static final int CRASH_DELAY_OPERATIONS_MAX = 40;
     private static final int QUICK_READER_MASK = 15;
     private static final int SLOW_READER_MASK = 4_095;
     private static final int RENAME = 2;
@@ -49,7 +49,7 @@ final class SimulatedMember {
     private final MemberClocks clocks;
     private final MemberHooks hooks;
     private final SnapshotChecker snapshots;
-    private final PassingErrors errors;
+    private final TransientErrors errors;
     private long capacityBytes;
     private SimulatedStorageIo disk;
     private FaultPlan diskFault = FaultPlan.NONE;
@@ -59,24 +59,24 @@ final class SimulatedMember {
     private boolean wasRebuilding;
     private boolean mayFail;
     private boolean hasFailed;
-    private boolean takesPower;
+    private boolean isLosingPower;
     private boolean mayBeDamaged;
     private boolean isDamaged;
     private boolean isFull;
     private boolean isVolumeFull;
     private boolean isRecovered;
-    private boolean mayForget;
-    private final int followMask;
+    private boolean mayHaveLostEntries;
+    private final int streamPollMask;
     /** True while the disk's only damage is at most one flipped bit in the log, so that the loss of acknowledged entries must be detectable. */
-    private boolean isProvable = true;
+    private boolean isDamageDetectable = true;
     /** The first index of the member's log when it last stopped. */
     private long firstIndex = 1;
     /** True if a snapshot was ever quarantined. This can happen on an intact disk, because read errors that outlast the retries count as damage. */
-    private boolean hasSetAside;
+    private boolean hasQuarantined;
     /** True if the member last ran at feature level 2 or higher. Below that, it detects lost unsynced writes only after a reboot. */
     private boolean verifiesLog;
     private int bitsFlipped;
-    private int diskCount;
+    private int diskGeneration;
 
     SimulatedMember(
         final int id,
@@ -93,21 +93,21 @@ final class SimulatedMember {
         this.clock = clock;
         this.coverage = coverage;
         this.machine = machine;
-        settings = DrawnSettings.of(mix);
-        errors = new PassingErrors(clock, coverage);
+        settings = DrawnSettings.draw(mix);
+        errors = new TransientErrors(clock, coverage);
         capacityBytes = mix.variant().hasVolume() && machine.isKeyValue() ? mix.variant().volume() : CAPACITY_BYTES;
-        use(newDisk(random.nextLong()));
+        attachDisk(newDisk(random.nextLong()));
         clocks = new MemberClocks(id, mix, random, clock, coverage);
         hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage);
         snapshots = new SnapshotChecker(id, SNAPSHOTS, coverage);
-        followMask = random.nextInt(4) == 0 ? SLOW_READER_MASK : QUICK_READER_MASK;
+        streamPollMask = random.nextInt(4) == 0 ? SLOW_READER_MASK : QUICK_READER_MASK;
     }
 
     private SimulatedStorageIo newDisk(final long seed) {
         return new SimulatedStorageIo(seed).seedIds(seed).capacityBytes(capacityBytes).countsOpenFiles(mix.variant().hasVolume());
     }
 
-    private void use(final SimulatedStorageIo next) {
+    private void attachDisk(final SimulatedStorageIo next) {
         diskFault = FaultPlan.NONE;
         disk = next.faults((number, operation, path) -> {
             final StorageException.Kind kind = diskFault.decide(number, operation, path);
@@ -132,17 +132,17 @@ final class SimulatedMember {
         return isDamaged;
     }
 
-    PassingErrors errors() {
+    TransientErrors errors() {
         return errors;
     }
 
     /** Returns true if the member's last crash may have lost acknowledged entries, which the os and interval durability levels allow. */
-    boolean mayForget() {
-        return mayForget;
+    boolean mayHaveLostEntries() {
+        return mayHaveLostEntries;
     }
 
     /** Returns true if this member is in the minority whose disks may be damaged. */
-    boolean isWeak() {
+    boolean hasUnreliableDisk() {
         return mix.isWeak(id);
     }
 
@@ -153,7 +153,7 @@ final class SimulatedMember {
             firstIndex = engine.firstIndex();
             final ClusterConfiguration configuration = EngineAccess.control(engine).status().configuration();
             verifiesLog = configuration != null && configuration.featureLevel() >= FeatureLevel.RULES;
-            hasSetAside |= EngineAccess.snapshots(engine).damage().damagedCount() > 0;
+            hasQuarantined |= EngineAccess.snapshots(engine).damage().damagedCount() > 0;
             coverage.add(Coverage.Event.RECORDS_REPAIRED, engine.repairedRecords());
             coverage.add(Coverage.Event.PAGE_EVICTED, EngineAccess.evictionCount(engine));
             coverage.add(Coverage.Event.PAGE_EVICTED_BY_2Q, EngineAccess.probationEvictionCount(engine));
@@ -161,25 +161,25 @@ final class SimulatedMember {
     }
 
     /** Flips bits on the disk of the running member. Returns false if this disk must not be damaged. */
-    boolean rot(final SplittableRandom chances) {
+    boolean injectBitRot(final SplittableRandom faultRandom) {
         if (!mayBeDamaged || !"group".equals(mix.durability())) {
             return false;
         }
         onDamaged();
-        isProvable = false;
-        DiskDamage.flip(disk, chances);
+        isDamageDetectable = false;
+        DiskDamage.flip(disk, faultRandom);
         coverage.add(Coverage.Event.ROT_WHILE_RUNNING);
         return true;
     }
 
     /** Damages snapshot pages of the running member. Returns false if that is not allowed for this member, or if it has no stored pages. */
-    boolean damagePages(final SplittableRandom chances, final boolean isUnreadable) {
+    boolean damagePages(final SplittableRandom faultRandom, final boolean isUnreadable) {
         if (!mayBeDamaged || !"group".equals(mix.durability()) || mix.cachePagesOf(id) == 0 ||
-            !new PageDamage(disk, SNAPSHOTS, chances, coverage).befall(isUnreadable)) {
+            !new PageDamage(disk, SNAPSHOTS, faultRandom, coverage).inject(isUnreadable)) {
             return false;
         }
         onDamaged();
-        isProvable = false;
+        isDamageDetectable = false;
         coverage.add(isUnreadable ? Coverage.Event.PAGE_UNREADABLE : Coverage.Event.PAGE_FLIPPED);
         return true;
     }
@@ -190,7 +190,7 @@ final class SimulatedMember {
     }
 
     /** Rethrows the exception unless injected damage or read errors explain it. In that case the member is now rebuilding its state. */
-    void expect(final DamagedPageException failure) {
+    void requireExplained(final DamagedPageException failure) {
         if (!isDamaged && !errors.hasHitProcess()) {
             throw failure;
         }
@@ -236,28 +236,28 @@ final class SimulatedMember {
     }
 
     /** Returns true if the member's change stream should be polled at this step. */
-    boolean isRead(final long step) {
-        return (step & followMask) == 0;
+    boolean isStreamPollDue(final long step) {
+        return (step & streamPollMask) == 0;
     }
 
     /**
      * Returns true if the disk's only damage is at most one flipped bit in the log. Every acknowledged entry must then be present or reported as
      * lost.
      */
-    boolean isProvable() {
-        return isProvable;
+    boolean isDamageDetectable() {
+        return isDamageDetectable;
     }
 
     /** Returns how many times the member's disk has been replaced. */
-    int diskCount() {
-        return diskCount;
+    int diskGeneration() {
+        return diskGeneration;
     }
 
     /** Injects random damage into the disk of a stopped member. Call it before anything reads the disk for the next start. */
     void damage() {
         // After a mere process crash, unsynced writes are still in the OS page cache, which disk damage cannot affect.
-        final boolean isAllOnDisk = "group".equals(mix.durability()) || mayForget;
-        mayForget = false;
+        final boolean isAllOnDisk = "group".equals(mix.durability()) || mayHaveLostEntries;
+        mayHaveLostEntries = false;
         if (mix.hasSnapshotDamage()) {
             damageNewestSnapshot();
         }
@@ -266,16 +266,16 @@ final class SimulatedMember {
         }
         if (random.nextDouble() < mix.blankShare()) {
             coverage.add(Coverage.Event.DISK_LOST);
-            replaceByBlank();
+            replaceWithEmptyDisk();
         } else {
             final boolean isIntact = !isDamaged;
             onDamaged();
             if (random.nextInt(3) == 0) {
-                DiskDamage.flipOneOfTheLog(disk, isIntact, random, coverage);
-                isProvable &= ++bitsFlipped == 1;
+                DiskDamage.flipLogBit(disk, isIntact, random, coverage);
+                isDamageDetectable &= ++bitsFlipped == 1;
             } else {
-                DiskDamage.befall(disk, random, coverage);
-                isProvable = false;
+                DiskDamage.inject(disk, random, coverage);
+                isDamageDetectable = false;
             }
         }
     }
@@ -286,25 +286,25 @@ final class SimulatedMember {
      */
     private void damageNewestSnapshot() {
         if (!isDamaged && random.nextInt(3) == 0 && settings.keepsFallback(true) &&
-            snapshots.hasFallback(disk, StoredLog.firstIndex(processView(), DATA.resolve("wal"))) &&
-            new PageDamage(disk, SNAPSHOTS, random, coverage).flipOneOfTheNewestChain()) {
+            snapshots.hasFallback(disk, StoredLog.firstIndex(storageForNewProcess(), DATA.resolve("wal"))) &&
+            new PageDamage(disk, SNAPSHOTS, random, coverage).flipBitInNewestChain()) {
             onDamaged();
             coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
         }
     }
 
     /** Replaces the member's disk with an empty one, as an operator would. */
-    private void replaceByBlank() {
-        use(newDisk(random.nextLong()));
+    private void replaceWithEmptyDisk() {
+        attachDisk(newDisk(random.nextLong()));
         isDamaged = false;
         isFull = false;
-        isProvable = true;
+        isDamageDetectable = true;
         bitsFlipped = 0;
-        diskCount++;
+        diskGeneration++;
     }
 
     /** Returns the disk as a newly started process sees it, with Windows file rules if the run uses them. */
-    private StorageIo processView() {
+    private StorageIo storageForNewProcess() {
         return mix.variant().isWindows() ? disk.onWindows() : disk;
     }
 
@@ -312,7 +312,7 @@ final class SimulatedMember {
     EngineContext newContext() {
         return settings.configure(EngineAccess.newSimulatedContext(), mix, id)
             .dataDirectory(DATA)
-            .storageIo(processView())
+            .storageIo(storageForNewProcess())
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
             .clocks(clocks::epochMs, hooks);
     }
@@ -338,7 +338,7 @@ final class SimulatedMember {
         machine.configure(id, context);
         try {
             errors.onProcessStarts();
-            runProduct(() -> engine = StorageEngine.launch(context));
+            runWithIoErrors(() -> engine = StorageEngine.launch(context));
             coverage.add(Coverage.Event.SINGLE_NODE_STARTED, mix.variant().isSingleNode() ? 1 : 0);
             stream = engine.subscribe(1);
             coverage.add(Coverage.Event.RESTART);
@@ -346,16 +346,16 @@ final class SimulatedMember {
                 coverage.add(Coverage.Event.START_OVER_DAMAGE);
             }
         } catch (final SimulatedCrash ex) {
-            die();
+            crashNow();
         } catch (final RuntimeException ex) {
-            final boolean isRefusal = isRefusal(ex) || mayStop() && ex instanceof EngineException;
-            if (!isExpected(ex) && !isRefusal && !isWithoutRoomToStart(ex)) {
+            final boolean isRefusal = isStopOnDamage(ex) || mayStopOnDamage() && ex instanceof EngineException;
+            if (!isExpected(ex) && !isRefusal && !isTooFullToStart(ex)) {
                 throw ex;
             }
-            die();
+            crashNow();
             if (isRefusal) {
                 coverage.add(Coverage.Event.DISK_REPLACED);
-                replaceByBlank();
+                replaceWithEmptyDisk();
             }
         } finally {
             coverage.add(Coverage.Event.START_DURING_ERRORS, errors.hasHitProcess() ? 1 : 0);
@@ -363,23 +363,23 @@ final class SimulatedMember {
     }
 
     /** Runs production code with transient I/O errors enabled. */
-    private void runProduct(final Runnable code) {
-        errors.productRuns(true);
+    private void runWithIoErrors(final Runnable code) {
+        errors.setEnabled(true);
         try {
             code.run();
         } finally {
-            errors.productRuns(false);
+            errors.setEnabled(false);
         }
     }
 
     /** Returns true if disk damage may stop this member. A single node must not stop, because its fallback snapshot covers all injected damage. */
-    private boolean mayStop() {
+    private boolean mayStopOnDamage() {
         return isDamaged && !mix.variant().isSingleNode();
     }
 
     /** Returns true if the member stopped because it detected injected disk damage. The simulated operator then replaces the disk. */
-    private boolean isRefusal(final Throwable failure) {
-        for (Throwable cause = failure; mayStop() && cause != null; cause = cause.getCause()) {
+    private boolean isStopOnDamage(final Throwable failure) {
+        for (Throwable cause = failure; mayStopOnDamage() && cause != null; cause = cause.getCause()) {
             if (cause instanceof WalException || cause instanceof SnapshotException || cause instanceof StorageException) {
                 return true;
             }
@@ -391,12 +391,12 @@ final class SimulatedMember {
     int doWork() {
         int work = 0;
         try {
-            errors.productRuns(true);
+            errors.setEnabled(true);
             work = engine.doWork();
         } catch (final EngineException ex) {
             // The engine has failed; the cause is examined below.
         }
-        errors.productRuns(false);
+        errors.setEnabled(false);
         if (work > 0) {
             countRebuilds();
             checkDivergence();
@@ -404,14 +404,14 @@ final class SimulatedMember {
         if (!engine.isServing()) {
             checkDivergence();
             final Throwable failure = engine.failure();
-            final boolean isRefusal = isRefusal(failure);
+            final boolean isRefusal = isStopOnDamage(failure);
             if (!isExpected(failure) && !isRefusal) {
                 throw new AssertionError("member " + id + " stopped by itself: " + failure, failure);
             }
-            die();
+            crashNow();
             if (isRefusal) {
                 coverage.add(Coverage.Event.DAMAGE_STOPPED_A_MEMBER);
-                replaceByBlank();
+                replaceWithEmptyDisk();
             }
         }
         return work;
@@ -435,7 +435,7 @@ final class SimulatedMember {
         }
     }
 
-    void follow(final CommittedHistory history) {
+    void pollChanges(final CommittedHistory history) {
         try {
             if (!history.follow(id, stream)) {
                 coverage.add(Coverage.Event.READER_LEFT_BEHIND);
@@ -460,7 +460,7 @@ final class SimulatedMember {
 
     /** Returns true if the member's disk is damaged, or may have failed an operation at some point. */
     boolean hasDiskFaults() {
-        return isDamaged || hasMetDiskErrors();
+        return isDamaged || hasHadDiskErrors();
     }
 
     private boolean isExpected(final Throwable failure) {
@@ -474,7 +474,7 @@ final class SimulatedMember {
     }
 
     /** Returns true if startup failed because a full disk had no room for the log's first segment. The member is restarted later. */
-    private boolean isWithoutRoomToStart(final Throwable failure) {
+    private boolean isTooFullToStart(final Throwable failure) {
         return mayFail && failure instanceof WalException && ((WalException)failure).kind() == WalException.Kind.NO_SPACE;
     }
 
@@ -485,12 +485,12 @@ final class SimulatedMember {
     /** Crashes the member, either now or during one of its next disk operations. */
     void crash() {
         // Without fsync, a power loss drops acknowledged entries, so allow it only on the minority that the cluster can afford to lose.
-        takesPower = random.nextDouble() < mix.powerShare() && ("group".equals(mix.durability()) || mayBeDamaged);
+        isLosingPower = random.nextDouble() < mix.powerShare() && ("group".equals(mix.durability()) || mayBeDamaged);
         if (random.nextDouble() < mix.midwayShare()) {
-            disk.losePowerAt(disk.operations() + 1 + random.nextInt(MIDWAY_OPERATIONS_MAX));
+            disk.losePowerAt(disk.operations() + 1 + random.nextInt(CRASH_DELAY_OPERATIONS_MAX));
             coverage.add(Coverage.Event.CRASH_IN_AN_OPERATION);
         } else {
-            die();
+            crashNow();
         }
     }
 
@@ -501,7 +501,7 @@ final class SimulatedMember {
         engine = null;
         stream = null;
         try {
-            runProduct(closing::close);
+            runWithIoErrors(closing::close);
             coverage.add(Coverage.Event.ORDERLY_CLOSE);
         } catch (final SimulatedCrash ex) {
             coverage.add(Coverage.Event.PROCESS_CRASH);
@@ -514,19 +514,19 @@ final class SimulatedMember {
     }
 
     /** Crashes the member immediately, between two disk operations. It also loses power if requested and safe for its durability level. */
-    void die(final boolean withPower) {
-        takesPower = withPower && ("group".equals(mix.durability()) || mayBeDamaged);
-        die();
+    void crashNow(final boolean withPower) {
+        isLosingPower = withPower && ("group".equals(mix.durability()) || mayBeDamaged);
+        crashNow();
     }
 
-    void die() {
+    void crashNow() {
         coverage.add(Coverage.Event.CRASH_DURING_CLEANING, engine != null && EngineAccess.snapshots(engine).upkeep().copyingBytes() > 0 ? 1 : 0);
         readCounters();
         engine = null;
         stream = null;
         network.disconnect(id);
-        coverage.add(takesPower ? Coverage.Event.POWER_LOSS : Coverage.Event.PROCESS_CRASH);
-        coverage.add(takesPower ? Coverage.Event.POWER_LOSS_ON_A_FULL_VOLUME : Coverage.Event.CRASH_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
+        coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS : Coverage.Event.PROCESS_CRASH);
+        coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS_ON_A_FULL_VOLUME : Coverage.Event.CRASH_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
         replaceDisk();
     }
 
@@ -539,20 +539,20 @@ final class SimulatedMember {
 
     private void replaceDisk() {
         final SimulatedStorageIo before = disk;
-        final boolean mayLosePages = takesPower && mix.variant().isLostPages() && !"group".equals(mix.durability());
+        final boolean mayLosePages = isLosingPower && mix.variant().isLostPages() && !"group".equals(mix.durability());
         if (mayLosePages && (verifiesLog || mix.variant().isSingleNode())) {
             coverage.add(Coverage.Event.PAGES_LOST_WITHOUT_A_REBOOT);
-            use(before.afterLostPages(random.nextLong()));
+            attachDisk(before.afterLostPages(random.nextLong()));
         } else {
-            use(takesPower ? before.afterPowerLoss(random.nextLong()) : before.handOverAfterProcessCrash());
+            attachDisk(isLosingPower ? before.afterPowerLoss(random.nextLong()) : before.handOverAfterProcessCrash());
         }
         before.close();
         verifySnapshots();
-        mayForget = takesPower && !"group".equals(mix.durability());
-        if (mayForget) {
+        mayHaveLostEntries = isLosingPower && !"group".equals(mix.durability());
+        if (mayHaveLostEntries) {
             coverage.add(Coverage.Event.POWER_LOSS_OF_THE_UNFORCED);
         }
-        takesPower = false;
+        isLosingPower = false;
         hasFailed |= mayFail;
         mayFail = isFull;
     }
@@ -622,7 +622,7 @@ final class SimulatedMember {
     }
 
     /** Returns true if errors were ever injected into this member's disk operations. */
-    boolean hasMetDiskErrors() {
+    boolean hasHadDiskErrors() {
         return mayFail || hasFailed || errors.hasHitDisk();
     }
 
@@ -632,7 +632,7 @@ final class SimulatedMember {
     }
 
     /** Closes the member at the end of the simulation and verifies its snapshots. */
-    void end() {
+    void closeAndVerify() {
         stream = null;
         checkDivergence();
         readCounters();
@@ -653,8 +653,8 @@ final class SimulatedMember {
      * node that was restored or has used its fallback.
      */
     private void checkFallback() {
-        hasSetAside |= disk.files().stream().anyMatch(file -> file.getParent().toString().endsWith(".damaged"));
-        final boolean mustHaveOne = mix.variant().isSingleNode() && !isRecovered && !hasSetAside;
+        hasQuarantined |= disk.files().stream().anyMatch(file -> file.getParent().toString().endsWith(".damaged"));
+        final boolean mustHaveOne = mix.variant().isSingleNode() && !isRecovered && !hasQuarantined;
         if (mustHaveOne && settings.keepsFallback(true) && !snapshots.hasFallback(disk, firstIndex)) {
             if (settings.keepsFallback(!mix.variant().hasVolume() && !mayFail && !hasFailed)) {
                 throw new AssertionError("no fallback: the log begins at entry " + firstIndex + ", and every snapshot that it continues " +
@@ -669,7 +669,7 @@ final class SimulatedMember {
     }
 
     /** Returns the number of files, mappings and locks that are still open on the member's disk. */
-    int handlesLeft() {
+    int openHandleCount() {
         return disk.openHandles();
     }
 

@@ -30,9 +30,9 @@ final class SimulatedNetwork {
     private final LongSupplier clock;
     private final Coverage coverage;
     private final SimulatedTransport[] transports;
-    /** Bit {@code to} of {@code cut[from]} is set while messages from member {@code from} to member {@code to} are dropped. */
-    private final long[] cut;
-    private final ArrayDeque<UnsafeBuffer> free = new ArrayDeque<>();
+    /** Bit {@code to} of {@code setLinkDown[from]} is set while messages from member {@code from} to member {@code to} are dropped. */
+    private final long[] downLinks;
+    private final ArrayDeque<UnsafeBuffer> freeBuffers = new ArrayDeque<>();
     private final Listener listener;
     private boolean isHealed;
     private long quietUntilNs;
@@ -51,7 +51,7 @@ final class SimulatedNetwork {
         private int length;
         private UnsafeBuffer bytes;
         /** Set instead of {@code bytes} for a handshake message, whose codec is private to the transport's package. */
-        private Hello introduction;
+        private Hello handshake;
 
         @Override
         public int compareTo(final Packet other) {
@@ -72,7 +72,7 @@ final class SimulatedNetwork {
         this.coverage = coverage;
         this.listener = listener;
         transports = new SimulatedTransport[members];
-        cut = new long[members];
+        downLinks = new long[members];
     }
 
     /** Returns a new transport for a starting member. Messages still in flight to its previous process are dropped. */
@@ -91,18 +91,18 @@ final class SimulatedNetwork {
     }
 
     /** Cuts or restores the link in one direction between two members. */
-    void cut(final int from, final int to, final boolean isCut) {
-        cut[from] = isCut ? cut[from] | 1L << to : cut[from] & ~(1L << to);
+    void setLinkDown(final int from, final int to, final boolean isCut) {
+        downLinks[from] = isCut ? downLinks[from] | 1L << to : downLinks[from] & ~(1L << to);
     }
 
     /** Restores all links. Messages that were dropped are not redelivered. */
-    void mend() {
-        java.util.Arrays.fill(cut, 0);
+    void restoreLinks() {
+        java.util.Arrays.fill(downLinks, 0);
     }
 
     /** Restores all links and stops injecting message faults. */
     void heal() {
-        mend();
+        restoreLinks();
         isHealed = true;
     }
 
@@ -111,7 +111,7 @@ final class SimulatedNetwork {
         quietUntilNs = ns;
     }
 
-    private boolean happens(final double probability, final Coverage.Event event) {
+    private boolean shouldInject(final double probability, final Coverage.Event event) {
         final boolean isQuiet = isHealed || quietUntilNs > 0 && clock.getAsLong() < quietUntilNs;
         if (isQuiet || probability <= 0 || random.nextDouble() >= probability) {
             return false;
@@ -124,32 +124,32 @@ final class SimulatedNetwork {
         if (length > BUFFER_LENGTH) {
             return new UnsafeBuffer(ByteBuffer.allocateDirect(length));
         }
-        final UnsafeBuffer buffer = free.poll();
+        final UnsafeBuffer buffer = freeBuffers.poll();
         return buffer != null ? buffer : new UnsafeBuffer(ByteBuffer.allocateDirect(BUFFER_LENGTH));
     }
 
     private void recycle(final Packet packet) {
         if (packet.bytes != null && packet.bytes.capacity() == BUFFER_LENGTH) {
-            free.add(packet.bytes);
+            freeBuffers.add(packet.bytes);
         }
     }
 
     /** Returns the destination's transport, or null if that member is down or the link is cut. */
     private SimulatedTransport receiver(final int from, final int to) {
-        return to < transports.length && (cut[from] & 1L << to) == 0 ? transports[to] : null;
+        return to < transports.length && (downLinks[from] & 1L << to) == 0 ? transports[to] : null;
     }
 
     /** Builds a packet with its delivery time, possibly corrupting or delaying it. */
-    private Packet underWay(final UnsafeBuffer bytes, final int length) {
+    private Packet newPacket(final UnsafeBuffer bytes, final int length) {
         final Packet packet = new Packet();
         packet.bytes = bytes;
         packet.length = length;
-        if (bytes != null && happens(mix.corruption(), Coverage.Event.MESSAGE_CORRUPTED)) {
+        if (bytes != null && shouldInject(mix.corruption(), Coverage.Event.MESSAGE_CORRUPTED)) {
             final int at = random.nextInt(length);
             bytes.putByte(at, (byte)(bytes.getByte(at) ^ 1 << random.nextInt(8)));
         }
         long latencyNs = mix.latencyNs();
-        if (happens(mix.delay(), Coverage.Event.MESSAGE_DELAYED)) {
+        if (shouldInject(mix.delay(), Coverage.Event.MESSAGE_DELAYED)) {
             latencyNs += random.nextLong(mix.delayMaxNs());
         }
         packet.atNs = clock.getAsLong() + latencyNs;
@@ -165,7 +165,7 @@ final class SimulatedNetwork {
         private final SimulatedTransfers transfers;
         private final MessageCodec codec = new MessageCodec(0);
         private long peers;
-        private long guests;
+        private long nonMemberPeers;
 
         SimulatedTransport(final int self) {
             this.self = self;
@@ -178,8 +178,8 @@ final class SimulatedNetwork {
             final int bound = 1 + random.nextInt(limit);
             while (count < bound && !inbox.isEmpty() && inbox.peek().atNs <= clock.getAsLong()) {
                 final Packet packet = inbox.peek();
-                if (packet.introduction != null) {
-                    receiver.onIntroduction(packet.introduction);
+                if (packet.handshake != null) {
+                    receiver.onHello(packet.handshake);
                 } else if (codec.decode(packet.bytes, 0, packet.length, message, records) && !receiver.onMessage(message, records)) {
                     break;
                 }
@@ -192,7 +192,7 @@ final class SimulatedNetwork {
 
         @Override
         public boolean send(final Message out, final RecordRun run) {
-            if (happens(mix.refusal(), Coverage.Event.SEND_REFUSED)) {
+            if (shouldInject(mix.refusal(), Coverage.Event.SEND_REFUSED)) {
                 return false;
             }
             if (!listener.onSent(out)) {
@@ -206,9 +206,9 @@ final class SimulatedNetwork {
             if (to.inbox.size() >= QUEUE_MAX) {
                 return false;
             }
-            if (!happens(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
+            if (!shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
                 deliver(to, out, run);
-                if (happens(mix.duplication(), Coverage.Event.MESSAGE_DUPLICATED)) {
+                if (shouldInject(mix.duplication(), Coverage.Event.MESSAGE_DUPLICATED)) {
                     deliver(to, out, run);
                 }
             }
@@ -220,28 +220,28 @@ final class SimulatedNetwork {
             final UnsafeBuffer bytes = takeBuffer(length);
             codec.encodePrefix(out, run, bytes, 0);
             bytes.putBytes(MessageCodec.PREFIX_LENGTH, run.buffer(), 0, run.length());
-            to.inbox.add(underWay(bytes, length));
+            to.inbox.add(newPacket(bytes, length));
         }
 
         @Override
-        public boolean introduces() {
+        public boolean carriesHellos() {
             return true;
         }
 
         @Override
         public boolean send(final Hello out) {
             final SimulatedTransport to = receiver(self, out.to);
-            if (to != null && to.inbox.size() < QUEUE_MAX && !happens(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
-                final Packet packet = underWay(null, 0);
-                packet.introduction = new Hello();
-                packet.introduction.from = out.from;
-                packet.introduction.to = out.to;
-                packet.introduction.standing = out.standing;
-                packet.introduction.incarnation = out.incarnation;
-                packet.introduction.clusterId = out.clusterId;
-                packet.introduction.listHash = out.listHash;
-                packet.introduction.endpoint = out.endpoint;
-                packet.introduction.machine.set(out.machine);
+            if (to != null && to.inbox.size() < QUEUE_MAX && !shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
+                final Packet packet = newPacket(null, 0);
+                packet.handshake = new Hello();
+                packet.handshake.from = out.from;
+                packet.handshake.to = out.to;
+                packet.handshake.status = out.status;
+                packet.handshake.incarnation = out.incarnation;
+                packet.handshake.clusterId = out.clusterId;
+                packet.handshake.listHash = out.listHash;
+                packet.handshake.endpoint = out.endpoint;
+                packet.handshake.machine.set(out.machine);
                 to.inbox.add(packet);
                 coverage.add(Coverage.Event.INTRODUCTION);
             }
@@ -249,14 +249,14 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public void meet(final int id, final String endpoint) {
+        public void linkNonMember(final int id, final String endpoint) {
             if (id != self && id < transports.length) {
-                guests |= 1L << id;
+                nonMemberPeers |= 1L << id;
             }
         }
 
         @Override
-        public void belong(final long clusterId) {
+        public void setClusterId(final long clusterId) {
             codec.clusterId(clusterId);
         }
 
@@ -266,7 +266,7 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public void reach(final ClusterConfiguration configuration) {
+        public void configure(final ClusterConfiguration configuration) {
             if (configuration.clusterId() != 0) {
                 codec.clusterId(configuration.clusterId());
             }
@@ -274,8 +274,8 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public long reachable() {
-            return peers | guests;
+        public long reachableMembers() {
+            return peers | nonMemberPeers;
         }
 
         @Override
@@ -325,7 +325,7 @@ final class SimulatedNetwork {
             final DirectBuffer data,
             final int dataOffset,
             final int dataLength) {
-            if (happens(mix.refusal(), Coverage.Event.SEND_REFUSED)) {
+            if (shouldInject(mix.refusal(), Coverage.Event.SEND_REFUSED)) {
                 return false;
             }
             final SimulatedTransport to = receiver(self, member);
@@ -333,12 +333,12 @@ final class SimulatedNetwork {
                 return false;
             }
             coverage.add(Coverage.Event.SNAPSHOT_MESSAGE);
-            for (int copies = happens(mix.duplication(), Coverage.Event.MESSAGE_DUPLICATED) ? 2 : 1; copies > 0; copies--) {
-                if (!happens(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
+            for (int copies = shouldInject(mix.duplication(), Coverage.Event.MESSAGE_DUPLICATED) ? 2 : 1; copies > 0; copies--) {
+                if (!shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
                     final UnsafeBuffer bytes = takeBuffer(prefixLength + dataLength);
                     bytes.putBytes(0, prefix, 0, prefixLength);
                     bytes.putBytes(prefixLength, data, dataOffset, dataLength);
-                    to.transfers.inbox.add(underWay(bytes, prefixLength + dataLength));
+                    to.transfers.inbox.add(newPacket(bytes, prefixLength + dataLength));
                 }
             }
             return true;

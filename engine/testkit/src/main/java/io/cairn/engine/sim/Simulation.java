@@ -50,7 +50,7 @@ final class Simulation implements FeatureScenario.Host {
         this.seed = seed;
         this.reduction = reduction;
         random = new RandomStreams(seed, reduction);
-        final FaultMix mix = reduction.of(FaultMix.draw(random.current().split())).withVariant();
+        final FaultMix mix = reduction.applyTo(FaultMix.draw(random.current().split())).withVariant();
         machine = machines.apply(mix, coverage);
         features = new FeatureScenario(members, mix, machine.isKeyValue(), new SplittableRandom(~seed), coverage, this);
         shared = new SimulatedCluster.Shared(timeline, random, coverage, machine, features, members, clients);
@@ -76,8 +76,8 @@ final class Simulation implements FeatureScenario.Host {
         } catch (final AssertionError | RuntimeException | SimulatedCrash ex) {
             final String last = String.join("\n  ", timeline.lastEvents());
             throw new AssertionError("seed " + seed + ", step " + stepCount() + ", at " + simulatedNs() / Timeline.MS + " ms: " + ex.getMessage() +
-                "\n  " + cluster.mix + "\n  " + DrawnSettings.of(cluster.mix) + "\n  " + last +
-                "\n  again with: " + machine.again(seed) + reduction.options(), ex);
+                "\n  " + cluster.mix + "\n  " + DrawnSettings.draw(cluster.mix) + "\n  " + last +
+                "\n  again with: " + machine.replayCommand(seed) + reduction.options(), ex);
         } finally {
             members.forEach(SimulatedMember::abandon);
         }
@@ -108,7 +108,7 @@ final class Simulation implements FeatureScenario.Host {
             clients.forEach(SimulatedClient::crash);
             machine.verify(List.of());
         }
-        coverage.add(Coverage.Event.ELECTION_WON, cluster.invariants.promises().termCount());
+        coverage.add(Coverage.Event.ELECTION_WON, cluster.invariants.hardStateChecker().termCount());
     }
 
     /** Destroys all members while clients have commands in flight, and restores a new cluster from the backup. */
@@ -117,12 +117,12 @@ final class Simulation implements FeatureScenario.Host {
         for (int left = random.current().nextInt(20); left > 0; left--) {
             advance();
         }
-        members.forEach(member -> cluster.loseForGood(member.id()));
+        members.forEach(member -> cluster.stopPermanently(member.id()));
         if (cluster.mix.variant().isSingleNode()) {
             // The clients of a single node run in its process, so they crash with it.
             clients.forEach(SimulatedClient::crash);
         }
-        cluster = new SimulatedCluster(shared, reduction.of(cluster.mix.afterRestore()), reduction);
+        cluster = new SimulatedCluster(shared, reduction.applyTo(cluster.mix.afterRestore()), reduction);
         machine.onRestored(features.restore(image));
         clients.forEach(SimulatedClient::onRestored);
     }

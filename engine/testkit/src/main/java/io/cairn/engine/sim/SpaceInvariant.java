@@ -21,7 +21,7 @@ final class SpaceInvariant {
     private final int id;
     private final Path dir;
     private final boolean mustKeepFallback;
-    private boolean wasUpheld = true;
+    private boolean wasSatisfied = true;
 
     /** The newest chain and what cleaning it takes, as of {@link #measuredKey}. */
     private String measuredKey;
@@ -36,7 +36,7 @@ final class SpaceInvariant {
 
     /** Records that the member has lost control of its space: another program took some, or its files were damaged. */
     void suspend() {
-        wasUpheld = false;
+        wasSatisfied = false;
         measuredKey = null;
     }
 
@@ -51,14 +51,14 @@ final class SpaceInvariant {
         final long freeBytes = disk.usableSpaceBytes(dir);
         final long snapshotBytes = EngineAccess.unwrittenSnapshotBytes(engine);
         final long stepBytes = mustKeepFallback ? 0 : Math.max(0, cleaningBytes - store.upkeep().copyingBytes());
-        final boolean isUpheld = freeBytes >= snapshotBytes + stepBytes ||
-            freeBytes >= snapshotBytes && freeBytes + expendableBytes(disk) >= snapshotBytes + stepBytes;
-        if (wasUpheld && !isUpheld) {
-            throw new AssertionError("member " + id + " has used its reserve: " + freeBytes + " bytes are free and " + expendableBytes(disk) +
+        final boolean isSatisfied = freeBytes >= snapshotBytes + stepBytes ||
+            freeBytes >= snapshotBytes && freeBytes + reclaimableBytes(disk) >= snapshotBytes + stepBytes;
+        if (wasSatisfied && !isSatisfied) {
+            throw new AssertionError("member " + id + " has used its reserve: " + freeBytes + " bytes are free and " + reclaimableBytes(disk) +
                 " expendable, the next snapshot needs " + snapshotBytes + " and cleaning " + stepBytes);
         }
         // Entries that are not applied yet may have been logged while the invariant was false.
-        wasUpheld = isUpheld && (wasUpheld || engine.appliedIndex() == engine.appendedIndex());
+        wasSatisfied = isSatisfied && (wasSatisfied || engine.appliedIndex() == engine.appendedIndex());
     }
 
     private void measureChain(final SnapshotStore store, final SimulatedStorageIo disk) {
@@ -72,7 +72,7 @@ final class SpaceInvariant {
         }
     }
 
-    private long expendableBytes(final SimulatedStorageIo disk) {
+    private long reclaimableBytes(final SimulatedStorageIo disk) {
         final long openBytes = disk.countsOpenFiles(false).usableSpaceBytes(dir) - disk.countsOpenFiles(true).usableSpaceBytes(dir);
         return openBytes + disk.files().stream().filter(this::isOutsideChain).mapToLong(disk::sizeOf).sum();
     }

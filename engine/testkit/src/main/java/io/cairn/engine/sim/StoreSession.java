@@ -32,7 +32,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
     private final LocalReads reads;
     private final StoreGroup group;
     private final KeyValueStore store;
-    private final SplittableRandom turns;
+    private final SplittableRandom stepRandom;
     private EmbeddedClient client;
     private long deadlineNs;
     private boolean hasEnded;
@@ -45,7 +45,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
         engine = member.engine();
         reads = EngineAccess.localReads(engine, this::isOpen, !mix.variant().isSingleNode(), localReadCount);
         group = new StoreGroup(() -> new EmbeddedClient(newLink(), null), mix.sessionTimeoutMs() * Timeline.MS, true, true, reads, this::version);
-        turns = new SplittableRandom(host.simulatedNs());
+        stepRandom = new SplittableRandom(host.simulatedNs());
         store = group.writingWith(mix.variant().isSingleNode() ? EngineAccess.localWriter(engine, this::isOpen, this) : null).keyValueStore();
     }
 
@@ -55,7 +55,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
         if (!isOpen()) {
             return Step.GIVE_UP;
         }
-        return turns.nextInt(3) == 0 && !member.hooks().isAnyBlocked() ? Step.RUN_CYCLE : Step.PARK;
+        return stepRandom.nextInt(3) == 0 && !member.hooks().isAnyBlocked() ? Step.RUN_CYCLE : Step.PARK;
     }
 
     @Override
@@ -89,7 +89,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
 
     /** Advances the simulation while a call waits, and keeps advancing it for as long as this member is paused. */
     void advance() {
-        member.errors().productRuns(false);
+        member.errors().setEnabled(false);
         try {
             while (isOpen()) {
                 host.advance();
@@ -102,7 +102,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
             failure = ex;
             hasEnded = true;
         }
-        member.errors().productRuns(true);
+        member.errors().setEnabled(true);
     }
 
     private Version version(final long leastIndex) {
@@ -120,7 +120,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
         deadlineNs = untilNs;
         boolean isAnswered = false;
         final long writesBefore = EngineAccess.localWriteCount(engine);
-        member.errors().productRuns(true);
+        member.errors().setEnabled(true);
         try {
             calls.run();
             isAnswered = true;
@@ -129,7 +129,7 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
                 throw new AssertionError("a call of the store of member " + member.id() + " failed: " + ex, ex);
             }
         } finally {
-            member.errors().productRuns(false);
+            member.errors().setEnabled(false);
         }
         if (failure != null) {
             throw new AssertionError(failure.getMessage(), failure);

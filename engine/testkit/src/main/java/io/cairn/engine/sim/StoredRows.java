@@ -30,7 +30,7 @@ final class StoredRows {
     private final Coverage coverage;
     private final int[] acknowledged;
     /** Maps the version of each write with an unknown outcome to its row. Such a write may still take effect after later writes. */
-    private final Map<Integer, Integer> unknown = new HashMap<>();
+    private final Map<Integer, Integer> unansweredWrites = new HashMap<>();
     private final boolean isSingleNode;
     private int loadedCount;
     private int lastVersion;
@@ -52,7 +52,7 @@ final class StoredRows {
         final int firstVersion = lastVersion + 1;
         final WriteBatch batch = new WriteBatch();
         for (int row = first; row < first + count; row++) {
-            unknown.put(++lastVersion, row);
+            unansweredWrites.put(++lastVersion, row);
             batch.put(key(row), value(row, lastVersion));
         }
         if (count == 1 && isSingleNode && lastVersion % 3 == 0) {
@@ -64,7 +64,7 @@ final class StoredRows {
             loadedCount += count;
         }
         for (int version = firstVersion; version <= lastVersion; version++) {
-            acknowledged[unknown.remove(version)] = version;
+            acknowledged[unansweredWrites.remove(version)] = version;
         }
         // Read the row back at once, while a single put may still be in the write buffer.
         check(first, store.get(key(first)));
@@ -115,7 +115,7 @@ final class StoredRows {
 
     private void check(final int row, final byte[] value) {
         final int version = Payloads.versionOf(value);
-        final boolean isVersionExpected = version == acknowledged[row] || unknown.getOrDefault(version, -1) == row;
+        final boolean isVersionExpected = version == acknowledged[row] || unansweredWrites.getOrDefault(version, -1) == row;
         final boolean isIntact = isVersionExpected && (value == null || Arrays.equals(value, value(row, version)));
         if (!isIntact) {
             throw new AssertionError("acknowledged write is missing: row " + row + " was written in version " + acknowledged[row] + " and reads " +
@@ -132,7 +132,7 @@ final class StoredRows {
 
     /** Resets the expected rows to the state that was restored from backup. */
     void onRestored(final Rows state) {
-        unknown.clear();
+        unansweredWrites.clear();
         Arrays.setAll(acknowledged, row -> Payloads.versionOf(stored(state, row)));
         loadedCount = 0;
     }

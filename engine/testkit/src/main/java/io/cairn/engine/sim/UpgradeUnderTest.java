@@ -11,27 +11,27 @@ import java.util.function.LongSupplier;
  * version must switch eventually, but only after all initial members have started with the new code. Single-threaded.
  */
 final class UpgradeUnderTest implements MachineUnderTest {
-    private static final int OLD = 1;
-    private static final int NEW = 2;
+    private static final int OLD_VERSION = 1;
+    private static final int NEW_VERSION = 2;
     private static final int PADDING_MAX = 1_500;
 
-    private final int founders;
+    private final int initialMemberCount;
     private final Coverage coverage;
     private final UserMachineUnderTest<VersionedCounters> checks;
     /**
      * Bit masks of the initial members that have the new code installed, and that have started with it. Members that join later always run the new
      * code.
      */
-    private long installed;
-    private long running;
+    private long installedMask;
+    private long upgradedMask;
 
     UpgradeUnderTest(final FaultMix mix, final Coverage coverage) {
         this.coverage = coverage;
-        founders = mix.members();
-        final ClusterSimulation<VersionedCounters> simulation = new ClusterSimulation<>("counters", () -> new VersionedCounters(NEW))
+        initialMemberCount = mix.members();
+        final ClusterSimulation<VersionedCounters> simulation = new ClusterSimulation<>("counters", () -> new VersionedCounters(NEW_VERSION))
             .commands(UpgradeUnderTest::command)
             .queries(random -> new byte[] {(byte)random.nextInt(VersionedCounters.COUNTERS)});
-        checks = new UserMachineUnderTest<>(simulation, member -> new VersionedCounters(runsOldCode(member) ? OLD : NEW));
+        checks = new UserMachineUnderTest<>(simulation, member -> new VersionedCounters(runsOldCode(member) ? OLD_VERSION : NEW_VERSION));
     }
 
     /** Returns a random command. It is padded so that logs get compacted and lagging members need snapshots. */
@@ -44,26 +44,27 @@ final class UpgradeUnderTest implements MachineUnderTest {
 
     @Override
     public void configure(final int member, final EngineContext context) {
-        if (checks.machineVersion() == NEW && Long.bitCount(running) < founders) {
-            throw new AssertionError("the machine's version was switched while only the members " + Long.toBinaryString(running) + " (mask) had it");
+        if (checks.machineVersion() == NEW_VERSION && Long.bitCount(upgradedMask) < initialMemberCount) {
+            throw new AssertionError(
+                "the machine's version was switched while only the members " + Long.toBinaryString(upgradedMask) + " (mask) had it");
         }
-        running |= installed & 1L << member;
+        upgradedMask |= installedMask & 1L << member;
         checks.configure(member, context);
     }
 
     @Override
     public boolean runsOldCode(final int member) {
-        return member < founders && (running & 1L << member) == 0;
+        return member < initialMemberCount && (upgradedMask & 1L << member) == 0;
     }
 
     @Override
     public void installNewCode(final int member) {
-        installed |= 1L << member;
+        installedMask |= 1L << member;
     }
 
     @Override
     public boolean isSettled() {
-        return checks.machineVersion() == NEW;
+        return checks.machineVersion() == NEW_VERSION;
     }
 
     @Override
@@ -83,7 +84,7 @@ final class UpgradeUnderTest implements MachineUnderTest {
     }
 
     @Override
-    public String again(final long seed) {
+    public String replayCommand(final long seed) {
         return "bench/bin/cairn-bench simulate --seed " + seed;
     }
 }

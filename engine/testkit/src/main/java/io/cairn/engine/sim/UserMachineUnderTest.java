@@ -83,7 +83,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
 
     @Override
     public Workload newWorkload(final int client, final SplittableRandom random, final LongSupplier clock, final Coverage coverage) {
-        return new Asking(client, random, clock);
+        return new UserWorkload(client, random, clock);
     }
 
     @Override
@@ -91,21 +91,21 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         verifyStates(members);
         verifyOrder();
         verifyAnswers();
-        if (history.commandCount() > commandsAnswered() + unknownCount) {
-            throw new AssertionError("clients sent " + (commandsAnswered() + unknownCount) + " commands, and " + history.commandCount() +
+        if (history.commandCount() > appliedCommandCount() + unknownCount) {
+            throw new AssertionError("clients sent " + (appliedCommandCount() + unknownCount) + " commands, and " + history.commandCount() +
                 " took effect");
         }
         new Reference().run();
     }
 
-    private long commandsAnswered() {
+    private long appliedCommandCount() {
         return exchanges.stream().filter(exchange -> !exchange.isQuery() && exchange.isApplied()).count();
     }
 
     private void verifyStates(final List<Integer> members) {
         Long sum = null;
         for (final int member : members) {
-            final long own = StateSum.ofFiles(inUse(member));
+            final long own = StateSum.ofFiles(activeMachine(member));
             if (sum != null && sum != own) {
                 throw new AssertionError("the states of members " + members.get(0) + " and " + member + " differ once all is quiet: the machine" +
                     " depends on something that is not in the log, its snapshot does not hold all of its state, or equal states write different" +
@@ -116,7 +116,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     }
 
     /** Returns the machine instance that the member is using. A second open instance may exist around a snapshot installation, but it is inactive. */
-    private RecordingMachine inUse(final int member) {
+    private RecordingMachine activeMachine(final int member) {
         return machines.get(member).stream()
             .filter(machine -> !machine.isClosed())
             .max(Comparator.comparingLong(RecordingMachine::lastIndex))
@@ -148,7 +148,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             if (!exchange.isQuery() && exchange.isApplied()) {
                 final AppliedHistory.Applied applied = history.get(exchange.index());
                 if (applied == null || !Arrays.equals(applied.command(), exchange.request()) ||
-                    !applied.isAnswered(exchange.status(), exchange.answer())) {
+                    !applied.hasReply(exchange.status(), exchange.answer())) {
                     throw new AssertionError(exchange + ", which is not what the machines were given or answered there");
                 }
                 if (!taken.add(exchange.index())) {
@@ -164,7 +164,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     }
 
     @Override
-    public String again(final long seed) {
+    public String replayCommand(final long seed) {
         return "the system properties sim.first=" + seed + " and sim.runs=1, or run(" + seed + ", 1)";
     }
 
@@ -207,7 +207,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
                 upgradeIfDue();
             } else {
                 machine.apply(entry, reply);
-                history.applied(REFERENCE, entry, reply);
+                history.onApplied(REFERENCE, entry, reply);
             }
             simulation.demand(machine);
             for (final Exchange query : queries.getOrDefault(index, List.of())) {
@@ -222,7 +222,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     }
 
     /** The workload of one client, which draws its requests from the user's generators. */
-    private final class Asking implements Workload {
+    private final class UserWorkload implements Workload {
         private final int client;
         private final SplittableRandom random;
         private final LongSupplier clock;
@@ -230,7 +230,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         private byte[] request = {};
         private long startNs;
 
-        private Asking(final int client, final SplittableRandom random, final LongSupplier clock) {
+        private UserWorkload(final int client, final SplittableRandom random, final LongSupplier clock) {
             this.client = client;
             this.random = random;
             this.clock = clock;

@@ -4,13 +4,13 @@ import java.util.SplittableRandom;
 
 /**
  * How a run differs from a cluster with fixed settings. The variant is drawn last in a {@link FaultMix}, and each option uses its own random numbers.
- * A seed run without variants ({@link Reduction#BASIC}) is therefore unaffected by new options. Add new options at the end.
+ * A seed run without variants ({@link Reduction#WITHOUT_VARIANTS}) is therefore unaffected by new options. Add new options at the end.
  *
  * @param isSingleNode whether the run uses one node without a cluster configuration.
  * @param isLargeState whether the {@link Application} loads hundreds of pages; on a single node, enough to overflow a cache that uses 2Q eviction.
  * @param isApplication whether an {@link Application} uses the blocking store.
  * @param settings the seed of the {@link DrawnSettings}; 0 for fixed settings.
- * @param passingErrorMeanNs the mean time between periods of {@link PassingErrors}; 0 for none.
+ * @param passingErrorMeanNs the mean time between periods of {@link TransientErrors}; 0 for none.
  * @param isLostPages whether, under {@code os} and {@code interval}, a member loses unsynced writes without a reboot.
  * @param isSickDisk whether disks hang during the faults and {@link SickMinority} and {@link SickLearner} run afterwards.
  * @param isUpgrade whether the cluster runs a rolling upgrade of a custom machine ({@link UpgradeUnderTest}).

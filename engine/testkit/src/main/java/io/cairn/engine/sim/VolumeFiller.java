@@ -37,15 +37,15 @@ final class VolumeFiller implements ReplyHandler {
     private static final double LOADED_SHARE = 0.25;
     private static final double LOADED_SHARE_BESIDE_FALLBACK = 0.1;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
-    private static final long REFUSED_NS = 200 * Timeline.MS;
+    private static final long FULL_AFTER_NS = 200 * Timeline.MS;
     private static final long FULL_MAX_NS = 800 * Timeline.MS;
     private static final long BACKOFF_NS = 10 * Timeline.MS;
     /** If the leader does not reply for this long and another leader exists, the filler reconnects. */
-    private static final long PATIENCE_NS = 500 * Timeline.MS;
+    private static final long REPLY_TIMEOUT_NS = 500 * Timeline.MS;
     /** One in this many runs of rows is kept when the others are deleted. */
-    private static final int KEPT_ONE_OF = 10;
+    private static final int KEPT_ONE_IN = 10;
     /** After the deletes, the filler must be able to write one row for every this many rows that it had stored. */
-    private static final int REWRITTEN_ONE_OF = 5;
+    private static final int REWRITTEN_ONE_IN = 5;
 
     /** The filler's phases, in the order in which they occur. */
     enum Phase {
@@ -108,7 +108,7 @@ final class VolumeFiller implements ReplyHandler {
         isDeletingRanges = random.nextBoolean();
         load = VolumeLoad.draw(random);
         rows = new VolumeRows(load);
-        final boolean mustKeepFallback = DrawnSettings.of(cluster.mix).keepsFallback(false);
+        final boolean mustKeepFallback = DrawnSettings.draw(cluster.mix).keepsFallback(false);
         loadedBytes = (long)(cluster.mix.variant().volume() * (mustKeepFallback ? LOADED_SHARE_BESIDE_FALLBACK : LOADED_SHARE));
     }
 
@@ -127,12 +127,12 @@ final class VolumeFiller implements ReplyHandler {
             return;
         }
         openOrCloseView();
-        member.errors().productRuns(true);
+        member.errors().setEnabled(true);
         for (int left = load.window() - inFlight.size(); left > 0 && isRequestDue(); left--) {
             send(phase == Phase.DELETING ? deletions.poll() : nextPut());
         }
         link.poll(this, load.window());
-        member.errors().productRuns(false);
+        member.errors().setEnabled(false);
         cluster.onWork(member.id());
         advancePhase();
     }
@@ -149,7 +149,7 @@ final class VolumeFiller implements ReplyHandler {
                 view = EngineAccess.view(engine);
             }
         } catch (final DamagedPageException ex) {
-            member.expect(ex);
+            member.requireExplained(ex);
         } catch (final SimulatedCrash powerLost) {
             // The member crashes at its next step.
         }
@@ -172,7 +172,7 @@ final class VolumeFiller implements ReplyHandler {
         if (member.engine() != engine) {
             return true;
         }
-        return member.isAwake() && (!engine.isLeader() || isImpatient());
+        return member.isAwake() && (!engine.isLeader() || isLeaderUnresponsive());
     }
 
     private boolean connect() {
@@ -194,8 +194,8 @@ final class VolumeFiller implements ReplyHandler {
      * Returns true if the leader is silent and another member also leads. Retrying sooner could pile up writes faster than a member with a tiny cache
      * applies them.
      */
-    private boolean isImpatient() {
-        return timeline.nowNs() - answeredNs > PATIENCE_NS &&
+    private boolean isLeaderUnresponsive() {
+        return timeline.nowNs() - answeredNs > REPLY_TIMEOUT_NS &&
             members.stream().anyMatch(other -> other != member && other.isUp() && other.engine().isLeader());
     }
 
@@ -322,7 +322,7 @@ final class VolumeFiller implements ReplyHandler {
             enter(Phase.UPDATING);
         } else if (phase == Phase.UPDATING && rowsToWrite <= 0 || isFullInOldFormat()) {
             enter(Phase.FILLING);
-        } else if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= REFUSED_NS) {
+        } else if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= FULL_AFTER_NS) {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
             enter(Phase.FULL, Coverage.Event.VOLUME_FULL);
         } else if (phase == Phase.FILLING && rows.acknowledgedBytes() > cluster.mix.variant().volume()) {
@@ -341,7 +341,7 @@ final class VolumeFiller implements ReplyHandler {
 
     /** A cluster that lost a member before it could raise its feature level neither compresses nor cleans, so the loaded share may not fit. */
     private boolean isFullInOldFormat() {
-        return phase == Phase.LOADING && answeredNs - refusedSinceNs >= REFUSED_NS &&
+        return phase == Phase.LOADING && answeredNs - refusedSinceNs >= FULL_AFTER_NS &&
             EngineAccess.control(engine).status().configuration().featureLevel() < FeatureLevel.COMPRESSED_SNAPSHOTS;
     }
 
@@ -361,18 +361,18 @@ final class VolumeFiller implements ReplyHandler {
     private void planDeletions() {
         final int[] lengths = {1, 4, 16, 16};
         final int length = lengths[random.nextInt(lengths.length)];
-        final List<Integer> stored = new ArrayList<>(rows.written());
-        rowsToWrite = Math.max(1, stored.size() / REWRITTEN_ONE_OF);
+        final List<Integer> stored = new ArrayList<>(rows.writtenRows());
+        rowsToWrite = Math.max(1, stored.size() / REWRITTEN_ONE_IN);
         if (random.nextInt(3) == 0) {
             Collections.shuffle(stored, new Random(random.nextLong()));
-            for (int at = stored.size() / KEPT_ONE_OF; at < stored.size(); at += load.rowsPerBatch()) {
+            for (int at = stored.size() / KEPT_ONE_IN; at < stored.size(); at += load.rowsPerBatch()) {
                 final List<Integer> batched = stored.subList(at, Math.min(at + load.rowsPerBatch(), stored.size()));
                 deletions.add(new Request(batched.stream().mapToInt(Integer::intValue).toArray(), Payloads.ABSENT, false));
             }
             return;
         }
         for (int at = 0; at < stored.size(); at += length) {
-            if (at / length % KEPT_ONE_OF != KEPT_ONE_OF - 1) {
+            if (at / length % KEPT_ONE_IN != KEPT_ONE_IN - 1) {
                 final int first = stored.get(at);
                 final int last = stored.get(Math.min(at + length, stored.size()) - 1);
                 for (int from = first; from <= last; from += length) {
@@ -388,7 +388,7 @@ final class VolumeFiller implements ReplyHandler {
 
     @Override
     public String toString() {
-        return phase + " " + load + " with " + rows.written().size() + " rows, " + deletions.size() + " deletions and " + rowsToWrite +
+        return phase + " " + load + " with " + rows.writtenRows().size() + " rows, " + deletions.size() + " deletions and " + rowsToWrite +
             " rows to go, " + inFlight.size() + " requests in flight, last failure " + ReplyStatus.name(lastStatus);
     }
 }

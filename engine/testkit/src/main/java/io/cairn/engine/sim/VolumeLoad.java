@@ -22,17 +22,17 @@ record VolumeLoad(int largeBytes, int smallBytes, int rowsPerBatch, int window, 
     private static final int SMALL_BYTES = 16;
 
     static VolumeLoad draw(final SplittableRandom random) {
-        final int largeBytes = any(random, 330, 440, 440, 900, 1_500);
+        final int largeBytes = pickOne(random, 330, 440, 440, 900, 1_500);
         return new VolumeLoad(
             largeBytes,
             random.nextInt(3) == 0 ? largeBytes : SMALL_BYTES,
-            any(random, 4, 7, 16, 48),
-            any(random, 4, 4, 16, 16),
-            any(random, 0, 0, 30, 150) * Timeline.MS,
+            pickOne(random, 4, 7, 16, 48),
+            pickOne(random, 4, 4, 16, 16),
+            pickOne(random, 0, 0, 30, 150) * Timeline.MS,
             20 + random.nextInt(100));
     }
 
-    private static int any(final SplittableRandom random, final int... choices) {
+    private static int pickOne(final SplittableRandom random, final int... choices) {
         return choices[random.nextInt(choices.length)];
     }
 

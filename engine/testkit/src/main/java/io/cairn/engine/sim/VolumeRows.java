@@ -13,11 +13,11 @@ import java.util.TreeSet;
 final class VolumeRows {
     private static final int FIRST_NUMBER = 100_000;
     /** One in this many rows has a compressible value. */
-    private static final int COMPRESSIBLE_ONE_OF = 4;
+    private static final int COMPRESSIBLE_ONE_IN = 4;
 
     private final Map<Integer, Integer> acknowledged = new HashMap<>();
     /** Maps the version of each unanswered write to its row. Such a write may still take effect after later writes and deletes. */
-    private final Map<Integer, Integer> unknown = new HashMap<>();
+    private final Map<Integer, Integer> unansweredWrites = new HashMap<>();
     private final VolumeLoad load;
     private int lastVersion;
     private long acknowledgedBytes;
@@ -31,22 +31,22 @@ final class VolumeRows {
     }
 
     byte[] value(final int row, final int version) {
-        return Payloads.value(row, version, load.valueBytes(row), row / 2 % COMPRESSIBLE_ONE_OF == 0);
+        return Payloads.value(row, version, load.valueBytes(row), row / 2 % COMPRESSIBLE_ONE_IN == 0);
     }
 
     /** Records a write that is about to be sent, and returns its version. */
     int onSent(final int row) {
-        unknown.put(++lastVersion, row);
+        unansweredWrites.put(++lastVersion, row);
         return lastVersion;
     }
 
     void onAcknowledged(final int version) {
-        final int row = unknown.remove(version);
+        final int row = unansweredWrites.remove(version);
         acknowledgedBytes += acknowledged.put(row, version) == null ? load.valueBytes(row) : 0;
     }
 
     void onRefused(final int version) {
-        unknown.remove(version);
+        unansweredWrites.remove(version);
     }
 
     void onDeleted(final int row) {
@@ -58,9 +58,9 @@ final class VolumeRows {
     }
 
     /** Returns the numbers of all rows that may exist in the store, in ascending order. */
-    SortedSet<Integer> written() {
+    SortedSet<Integer> writtenRows() {
         final SortedSet<Integer> written = new TreeSet<>(acknowledged.keySet());
-        written.addAll(unknown.values());
+        written.addAll(unansweredWrites.values());
         return written;
     }
 
@@ -70,7 +70,7 @@ final class VolumeRows {
             final byte[] value = stored == null ? null : Rows.bytes(stored.text());
             final int version = Payloads.versionOf(value);
             final int expected = acknowledged.getOrDefault(row, Payloads.ABSENT);
-            final boolean isVersionExpected = version == expected || unknown.getOrDefault(version, -1) == row;
+            final boolean isVersionExpected = version == expected || unansweredWrites.getOrDefault(version, -1) == row;
             final boolean isIntact = isVersionExpected && (value == null || Arrays.equals(value, value(row, version)));
             if (!isIntact) {
                 throw new AssertionError("a full volume changed the data: row " + row + " was acknowledged in version " + expected +

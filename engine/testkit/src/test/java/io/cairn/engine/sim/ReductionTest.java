@@ -21,7 +21,7 @@ final class ReductionTest {
     @Test
     void shouldLeaveOutTheKindsThatItNamesAndNoOthers() {
         final FaultMix all = FaultMix.draw(new SplittableRandom(1));
-        final FaultMix left = Reduction.NONE.withoutKinds(Set.of("loss", "crash", "clock-drifting", "standing")).clients(1).of(all);
+        final FaultMix left = Reduction.NONE.withoutKinds(Set.of("loss", "crash", "clock-drifting", "standing")).clients(1).applyTo(all);
         assertEquals(0, left.loss());
         assertEquals(0, left.crashMeanNs());
         assertFalse(left.isClockDrifting());
@@ -29,17 +29,17 @@ final class ReductionTest {
         assertEquals(all.corruption(), left.corruption());
         assertEquals(all.members(), left.members());
         assertEquals(all.pauseMeanNs(), left.pauseMeanNs());
-        assertEquals(all, Reduction.NONE.withoutKinds(Set.of()).clients(all.clients()).of(all));
+        assertEquals(all, Reduction.NONE.withoutKinds(Set.of()).clients(all.clients()).applyTo(all));
     }
 
     @Test
     void shouldGiveAClusterWithFixedSettingsWhenTheVariantIsLeftOut() {
         for (long seed = 1; seed <= 100; seed++) {
             final FaultMix drawn = FaultMix.draw(new SplittableRandom(seed).split());
-            final FaultMix basic = FaultMix.of(seed, Reduction.BASIC);
+            final FaultMix basic = FaultMix.forSeed(seed, Reduction.WITHOUT_VARIANTS);
 
             assertEquals(drawn.toString().replace(drawn.variant().toString(), ""), basic.toString().replace(basic.variant().toString(), ""));
-            assertEquals(new DrawnSettings(1, Map.of()), DrawnSettings.of(basic));
+            assertEquals(new DrawnSettings(1, Map.of()), DrawnSettings.draw(basic));
         }
     }
 
@@ -53,8 +53,8 @@ final class ReductionTest {
 
     @Test
     void shouldReadWhatItWrites() {
-        final Reduction reduction = Reduction.NONE.withoutKinds(Set.of("loss", "crash")).skipping(Set.of(3, 5, 6, 7, 9))
-            .between(1_500_000_000L, 3_200_000_000L).clients(2);
+        final Reduction reduction = Reduction.NONE.withoutKinds(Set.of("loss", "crash")).withSkipped(Set.of(3, 5, 6, 7, 9))
+            .withTimeRange(1_500_000_000L, 3_200_000_000L).clients(2);
         assertEquals(" --without crash,loss --skip 3,5-7,9 --faults-from 1.500s --faults-until 3.200s --clients 2", reduction.options());
         assertEquals(new TreeSet<>(reduction.without()), Reduction.parseKinds("crash,loss"));
         assertEquals(new TreeSet<>(reduction.skipped()), Reduction.parseNumbers("3,5-7,9"));
@@ -68,7 +68,8 @@ final class ReductionTest {
     @Test
     @Tag("full")
     void shouldDoTheSameAgainWithLess() {
-        final Reduction reduction = Reduction.NONE.withoutKinds(Set.of("loss", "partition")).skipping(Set.of(1, 2)).between(0, 2_000_000_000L);
+        final Reduction reduction = Reduction.NONE.withoutKinds(Set.of("loss", "partition")).withSkipped(Set.of(1, 2)).withTimeRange(
+            0, 2_000_000_000L);
         final Simulation whole = new Simulation(7);
         whole.run();
         final Simulation first = new Simulation(7, reduction);

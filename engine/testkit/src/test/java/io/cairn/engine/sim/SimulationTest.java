@@ -34,7 +34,7 @@ final class SimulationTest {
     /** Runs the first seeds whose mix fits. */
     private static Coverage run(final int count, final Reduction reduction, final Predicate<FaultMix> fits) {
         final Coverage coverage = new Coverage();
-        LongStream.iterate(1, seed -> seed + 1).filter(seed -> fits.test(FaultMix.of(seed, reduction))).limit(count).forEach(seed -> {
+        LongStream.iterate(1, seed -> seed + 1).filter(seed -> fits.test(FaultMix.forSeed(seed, reduction))).limit(count).forEach(seed -> {
             final Simulation simulation = new Simulation(seed, reduction);
             simulation.run();
             coverage.addAll(simulation.coverage());
@@ -55,7 +55,7 @@ final class SimulationTest {
     @Test
     @Tag("full")
     void shouldBackUpRestoreMirrorAndExpire() {
-        final Coverage coverage = run(4, Reduction.BASIC, mix -> mix.features().isRestore() && mix.features().isExpiryBurst());
+        final Coverage coverage = run(4, Reduction.WITHOUT_VARIANTS, mix -> mix.features().isRestore() && mix.features().isExpiryBurst());
         final List<Coverage.Event> expected = List.of(
             Coverage.Event.WRITE_FOUND, Coverage.Event.MIRROR_COMPARED, Coverage.Event.MIRROR_SAW_EXPIRY, Coverage.Event.EXPIRY_BURST,
             Coverage.Event.BACKUP_VERIFIED, Coverage.Event.CLUSTER_RESTORED, Coverage.Event.OLD_SESSION_REFUSED, Coverage.Event.OLD_WATCH_REFUSED);
@@ -65,7 +65,7 @@ final class SimulationTest {
     @Tag("full")
     @Test
     void shouldEvictPagesAndRebuildAStateWithDamagedOnes() {
-        final Coverage coverage = run(12, Reduction.BASIC, mix -> mix.hasPageDamage() && mix.cache().cachePages() <= 12);
+        final Coverage coverage = run(12, Reduction.WITHOUT_VARIANTS, mix -> mix.hasPageDamage() && mix.cache().cachePages() <= 12);
         assertTrue(coverage.count(Coverage.Event.PAGE_EVICTED) > 0 && coverage.count(Coverage.Event.STATE_REBUILT) > 0, coverage.toString());
         assertTrue(coverage.count(Coverage.Event.PAGE_READ_AHEAD) > 0, coverage.toString());
     }
@@ -99,7 +99,7 @@ final class SimulationTest {
             throw failure.getValue();
         }
         assertTrue(campaign.runs() >= runs);
-        assertEquals(List.of(), campaign.unreached(), "what never happened was not tested");
+        assertEquals(List.of(), campaign.uncoveredEvents(), "what never happened was not tested");
     }
 
     /** Each of them found something that has a test of its own as well: with the mix of faults a seed becomes another run. */
@@ -110,7 +110,7 @@ final class SimulationTest {
         1413196, 1423874, 2924306017052L, 21, 38, 67, 201, 7000767, 919178972188L, 8200835, 8201102, 477, 591, 926, 1801, 9300014, 9300230,
         9307037, 9302195, 9308958, 1105, 5533, 656, 3049923207088L, 1204, 6794})
     void shouldHoldEveryInvariantWhereOneOnceDidNot(final long seed) {
-        new Simulation(seed, Reduction.BASIC).run();
+        new Simulation(seed, Reduction.WITHOUT_VARIANTS).run();
     }
 
     /** As above, for seeds that need their variants. */

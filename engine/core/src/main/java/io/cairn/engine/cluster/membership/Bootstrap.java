@@ -15,8 +15,8 @@ import java.util.Objects;
  * crash. If a data directory is lost between two attempts, the attempts have different cluster ids, and members of different clusters ignore each
  * other.
  * <ul>
- * <li>{@link #founded} is set once every other listed member is empty, is bootstrapping with the same list, or already belongs to the cluster that
- * this member would create.</li>
+ * <li>{@link #firstConfiguration} is set once every other listed member is empty, is bootstrapping with the same list, or already belongs to the
+ * cluster that this member would create.</li>
  * <li>{@link #clusterId} is set once any member reports that it belongs to a cluster.</li>
  * </ul>
  *
@@ -28,38 +28,38 @@ public final class Bootstrap {
 
     private final int selfId;
     private final long incarnation;
-    private final ClusterConfiguration list;
-    private final boolean isFounding;
+    private final ClusterConfiguration initialMembers;
+    private final boolean isBootstrapping;
     private final long listHash;
-    private final int[] standings = new int[Membership.MEMBERS_MAX];
+    private final int[] peerStatuses = new int[Membership.MEMBERS_MAX];
     private final long[] incarnations = new long[Membership.MEMBERS_MAX];
     private final long[] clusterIds = new long[Membership.MEMBERS_MAX];
     private final long[] listHashes = new long[Membership.MEMBERS_MAX];
     private long clusterId;
-    private ClusterConfiguration founded;
+    private ClusterConfiguration firstConfiguration;
 
     /**
-     * @param list the initial members with their endpoints. All are voters, and this member must be among them.
-     * @param isFounding true if this member was configured to bootstrap a cluster.
+     * @param initialMembers the initial members with their endpoints. All are voters, and this member must be among them.
+     * @param isBootstrapping true if this member was configured to bootstrap a cluster.
      */
-    public Bootstrap(final int selfId, final long incarnation, final ClusterConfiguration list, final boolean isFounding) {
-        if (incarnation == 0 || !list.membership().isMember(selfId)) {
+    public Bootstrap(final int selfId, final long incarnation, final ClusterConfiguration initialMembers, final boolean isBootstrapping) {
+        if (incarnation == 0 || !initialMembers.membership().isMember(selfId)) {
             throw new IllegalArgumentException("member " + selfId + " has no incarnation, or is not in its own list");
         }
         this.selfId = selfId;
         this.incarnation = incarnation;
-        this.list = list;
-        this.isFounding = isFounding;
-        listHash = hashOf(list);
-        look();
+        this.initialMembers = initialMembers;
+        this.isBootstrapping = isBootstrapping;
+        listHash = hashOf(initialMembers);
+        tryBootstrap();
     }
 
     /** Returns a hash of the member ids and endpoints, by which members check that they were started with the same list. */
-    public static long hashOf(final ClusterConfiguration list) {
+    public static long hashOf(final ClusterConfiguration initialMembers) {
         long hash = FNV_BASIS;
-        for (long rest = list.membership().members(); rest != 0; rest &= rest - 1) {
+        for (long rest = initialMembers.membership().members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            final String text = id + "=" + Objects.toString(list.endpoint(id), "") + ",";
+            final String text = id + "=" + Objects.toString(initialMembers.endpoint(id), "") + ",";
             for (int i = 0; i < text.length(); i++) {
                 hash = (hash ^ text.charAt(i)) * FNV_PRIME;
             }
@@ -68,45 +68,45 @@ public final class Bootstrap {
     }
 
     /** Records a peer's {@link Hello} and checks whether the cluster can now be bootstrapped. */
-    public void onIntroduction(final Hello introduction) {
-        final int from = introduction.from;
-        if (from == selfId || from < 0 || from >= Membership.MEMBERS_MAX || introduction.incarnation == 0) {
+    public void onHello(final Hello hello) {
+        final int from = hello.from;
+        if (from == selfId || from < 0 || from >= Membership.MEMBERS_MAX || hello.incarnation == 0) {
             return;
         }
-        standings[from] = introduction.standing;
-        incarnations[from] = introduction.incarnation;
-        clusterIds[from] = introduction.clusterId;
-        listHashes[from] = introduction.listHash;
-        if (introduction.standing == Hello.MEMBER) {
-            clusterId = introduction.clusterId;
+        peerStatuses[from] = hello.status;
+        incarnations[from] = hello.incarnation;
+        clusterIds[from] = hello.clusterId;
+        listHashes[from] = hello.listHash;
+        if (hello.status == Hello.MEMBER) {
+            clusterId = hello.clusterId;
         }
-        look();
+        tryBootstrap();
     }
 
-    private void look() {
-        if (founded != null || !isFounding && clusterId == 0) {
+    private void tryBootstrap() {
+        if (firstConfiguration != null || !isBootstrapping && clusterId == 0) {
             return;
         }
-        Membership membership = list.membership().withIncarnation(selfId, incarnation);
-        for (long rest = others(); rest != 0; rest &= rest - 1) {
+        Membership membership = initialMembers.membership().withIncarnation(selfId, incarnation);
+        for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (standings[id] == 0 || standings[id] == Hello.FOUNDING && listHashes[id] != listHash) {
+            if (peerStatuses[id] == 0 || peerStatuses[id] == Hello.BOOTSTRAPPING && listHashes[id] != listHash) {
                 return;
             }
             membership = membership.withIncarnation(id, incarnations[id]);
         }
         final long candidate = clusterIdOf(membership);
-        for (long rest = others(); rest != 0; rest &= rest - 1) {
+        for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (standings[id] == Hello.MEMBER && clusterIds[id] != candidate) {
+            if (peerStatuses[id] == Hello.MEMBER && clusterIds[id] != candidate) {
                 return;
             }
         }
-        founded = list.withMembership(membership).withClusterId(candidate);
+        firstConfiguration = initialMembers.withMembership(membership).withClusterId(candidate);
     }
 
-    private long others() {
-        return list.membership().members() & ~(1L << selfId);
+    private long otherMembers() {
+        return initialMembers.membership().members() & ~(1L << selfId);
     }
 
     private static long clusterIdOf(final Membership membership) {
@@ -122,8 +122,8 @@ public final class Bootstrap {
     }
 
     /** Returns the first configuration, with the cluster id and every member's incarnation, or null while the cluster cannot be bootstrapped yet. */
-    public ClusterConfiguration founded() {
-        return founded;
+    public ClusterConfiguration firstConfiguration() {
+        return firstConfiguration;
     }
 
     /** Returns the id of the cluster that a peer reports belonging to, or 0 if no peer has reported one. */
@@ -131,9 +131,9 @@ public final class Bootstrap {
         return clusterId;
     }
 
-    /** Returns the status that this member announces: {@link Hello#BLANK} or {@link Hello#FOUNDING}. */
-    public int standing() {
-        return isFounding ? Hello.FOUNDING : Hello.BLANK;
+    /** Returns the status that this member announces: {@link Hello#JOINING} or {@link Hello#BOOTSTRAPPING}. */
+    public int status() {
+        return isBootstrapping ? Hello.BOOTSTRAPPING : Hello.JOINING;
     }
 
     public long listHash() {
@@ -141,11 +141,11 @@ public final class Bootstrap {
     }
 
     /** Returns the bit mask of the initial members that have not sent a {@link Hello} yet. */
-    public long unheard() {
-        long unheard = others();
+    public long silentMembers() {
+        long unheard = otherMembers();
         for (long rest = unheard; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (standings[id] != 0) {
+            if (peerStatuses[id] != 0) {
                 unheard &= ~(1L << id);
             }
         }
@@ -153,11 +153,11 @@ public final class Bootstrap {
     }
 
     /** Returns the bit mask of the initial members that are bootstrapping with a different member list. */
-    public long contradicting() {
+    public long conflictingMembers() {
         long mask = 0;
-        for (long rest = others(); rest != 0; rest &= rest - 1) {
+        for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (standings[id] == Hello.FOUNDING && listHashes[id] != listHash) {
+            if (peerStatuses[id] == Hello.BOOTSTRAPPING && listHashes[id] != listHash) {
                 mask |= 1L << id;
             }
         }

@@ -22,10 +22,10 @@ public final class ListeningPeriod {
 
     /** @param endpoint this member's HOST:PORT, or null for the shared-memory transport. */
     public ListeningPeriod(final boolean isNeeded, final String endpoint) {
-        periodNs = !isNeeded ? 0 : endpoint != null && isName(Endpoints.host(endpoint)) ? NAME_NS : ADDRESS_NS;
+        periodNs = !isNeeded ? 0 : endpoint != null && isHostName(Endpoints.host(endpoint)) ? NAME_NS : ADDRESS_NS;
     }
 
-    private static boolean isName(final String host) {
+    private static boolean isHostName(final String host) {
         return !Endpoints.isAddress(host) && !"localhost".equalsIgnoreCase(host);
     }
 

@@ -13,20 +13,21 @@ public final class MemberChange {
     public static final int PROMOTE = 4;
     /** Gives up the pending change. It refers to no member. */
     public static final int ABANDON = 5;
-    public static final String UNDER_WAY = "another change is under way: try again when it is done, or give it up with 'cairn cluster abandon'";
+    public static final String CHANGE_IN_PROGRESS =
+        "another change is under way: try again when it is done, or give it up with 'cairn cluster abandon'";
 
-    private final Membership before;
-    private Membership named;
+    private final Membership current;
+    private Membership withIncarnations;
     private long voters;
     private long learners;
-    private boolean abandons;
+    private boolean isAbandoning;
 
-    /** @param before the current membership. If it is staging a change, the edits apply to the target of that change. */
-    public MemberChange(final Membership before) {
-        this.before = before;
-        named = before;
-        voters = before.isStaging() ? before.target() : before.voters();
-        learners = before.isStaging() ? before.targetLearners() : before.learners();
+    /** @param current the current membership. If it is staging a change, the edits apply to the target of that change. */
+    public MemberChange(final Membership current) {
+        this.current = current;
+        withIncarnations = current;
+        voters = current.isStaging() ? current.target() : current.voters();
+        learners = current.isStaging() ? current.targetLearners() : current.learners();
     }
 
     /**
@@ -48,7 +49,7 @@ public final class MemberChange {
                     return "member " + id + " is in the cluster already: remove it first, or give the new one another id";
                 }
                 // A voter that a pending change was to remove keeps its incarnation. If it has a new one, it must be readmitted.
-                named = before.isVoter(id) ? named : named.withIncarnation(id, incarnation);
+                withIncarnations = current.isVoter(id) ? withIncarnations : withIncarnations.withIncarnation(id, incarnation);
                 voters |= action == ADD ? bit : 0;
                 learners |= action == ADD ? 0 : bit;
             }
@@ -81,23 +82,23 @@ public final class MemberChange {
 
     /** Keeps the present voters. New members stay as learners, except those that never answered, which would be promoted when they do. */
     private String abandon() {
-        if (!before.isStaging() && !before.isJoint()) {
-            return "no change is pending: the members are " + before;
+        if (!current.isStaging() && !current.isJoint()) {
+            return "no change is pending: the members are " + current;
         }
-        abandons = true;
-        voters = before.voters();
-        learners = before.learners();
-        for (long rest = before.target() & before.learners(); rest != 0; rest &= rest - 1) {
-            learners &= before.incarnation(Long.numberOfTrailingZeros(rest)) == 0 ? ~Long.lowestOneBit(rest) : ~0L;
+        isAbandoning = true;
+        voters = current.voters();
+        learners = current.learners();
+        for (long rest = current.target() & current.learners(); rest != 0; rest &= rest - 1) {
+            learners &= current.incarnation(Long.numberOfTrailingZeros(rest)) == 0 ? ~Long.lowestOneBit(rest) : ~0L;
         }
         return null;
     }
 
     /** Returns a message that explains why the combined edits cannot be proposed, or null if they can. */
     public String refusal() {
-        if (before.isJoint()) {
-            return abandons ? "the change (" + before + ") can no longer be abandoned: it finishes once a majority of its voters is working" :
-                UNDER_WAY + " (" + before + ")";
+        if (current.isJoint()) {
+            return isAbandoning ? "the change (" + current + ") can no longer be abandoned: it finishes once a majority of its voters is working" :
+                CHANGE_IN_PROGRESS + " (" + current + ")";
         }
         return voters == 0 ? "the change would leave no voter: keep at least one, or add another first" : null;
     }
@@ -108,7 +109,7 @@ public final class MemberChange {
      * @param working bit mask of the members that are known to acknowledge entries.
      */
     public String quorumLoss(final long working) {
-        if (voters == before.voters() || Long.bitCount(voters & working) > Long.bitCount(voters) / 2) {
+        if (voters == current.voters() || Long.bitCount(voters & working) > Long.bitCount(voters) / 2) {
             return null;
         }
         return "the change would leave the cluster without a quorum: of the voters " + Membership.text(voters) + ", " +
@@ -116,7 +117,7 @@ public final class MemberChange {
     }
 
     /** Returns the membership to propose. Call only if {@link #refusal()} returned null. */
-    public Membership next() {
-        return named.change(voters, learners);
+    public Membership proposedMembership() {
+        return withIncarnations.change(voters, learners);
     }
 }

@@ -8,9 +8,9 @@ import io.cairn.engine.raft.Membership;
 public final class PeerTable {
     private final long[] incarnations = new long[Membership.MEMBERS_MAX];
     private final long[] clusterIds = new long[Membership.MEMBERS_MAX];
-    private final long[] sinceNs = new long[Membership.MEMBERS_MAX];
-    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
-    private final boolean[] isUnheardBy = new boolean[Membership.MEMBERS_MAX];
+    private final long[] incarnationSinceNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastHelloNs = new long[Membership.MEMBERS_MAX];
+    private final boolean[] isUnreachableFromHere = new boolean[Membership.MEMBERS_MAX];
     private final int[] featureLevels = new int[Membership.MEMBERS_MAX];
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
 
@@ -19,18 +19,18 @@ public final class PeerTable {
     }
 
     /** Records a peer's Hello, received at the monotonic time {@code nowNs}. */
-    public void onIntroduction(final Hello introduction, final long nowNs) {
-        final int id = introduction.from;
-        if (incarnations[id] != introduction.incarnation) {
-            incarnations[id] = introduction.incarnation;
-            sinceNs[id] = nowNs;
+    public void onHello(final Hello hello, final long nowNs) {
+        final int id = hello.from;
+        if (incarnations[id] != hello.incarnation) {
+            incarnations[id] = hello.incarnation;
+            incarnationSinceNs[id] = nowNs;
         }
-        clusterIds[id] = introduction.clusterId;
-        featureLevels[id] = introduction.featureLevel;
-        isUnheardBy[id] = introduction.isUnheard;
-        heardNs[id] = nowNs;
-        if (!introduction.endpoint.isEmpty() && !introduction.endpoint.equals(endpoints[id])) {
-            endpoints[id] = introduction.endpoint;
+        clusterIds[id] = hello.clusterId;
+        featureLevels[id] = hello.featureLevel;
+        isUnreachableFromHere[id] = hello.isReceiverSilent;
+        lastHelloNs[id] = nowNs;
+        if (!hello.endpoint.isEmpty() && !hello.endpoint.equals(endpoints[id])) {
+            endpoints[id] = hello.endpoint;
         }
     }
 
@@ -40,7 +40,7 @@ public final class PeerTable {
     }
 
     /** Returns the bit mask of the given members that have never sent a Hello. */
-    public long unheard(final long members) {
+    public long silentMembers(final long members) {
         long unheard = 0;
         for (long rest = members; rest != 0; rest &= rest - 1) {
             unheard |= incarnations[Long.numberOfTrailingZeros(rest)] == 0 ? Long.lowestOneBit(rest) : 0;
@@ -49,8 +49,8 @@ public final class PeerTable {
     }
 
     /** Returns true if a peer last reported that this member's messages do not reach it. */
-    public boolean isUnheardBy(final int id) {
-        return isUnheardBy[id];
+    public boolean isUnreachableFromHere(final int id) {
+        return isUnreachableFromHere[id];
     }
 
     /** Returns the cluster id that a peer last reported, or 0 for none. */
@@ -59,7 +59,7 @@ public final class PeerTable {
     }
 
     /** Returns true if a peer has sent a Hello and last advertised a feature level below {@code level}. */
-    public boolean isBelow(final int id, final int level) {
+    public boolean isBelowLevel(final int id, final int level) {
         return incarnations[id] != 0 && featureLevels[id] < level;
     }
 
@@ -72,7 +72,7 @@ public final class PeerTable {
         int level = FeatureLevel.CURRENT;
         for (long rest = members; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            level = Math.min(level, isPresent(id, nowNs, forNs) ? featureLevels[id] : FeatureLevel.BASE);
+            level = Math.min(level, hasRecentHello(id, nowNs, forNs) ? featureLevels[id] : FeatureLevel.BASE);
         }
         return level;
     }
@@ -86,13 +86,13 @@ public final class PeerTable {
      * Returns a peer's incarnation if it has been unchanged for {@code forNs} and was reported within the last {@code forNs}, or else 0. If two
      * processes run with the same member id, the incarnation keeps alternating and the result stays 0.
      */
-    public long settledIncarnation(final int id, final long nowNs, final long forNs) {
-        final boolean settled = incarnations[id] != 0 && nowNs - sinceNs[id] >= forNs && nowNs - heardNs[id] <= forNs;
+    public long stableIncarnation(final int id, final long nowNs, final long forNs) {
+        final boolean settled = incarnations[id] != 0 && nowNs - incarnationSinceNs[id] >= forNs && nowNs - lastHelloNs[id] <= forNs;
         return settled ? incarnations[id] : 0;
     }
 
     /** Returns true if a peer has sent a Hello within the last {@code forNs}. */
-    public boolean isPresent(final int id, final long nowNs, final long forNs) {
-        return incarnations[id] != 0 && nowNs - heardNs[id] <= forNs;
+    public boolean hasRecentHello(final int id, final long nowNs, final long forNs) {
+        return incarnations[id] != 0 && nowNs - lastHelloNs[id] <= forNs;
     }
 }

@@ -25,7 +25,7 @@ import io.cairn.engine.raft.Membership;
 public final class Readmission {
     /** Supplies the incarnation that each peer currently reports. */
     @FunctionalInterface
-    public interface Heard {
+    public interface PeerIncarnations {
         /** Returns the incarnation that a peer has reported consistently for a while, or 0 if there is none. */
         long incarnation(int id);
     }
@@ -38,15 +38,15 @@ public final class Readmission {
      *
      * @param membership the current membership, which must be committed.
      */
-    public static Membership next(final Membership membership, final int selfId, final Heard heard) {
+    public static Membership nextMembership(final Membership membership, final int selfId, final PeerIncarnations peers) {
         if (membership.isJoint()) {
             return null;
         }
         for (long rest = membership.members() & ~(1L << selfId); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            final long said = heard.incarnation(id);
-            if (said != 0 && said != membership.incarnation(id)) {
-                final Membership step = step(membership, id, said);
+            final long reported = peers.incarnation(id);
+            if (reported != 0 && reported != membership.incarnation(id)) {
+                final Membership step = readmissionStep(membership, id, reported);
                 if (step != null) {
                     return step;
                 }
@@ -55,9 +55,9 @@ public final class Readmission {
         return null;
     }
 
-    private static Membership step(final Membership membership, final int id, final long said) {
+    private static Membership readmissionStep(final Membership membership, final int id, final long reported) {
         final long bit = 1L << id;
-        final Membership named = membership.withIncarnation(id, said);
+        final Membership named = membership.withIncarnation(id, reported);
         if (!membership.isVoter(id)) {
             final long voters = membership.isStaging() ? membership.target() : membership.voters();
             final long learners = membership.isStaging() ? membership.targetLearners() : membership.learners();

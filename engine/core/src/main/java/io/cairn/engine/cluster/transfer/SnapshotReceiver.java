@@ -46,7 +46,7 @@ public final class SnapshotReceiver implements AutoCloseable {
          *
          * @param file contains the records. The receiver closes and deletes it after the installation.
          */
-        void onIncrement(IncrementHeader header, StorageFile file);
+        void onIncremental(IncrementalHeader header, StorageFile file);
 
         /** Called when the received data was unusable and has been discarded. */
         void onFailed(RuntimeException cause);
@@ -57,19 +57,19 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     private static final int ACKS_PER_WINDOW = 8;
-    private static final int ACK_SHARE_OF_REPEAT = 10;
+    private static final int ACKS_PER_RETRY_INTERVAL = 10;
     /** How long a partial transfer is kept for resumption, as a multiple of the transfer's silence timeout. */
-    private static final int KEPT_SILENCES = 6;
+    private static final int RESUME_TIMEOUT_FACTOR = 6;
 
     private final TransferSettings settings;
     private final SnapshotStore store;
-    private final IncrementFiles files;
+    private final IncrementalFiles files;
     private final TransferOutlet outlet;
     private final Host host;
     private final TransferMessage offer = new TransferMessage();
-    private final TransferMessage out = new TransferMessage();
-    private final UnsafeBuffer none = new UnsafeBuffer(0, 0);
-    private final UnsafeBuffer text = new UnsafeBuffer(0, 0);
+    private final TransferMessage outgoing = new TransferMessage();
+    private final UnsafeBuffer noData = new UnsafeBuffer(0, 0);
+    private final UnsafeBuffer manifestBuffer = new UnsafeBuffer(0, 0);
 
     private State state = State.IDLE;
     private byte[] manifestText;
@@ -77,19 +77,19 @@ public final class SnapshotReceiver implements AutoCloseable {
     private long received;
     private long ackedPosition;
     private long ackedNs;
-    private long heardNs;
-    private boolean ackDue;
-    private boolean lossToTell;
+    private long lastMessageNs;
+    private boolean isAckDue;
+    private boolean isLossReportDue;
     private long lossPosition = -1;
-    private boolean doneDue;
+    private boolean isDoneDue;
     private long doneTransferId;
     private int doneFrom = -1;
     private int doneItem = -1;
     private volatile long receivedBytes;
-    private volatile long incrementBytes;
+    private volatile long incrementalBytes;
 
     public SnapshotReceiver(
-        final TransferSettings settings, final SnapshotStore store, final IncrementFiles files, final TransferOutlet outlet, final Host host) {
+        final TransferSettings settings, final SnapshotStore store, final IncrementalFiles files, final TransferOutlet outlet, final Host host) {
         this.settings = settings;
         this.store = store;
         this.files = files;
@@ -106,9 +106,9 @@ public final class SnapshotReceiver implements AutoCloseable {
      * Returns true if a transfer is making progress; otherwise a member that needs a snapshot must request one. A sender that has fallen silent does
      * not count, because it may have aborted and the message been lost. Its partial data is kept.
      */
-    public boolean isServed(final long nowNs) {
+    public boolean isProgressing(final long nowNs) {
         if (state == State.RECEIVING) {
-            return received == offer.limit || nowNs - heardNs <= settings.silenceNs();
+            return received == offer.limit || nowNs - lastMessageNs <= settings.silenceTimeoutNs();
         }
         return state == State.INSTALLING;
     }
@@ -119,8 +119,8 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     /** Returns the total bytes of incremental snapshots received, excluding duplicates. */
-    public long incrementBytes() {
-        return incrementBytes;
+    public long incrementalBytes() {
+        return incrementalBytes;
     }
 
     /**
@@ -132,12 +132,12 @@ public final class SnapshotReceiver implements AutoCloseable {
         switch (message.type) {
             case TransferMessage.OFFER -> onOffer(message, nowNs);
             case TransferMessage.CHUNK -> {
-                if (isOfThisTransfer(message) && message.item == offer.item && state == State.RECEIVING) {
+                if (belongsToTransfer(message) && message.item == offer.item && state == State.RECEIVING) {
                     onChunk(message, data, offset, length, nowNs);
                 }
             }
             case TransferMessage.ABORT -> {
-                if (isOfThisTransfer(message) && state == State.RECEIVING) {
+                if (belongsToTransfer(message) && state == State.RECEIVING) {
                     end();
                 }
             }
@@ -147,22 +147,22 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    private boolean isOfThisTransfer(final TransferMessage message) {
+    private boolean belongsToTransfer(final TransferMessage message) {
         return state != State.IDLE && message.from == offer.from && message.transferId == offer.transferId;
     }
 
     private void onOffer(final TransferMessage message, final long nowNs) {
         if (message.term < host.term()) {
             abort(message, TransferMessage.OLD_TERM);
-        } else if (message.index <= host.stateIndex() || isDone(message)) {
-            answer(message, TransferMessage.DONE);
-        } else if (state != State.IDLE && isSame(message)) {
+        } else if (message.index <= host.stateIndex() || isAlreadyReceived(message)) {
+            sendReply(message, TransferMessage.DONE);
+        } else if (state != State.IDLE && isSameSnapshot(message)) {
             offer.from = message.from;
             offer.transferId = message.transferId;
             offer.term = message.term;
-            heardNs = nowNs;
-            ackDue = true;
-        } else if (isToBePreferred(message, nowNs)) {
+            lastMessageNs = nowNs;
+            isAckDue = true;
+        } else if (mayReplaceTransfer(message, nowNs)) {
             end();
             begin(message, nowNs);
         } else {
@@ -170,21 +170,21 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    private boolean isDone(final TransferMessage message) {
+    private boolean isAlreadyReceived(final TransferMessage message) {
         return message.from == doneFrom && message.transferId == doneTransferId && message.item <= doneItem;
     }
 
     /** Returns true if an offer is for the snapshot already being received, possibly from another member. The transfer then resumes. */
-    private boolean isSame(final TransferMessage message) {
+    private boolean isSameSnapshot(final TransferMessage message) {
         final boolean isSameItem = message.index == offer.index && message.item == offer.item && message.itemCount == offer.itemCount;
         final boolean isSameManifest = message.manifestLength == offer.manifestLength && message.manifestCrc == offer.manifestCrc;
         return isSameItem && isSameManifest && message.limit == offer.limit && message.reason == offer.reason;
     }
 
-    private boolean isToBePreferred(final TransferMessage message, final long nowNs) {
+    private boolean mayReplaceTransfer(final TransferMessage message, final long nowNs) {
         return switch (state) {
             case IDLE -> true;
-            case RECEIVING -> message.from == offer.from || message.term > offer.term || nowNs - heardNs > settings.silenceNs();
+            case RECEIVING -> message.from == offer.from || message.term > offer.term || nowNs - lastMessageNs > settings.silenceTimeoutNs();
             default -> false;
         };
     }
@@ -192,42 +192,42 @@ public final class SnapshotReceiver implements AutoCloseable {
     private void begin(final TransferMessage message, final long nowNs) {
         offer.copy(message);
         manifestText = new byte[message.manifestLength];
-        text.wrap(manifestText);
-        heardNs = nowNs;
+        manifestBuffer.wrap(manifestText);
+        lastMessageNs = nowNs;
         ackedNs = nowNs;
-        ackDue = true;
+        isAckDue = true;
         state = State.RECEIVING;
     }
 
     private void onChunk(final TransferMessage message, final DirectBuffer data, final int offset, final int length, final long nowNs) {
-        heardNs = nowNs;
+        lastMessageNs = nowNs;
         final long before = received;
         if (message.position > received || Crc32c.compute(data, offset, length) != message.dataCrc) {
             // Report each gap only once, because the chunks already in flight after it will all arrive out of order too.
-            lossToTell |= lossPosition != received;
+            isLossReportDue |= lossPosition != received;
             lossPosition = received;
-        } else if (!doneDue && message.position + length > received) {
+        } else if (!isDoneDue && message.position + length > received) {
             try {
-                take(message, data, offset, length);
+                storeChunk(message, data, offset, length);
             } catch (final SnapshotException ex) {
                 refuse(ex);
                 return;
             }
         }
-        if (isIncrement()) {
-            incrementBytes += received - before;
+        if (isIncremental()) {
+            incrementalBytes += received - before;
         } else {
             receivedBytes += received - before;
         }
         if (received - ackedPosition >= settings.windowBytes() / ACKS_PER_WINDOW || received == offer.limit) {
-            ackDue = true;
+            isAckDue = true;
         }
-        if (doneDue || ackDue || lossToTell) {
-            tell(nowNs);
+        if (isDoneDue || isAckDue || isLossReportDue) {
+            sendAckOrDone(nowNs);
         }
     }
 
-    private void take(final TransferMessage message, final DirectBuffer data, final int offset, final int length) {
+    private void storeChunk(final TransferMessage message, final DirectBuffer data, final int offset, final int length) {
         if (message.position + length > offer.limit) {
             throw new SnapshotException("a chunk reaches beyond the end of what was announced");
         }
@@ -235,7 +235,7 @@ public final class SnapshotReceiver implements AutoCloseable {
             if (message.position + length > offer.manifestLength) {
                 throw new SnapshotException("a chunk reaches beyond the manifest");
             }
-            text.putBytes((int)message.position, data, offset, length);
+            manifestBuffer.putBytes((int)message.position, data, offset, length);
             received = message.position + length;
             if (received == offer.manifestLength) {
                 onManifest();
@@ -251,45 +251,45 @@ public final class SnapshotReceiver implements AutoCloseable {
      * Returns how long a stalled transfer is kept. A partial transfer blocks snapshot cleaning and retention, so it is dropped sooner once the node's
      * state has passed its index.
      */
-    private long keptNs() {
-        return (offer.index <= host.stateIndex() ? 1 : KEPT_SILENCES) * settings.silenceNs();
+    private long resumeTimeoutNs() {
+        return (offer.index <= host.stateIndex() ? 1 : RESUME_TIMEOUT_FACTOR) * settings.silenceTimeoutNs();
     }
 
-    private boolean isIncrement() {
-        return offer.reason == TransferMessage.INCREMENT;
+    private boolean isIncremental() {
+        return offer.reason == TransferMessage.INCREMENTAL;
     }
 
     private void onManifest() {
-        if (Crc32c.compute(text, 0, offer.manifestLength) != offer.manifestCrc) {
+        if (Crc32c.compute(manifestBuffer, 0, offer.manifestLength) != offer.manifestCrc) {
             throw new SnapshotException("the manifest that was received is not the one that was announced");
         }
-        if (isIncrement()) {
-            onHeader(IncrementHeader.decode(manifestText));
+        if (isIncremental()) {
+            onHeader(IncrementalHeader.decode(manifestText));
             return;
         }
         final SnapshotManifest manifest = SnapshotStore.parse(manifestText);
-        if (manifest.lengthBytes() != offer.limit - offer.manifestLength || isLast() && manifest.index() != offer.index) {
+        if (manifest.lengthBytes() != offer.limit - offer.manifestLength || isLastItem() && manifest.index() != offer.index) {
             throw new SnapshotException("the received manifest does not match what was announced");
         }
-        if (!isLast() && store.contains(manifest)) {
-            doneDue = true;
+        if (!isLastItem() && store.contains(manifest)) {
+            isDoneDue = true;
             return;
         }
-        sink = new SnapshotTransferSink(manifest, store.install(manifest, offer.index, isLast()));
+        sink = new SnapshotTransferSink(manifest, store.install(manifest, offer.index, isLastItem()));
     }
 
-    private void onHeader(final IncrementHeader header) {
-        if (header.lengthBytes() != offer.limit - offer.manifestLength || !isLast() || header.index() != offer.index) {
+    private void onHeader(final IncrementalHeader header) {
+        if (header.lengthBytes() != offer.limit - offer.manifestLength || !isLastItem() || header.index() != offer.index) {
             throw new SnapshotException("the received incremental snapshot does not match what was announced");
         }
         try {
-            sink = new IncrementSink(files, header);
+            sink = new IncrementalSink(files, header);
         } catch (final StorageException ex) {
             throw new SnapshotException("the incremental snapshot up to entry " + header.index() + " cannot be received: " + ex.getMessage(), ex);
         }
     }
 
-    private boolean isLast() {
+    private boolean isLastItem() {
         return offer.item == offer.itemCount - 1;
     }
 
@@ -303,16 +303,17 @@ public final class SnapshotReceiver implements AutoCloseable {
             if (received == offer.limit && sink != null && host.mayPublish()) {
                 publish();
                 work++;
-            } else if (nowNs - heardNs > keptNs()) {
+            } else if (nowNs - lastMessageNs > resumeTimeoutNs()) {
                 end();
                 return 1;
             }
         }
-        if (nowNs - ackedNs > settings.repeatNs() || received > ackedPosition && nowNs - ackedNs > settings.repeatNs() / ACK_SHARE_OF_REPEAT) {
-            ackDue = true;
+        if (nowNs - ackedNs > settings.retryIntervalNs() ||
+            received > ackedPosition && nowNs - ackedNs > settings.retryIntervalNs() / ACKS_PER_RETRY_INTERVAL) {
+            isAckDue = true;
         }
-        if (doneDue || ackDue || lossToTell) {
-            work += tell(nowNs);
+        if (isDoneDue || isAckDue || isLossReportDue) {
+            work += sendAckOrDone(nowNs);
         }
         return work;
     }
@@ -321,16 +322,16 @@ public final class SnapshotReceiver implements AutoCloseable {
      * Sends keep-alive acknowledgements while the Snapshotter is busy verifying or restoring a received snapshot, so that the sender does not time
      * out.
      */
-    public void whileBusy(final long nowNs) {
-        if (state != State.IDLE && !doneDue && nowNs - ackedNs > settings.repeatNs()) {
-            tell(nowNs);
+    public void sendKeepAlive(final long nowNs) {
+        if (state != State.IDLE && !isDoneDue && nowNs - ackedNs > settings.retryIntervalNs()) {
+            sendAckOrDone(nowNs);
         }
     }
 
     private void publish() {
-        if (sink instanceof IncrementSink increment) {
+        if (sink instanceof IncrementalSink increment) {
             state = State.INSTALLING;
-            host.onIncrement(increment.header(), increment.complete());
+            host.onIncremental(increment.header(), increment.complete());
             return;
         }
         final SnapshotTransferSink snapshot = (SnapshotTransferSink)sink;
@@ -344,17 +345,17 @@ public final class SnapshotReceiver implements AutoCloseable {
             return;
         }
         sink = null;
-        if (isLast()) {
+        if (isLastItem()) {
             state = State.INSTALLING;
             host.onReceived(snapshot.manifest());
         } else {
-            doneDue = true;
+            isDoneDue = true;
         }
     }
 
     /** Reports that the received snapshot has been installed, or turned out not to be needed. */
     public void onInstalled() {
-        doneDue = true;
+        isDoneDue = true;
     }
 
     /** Reports that the received snapshot could not be installed, and aborts the transfer. */
@@ -368,20 +369,20 @@ public final class SnapshotReceiver implements AutoCloseable {
         host.onFailed(cause);
     }
 
-    private int tell(final long nowNs) {
-        if (doneDue) {
-            return done(nowNs);
+    private int sendAckOrDone(final long nowNs) {
+        if (isDoneDue) {
+            return sendDone(nowNs);
         }
-        out.blank();
-        address(offer, TransferMessage.ACK);
-        out.position = received;
-        out.limit = received + settings.windowBytes();
-        out.reason = lossToTell ? TransferMessage.LOST : 0;
-        if (!outlet.send(out, none, 0, 0)) {
+        outgoing.reset();
+        prepareReply(offer, TransferMessage.ACK);
+        outgoing.position = received;
+        outgoing.limit = received + settings.windowBytes();
+        outgoing.reason = isLossReportDue ? TransferMessage.LOST : 0;
+        if (!outlet.send(outgoing, noData, 0, 0)) {
             return 0;
         }
-        ackDue = false;
-        lossToTell = false;
+        isAckDue = false;
+        isLossReportDue = false;
         ackedPosition = received;
         ackedNs = nowNs;
         return 1;
@@ -391,8 +392,8 @@ public final class SnapshotReceiver implements AutoCloseable {
      * Sends DONE and ends the transfer. If DONE cannot be sent, the transfer still ends after the silence timeout, because the sender may never
      * return. A sender that does return repeats its offer, and receives DONE then.
      */
-    private int done(final long nowNs) {
-        if (!answer(offer, TransferMessage.DONE) && nowNs - heardNs <= settings.silenceNs()) {
+    private int sendDone(final long nowNs) {
+        if (!sendReply(offer, TransferMessage.DONE) && nowNs - lastMessageNs <= settings.silenceTimeoutNs()) {
             return 0;
         }
         doneFrom = offer.from;
@@ -403,26 +404,26 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     private void abort(final TransferMessage about, final int reason) {
-        address(about, TransferMessage.ABORT);
-        out.reason = reason;
-        outlet.send(out, none, 0, 0);
+        prepareReply(about, TransferMessage.ABORT);
+        outgoing.reason = reason;
+        outlet.send(outgoing, noData, 0, 0);
     }
 
-    private boolean answer(final TransferMessage about, final int type) {
-        address(about, type);
-        return outlet.send(out, none, 0, 0);
+    private boolean sendReply(final TransferMessage about, final int type) {
+        prepareReply(about, type);
+        return outlet.send(outgoing, noData, 0, 0);
     }
 
-    private void address(final TransferMessage about, final int type) {
-        out.blank();
-        out.type = type;
-        out.from = settings.selfId();
-        out.to = about.from;
-        out.term = host.term();
-        out.transferId = about.transferId;
-        out.index = about.index;
-        out.item = about.item;
-        out.itemCount = about.itemCount;
+    private void prepareReply(final TransferMessage about, final int type) {
+        outgoing.reset();
+        outgoing.type = type;
+        outgoing.from = settings.selfId();
+        outgoing.to = about.from;
+        outgoing.term = host.term();
+        outgoing.transferId = about.transferId;
+        outgoing.index = about.index;
+        outgoing.item = about.item;
+        outgoing.itemCount = about.itemCount;
     }
 
     private void end() {
@@ -432,13 +433,13 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
         state = State.IDLE;
         manifestText = null;
-        text.wrap(0, 0);
+        manifestBuffer.wrap(0, 0);
         received = 0;
         ackedPosition = 0;
-        ackDue = false;
-        lossToTell = false;
+        isAckDue = false;
+        isLossReportDue = false;
         lossPosition = -1;
-        doneDue = false;
+        isDoneDue = false;
     }
 
     @Override

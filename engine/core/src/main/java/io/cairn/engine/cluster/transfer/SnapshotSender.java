@@ -34,7 +34,7 @@ public final class SnapshotSender implements AutoCloseable {
 
     private static final int CHUNKS_PER_CYCLE = 16;
     /** The number of retry intervals without progress before the offer is repeated. It allows for a receiver that is blocked in an fsync. */
-    private static final int STALL_REPEATS = 5;
+    private static final int STALL_RETRY_INTERVALS = 5;
 
     private final TransferSettings settings;
     private final TransferSource source;
@@ -43,24 +43,24 @@ public final class SnapshotSender implements AutoCloseable {
     private final long term;
     private final long transferId;
     private final RateLimit rate;
-    private final TransferMessage out = new TransferMessage();
+    private final TransferMessage outgoing = new TransferMessage();
     private final UnsafeBuffer chunk;
     private final UnsafeBuffer manifestBuffer = new UnsafeBuffer(0, 0);
 
     private State state = State.OFFERING;
     private TransferStream stream;
-    private int item;
-    private long acked;
-    private long sent;
+    private int itemIndex;
+    private long ackedPosition;
+    private long sentPosition;
     private long limit;
     private int chunkLength;
     private int chunkCrc;
     private long chunkPosition = -1;
-    private long heardNs;
+    private long lastReplyNs;
     private long progressNs;
     private long offeredNs;
     private long sentBytes;
-    private boolean offered;
+    private boolean isOffered;
     private boolean isRefused;
     private boolean isUnreadable;
     private String failure;
@@ -85,24 +85,24 @@ public final class SnapshotSender implements AutoCloseable {
         this.transferId = transferId;
         rate = new RateLimit(settings.bytesPerSecond());
         chunk = new UnsafeBuffer(BufferUtil.allocateDirectAligned(settings.chunkBytes(), 64));
-        heardNs = nowNs;
+        lastReplyNs = nowNs;
         stream = source.open(0);
     }
 
     /** Sends the pending offer or the next few chunks, and checks for timeouts. Returns the amount of work done. */
     public int doWork(final long nowNs) {
-        if (isOver()) {
+        if (isFinished()) {
             return 0;
         }
-        if (nowNs - heardNs > settings.silenceNs()) {
-            fail("member " + peer + " has not answered for " + settings.silenceNs() / 1_000_000 + " ms");
+        if (nowNs - lastReplyNs > settings.silenceTimeoutNs()) {
+            fail("member " + peer + " has not answered for " + settings.silenceTimeoutNs() / 1_000_000 + " ms");
             return 1;
         }
         if (state == State.OFFERING) {
             return offer(nowNs);
         }
-        final long patienceNs = STALL_REPEATS * settings.repeatNs();
-        if (nowNs - heardNs > patienceNs || acked < sent && nowNs - progressNs > patienceNs) {
+        final long stallTimeoutNs = STALL_RETRY_INTERVALS * settings.retryIntervalNs();
+        if (nowNs - lastReplyNs > stallTimeoutNs || ackedPosition < sentPosition && nowNs - progressNs > stallTimeoutNs) {
             // If the last chunks were lost, the receiver sees no gap to report. Repeat the offer, whose answer gives the position to resume from.
             state = State.OFFERING;
             return offer(nowNs);
@@ -111,52 +111,52 @@ public final class SnapshotSender implements AutoCloseable {
     }
 
     private int offer(final long nowNs) {
-        if (offered && nowNs - offeredNs < settings.repeatNs()) {
+        if (isOffered && nowNs - offeredNs < settings.retryIntervalNs()) {
             return 0;
         }
-        blank(TransferMessage.OFFER);
-        out.manifestLength = stream.manifestText().length;
+        prepareMessage(TransferMessage.OFFER);
+        outgoing.manifestLength = stream.manifestText().length;
         manifestBuffer.wrap(stream.manifestText());
-        out.manifestCrc = Crc32c.compute(manifestBuffer, 0, out.manifestLength);
-        out.limit = stream.lengthBytes();
-        out.reason = source.isIncrement() ? TransferMessage.INCREMENT : 0;
-        if (!outlet.send(out, chunk, 0, 0)) {
+        outgoing.manifestCrc = Crc32c.compute(manifestBuffer, 0, outgoing.manifestLength);
+        outgoing.limit = stream.lengthBytes();
+        outgoing.reason = source.isIncremental() ? TransferMessage.INCREMENTAL : 0;
+        if (!outlet.send(outgoing, chunk, 0, 0)) {
             return 0;
         }
-        offered = true;
+        isOffered = true;
         offeredNs = nowNs;
         return 1;
     }
 
-    private void blank(final int type) {
-        out.blank();
-        out.type = type;
-        out.from = settings.selfId();
-        out.to = peer;
-        out.term = term;
-        out.transferId = transferId;
-        out.index = source.index();
-        out.item = item;
-        out.itemCount = source.itemCount();
+    private void prepareMessage(final int type) {
+        outgoing.reset();
+        outgoing.type = type;
+        outgoing.from = settings.selfId();
+        outgoing.to = peer;
+        outgoing.term = term;
+        outgoing.transferId = transferId;
+        outgoing.index = source.index();
+        outgoing.item = itemIndex;
+        outgoing.itemCount = source.itemCount();
     }
 
     private int sendChunks(final long nowNs) {
         int work = 0;
-        final long end = Math.min(stream.lengthBytes(), Math.min(limit, acked + settings.windowBytes()));
-        while (work < CHUNKS_PER_CYCLE && sent < end && rate.allows(nowNs)) {
+        final long end = Math.min(stream.lengthBytes(), Math.min(limit, ackedPosition + settings.windowBytes()));
+        while (work < CHUNKS_PER_CYCLE && sentPosition < end && rate.allows(nowNs)) {
             if (!read()) {
                 return work + 1;
             }
-            blank(TransferMessage.CHUNK);
-            out.position = sent;
-            out.dataCrc = chunkCrc;
-            if (!outlet.send(out, chunk, 0, chunkLength)) {
+            prepareMessage(TransferMessage.CHUNK);
+            outgoing.position = sentPosition;
+            outgoing.dataCrc = chunkCrc;
+            if (!outlet.send(outgoing, chunk, 0, chunkLength)) {
                 return work;
             }
-            if (acked == sent) {
+            if (ackedPosition == sentPosition) {
                 progressNs = nowNs;
             }
-            sent += chunkLength;
+            sentPosition += chunkLength;
             sentBytes += chunkLength;
             rate.spent(chunkLength, nowNs);
             work++;
@@ -166,36 +166,36 @@ public final class SnapshotSender implements AutoCloseable {
 
     /** Reads the next chunk, unless the buffer still holds it from a failed send. Aborts the transfer and returns false on a read error. */
     private boolean read() {
-        if (chunkPosition == sent) {
+        if (chunkPosition == sentPosition) {
             return true;
         }
         try {
-            chunkLength = stream.read(sent, chunk, 0, settings.chunkBytes());
+            chunkLength = stream.read(sentPosition, chunk, 0, settings.chunkBytes());
         } catch (final StorageException ex) {
             isUnreadable = true;
             abort("a file of the " + source.name() + " cannot be read: " + ex.getMessage());
             return false;
         }
         chunkCrc = Crc32c.compute(chunk, 0, chunkLength);
-        chunkPosition = sent;
+        chunkPosition = sentPosition;
         return true;
     }
 
     /** Handles an ACK, DONE or ABORT from the receiving peer. Messages of other transfers are ignored. */
     public void onMessage(final TransferMessage message, final long nowNs) {
-        if (isOver() || message.transferId != transferId) {
+        if (isFinished() || message.transferId != transferId) {
             return;
         }
-        heardNs = nowNs;
+        lastReplyNs = nowNs;
         switch (message.type) {
             case TransferMessage.ACK -> {
-                if (message.item == item && message.position <= stream.lengthBytes()) {
+                if (message.item == itemIndex && message.position <= stream.lengthBytes()) {
                     onAck(message, nowNs);
                 }
             }
             case TransferMessage.DONE -> {
-                if (message.item == item) {
-                    next();
+                if (message.item == itemIndex) {
+                    nextItem();
                 }
             }
             case TransferMessage.ABORT -> {
@@ -212,32 +212,32 @@ public final class SnapshotSender implements AutoCloseable {
         limit = Math.max(limit, message.limit);
         if (state == State.OFFERING) {
             state = State.SENDING;
-            acked = message.position;
-            sent = acked;
+            ackedPosition = message.position;
+            sentPosition = ackedPosition;
             progressNs = nowNs;
-        } else if (message.position > acked) {
-            acked = message.position;
-            sent = Math.max(sent, acked);
+        } else if (message.position > ackedPosition) {
+            ackedPosition = message.position;
+            sentPosition = Math.max(sentPosition, ackedPosition);
             progressNs = nowNs;
         }
-        if (message.reason == TransferMessage.LOST && message.position < sent && message.position >= acked) {
-            sent = message.position;
+        if (message.reason == TransferMessage.LOST && message.position < sentPosition && message.position >= ackedPosition) {
+            sentPosition = message.position;
         }
     }
 
-    private void next() {
+    private void nextItem() {
         stream.close();
-        item++;
-        if (item == source.itemCount()) {
+        itemIndex++;
+        if (itemIndex == source.itemCount()) {
             state = State.DONE;
             source.close();
             return;
         }
-        stream = source.open(item);
+        stream = source.open(itemIndex);
         state = State.OFFERING;
-        offered = false;
-        acked = 0;
-        sent = 0;
+        isOffered = false;
+        ackedPosition = 0;
+        sentPosition = 0;
         limit = 0;
         chunkPosition = -1;
     }
@@ -254,16 +254,16 @@ public final class SnapshotSender implements AutoCloseable {
      * @param why the reason that {@link #failure()} will return.
      */
     public void abort(final String why) {
-        if (!isOver()) {
-            blank(TransferMessage.ABORT);
-            out.reason = TransferMessage.GIVEN_UP;
-            outlet.send(out, chunk, 0, 0);
+        if (!isFinished()) {
+            prepareMessage(TransferMessage.ABORT);
+            outgoing.reason = TransferMessage.CANCELLED;
+            outlet.send(outgoing, chunk, 0, 0);
             fail(why);
         }
     }
 
     /** Returns true once the transfer has completed or failed. */
-    public boolean isOver() {
+    public boolean isFinished() {
         return state == State.DONE || state == State.FAILED;
     }
 
@@ -272,8 +272,8 @@ public final class SnapshotSender implements AutoCloseable {
     }
 
     /** Returns true for an incremental snapshot, and false for a full one. */
-    public boolean isIncrement() {
-        return source.isIncrement();
+    public boolean isIncremental() {
+        return source.isIncremental();
     }
 
     /** Returns true if the receiver rejected the data as unusable. */
@@ -282,7 +282,7 @@ public final class SnapshotSender implements AutoCloseable {
     }
 
     /** Returns true if the local snapshot may be damaged, because it could not be read or the receiver rejected it. */
-    public boolean isDoubtful() {
+    public boolean mayBeDamaged() {
         return isUnreadable || isRefused;
     }
 

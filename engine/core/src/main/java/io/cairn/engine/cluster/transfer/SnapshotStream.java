@@ -14,22 +14,22 @@ final class SnapshotStream implements TransferStream {
     private final StorageIo io;
     private final SnapshotLease lease;
     private final SnapshotManifest manifest;
-    private final byte[] text;
+    private final byte[] manifestBytes;
     private final long lengthBytes;
-    private StorageFile open;
-    private int openFile = -1;
+    private StorageFile currentFile;
+    private int currentFileIndex = -1;
 
     SnapshotStream(final StorageIo io, final SnapshotLease lease, final SnapshotManifest manifest) {
         this.io = io;
         this.lease = lease;
         this.manifest = manifest;
-        text = lease.text(manifest);
-        lengthBytes = text.length + manifest.lengthBytes();
+        manifestBytes = lease.text(manifest);
+        lengthBytes = manifestBytes.length + manifest.lengthBytes();
     }
 
     @Override
     public byte[] manifestText() {
-        return text;
+        return manifestBytes;
     }
 
     @Override
@@ -40,12 +40,12 @@ final class SnapshotStream implements TransferStream {
     /** A single read never crosses a file boundary. */
     @Override
     public int read(final long position, final UnsafeBuffer target, final int offset, final int lengthMax) {
-        if (position < text.length) {
-            final int length = (int)Math.min(lengthMax, text.length - position);
-            target.putBytes(offset, text, (int)position, length);
+        if (position < manifestBytes.length) {
+            final int length = (int)Math.min(lengthMax, manifestBytes.length - position);
+            target.putBytes(offset, manifestBytes, (int)position, length);
             return length;
         }
-        long start = text.length;
+        long start = manifestBytes.length;
         int index = 0;
         while (position >= start + manifest.files().get(index).lengthBytes()) {
             start += manifest.files().get(index).lengthBytes();
@@ -56,9 +56,9 @@ final class SnapshotStream implements TransferStream {
         final int length = (int)Math.min(lengthMax, start + file.lengthBytes() - position);
         int done = 0;
         while (done < length) {
-            final int read = open.read(position - start + done, target, offset + done, length - done);
+            final int read = currentFile.read(position - start + done, target, offset + done, length - done);
             if (read <= 0) {
-                throw new StorageException(StorageException.Kind.IO, open.path(), "it ends before the length in its manifest");
+                throw new StorageException(StorageException.Kind.IO, currentFile.path(), "it ends before the length in its manifest");
             }
             done += read;
         }
@@ -66,19 +66,19 @@ final class SnapshotStream implements TransferStream {
     }
 
     private void open(final int index, final SnapshotFile file) {
-        if (index != openFile) {
+        if (index != currentFileIndex) {
             close();
-            open = io.open(lease.path(manifest, file), OpenMode.READ);
-            openFile = index;
+            currentFile = io.open(lease.path(manifest, file), OpenMode.READ);
+            currentFileIndex = index;
         }
     }
 
     @Override
     public void close() {
-        if (open != null) {
-            open.close();
-            open = null;
-            openFile = -1;
+        if (currentFile != null) {
+            currentFile.close();
+            currentFile = null;
+            currentFileIndex = -1;
         }
     }
 }

@@ -25,7 +25,7 @@ public final class SnapshotTransferSource implements TransferSource {
     }
 
     @Override
-    public boolean isIncrement() {
+    public boolean isIncremental() {
         return false;
     }
 

@@ -101,7 +101,7 @@ public final class TransferCodec {
         message.item = decoder.item();
         message.itemCount = decoder.itemCount();
         message.reason = decoder.reason();
-        return isSensible(message) || drop();
+        return hasValidFields(message) || drop();
     }
 
     private boolean drop() {
@@ -129,7 +129,7 @@ public final class TransferCodec {
         return Crc32c.compute(scratch, 0, prefixLength) == buffer.getInt(offset + CHECKSUM_OFFSET, LITTLE_ENDIAN);
     }
 
-    private boolean isSensible(final TransferMessage message) {
+    private boolean hasValidFields(final TransferMessage message) {
         final boolean isKnownType = message.type >= TransferMessage.OFFER && message.type <= TransferMessage.TYPE_MAX;
         if (!isKnownType || message.reason > TransferMessage.REASON_MAX) {
             return false;
@@ -144,10 +144,10 @@ public final class TransferCodec {
         if (hasData != (message.type == TransferMessage.CHUNK)) {
             return false;
         }
-        return message.type != TransferMessage.OFFER || isOffer(message);
+        return message.type != TransferMessage.OFFER || isValidOffer(message);
     }
 
-    private static boolean isOffer(final TransferMessage message) {
+    private static boolean isValidOffer(final TransferMessage message) {
         final boolean namesSnapshot = message.item < message.itemCount && message.index > 0 && message.transferId != 0;
         final boolean hasValidManifestLength = message.manifestLength > 0 && message.manifestLength <= MANIFEST_LENGTH_MAX;
         return namesSnapshot && hasValidManifestLength && message.limit >= message.manifestLength;

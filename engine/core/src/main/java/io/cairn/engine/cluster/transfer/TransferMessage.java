@@ -30,8 +30,8 @@ public final class TransferMessage {
     /** Asks a member to send a snapshot that includes at least the entries up to {@link #index}. */
     public static final int REQUEST = 6;
     /** The sender asks which of the receiver's snapshots an incremental snapshot can be based on. */
-    public static final int ASK = 7;
-    /** Answers an {@link #ASK} with the index of the receiver's base snapshot, or 0 if it has none. */
+    public static final int BASE_REQUEST = 7;
+    /** Answers an {@link #BASE_REQUEST} with the index of the receiver's base snapshot, or 0 if it has none. */
     public static final int BASE = 8;
     static final int TYPE_MAX = BASE;
 
@@ -46,12 +46,12 @@ public final class TransferMessage {
     /** Reason in an {@link #ABORT}: the received data does not match the offer, or cannot be stored. */
     public static final int REFUSED = 4;
     /** Reason in an {@link #ABORT}: the sender cannot continue, or the transfer is no longer needed. */
-    public static final int GIVEN_UP = 5;
+    public static final int CANCELLED = 5;
     /** Reason in an {@link #ABORT}: the transfer id is unknown. */
     public static final int UNKNOWN = 6;
     /** Reason in an {@link #OFFER}: the offered snapshot is incremental, based on a state that the receiver has. */
-    public static final int INCREMENT = 7;
-    static final int REASON_MAX = INCREMENT;
+    public static final int INCREMENTAL = 7;
+    static final int REASON_MAX = INCREMENTAL;
 
     public int type;
     public int from;
@@ -84,7 +84,7 @@ public final class TransferMessage {
     }
 
     /** Resets all fields to zero. */
-    public TransferMessage blank() {
+    public TransferMessage reset() {
         type = 0;
         from = 0;
         to = 0;

@@ -9,7 +9,7 @@ public interface TransferSource extends AutoCloseable {
     int itemCount();
 
     /** Returns true for an incremental snapshot, and false for a full one. */
-    boolean isIncrement();
+    boolean isIncremental();
 
     /** Returns a description of the snapshot for log and error messages. */
     String name();

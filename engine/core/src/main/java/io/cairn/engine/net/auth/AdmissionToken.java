@@ -36,14 +36,14 @@ public final class AdmissionToken {
     public static final int LENGTH = 32;
 
     private static final int TICKET_OFFSET = 8;
-    private static final int CODE_OFFSET = 16;
+    private static final int MAC_OFFSET = 16;
     private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final List<MacKey> keys;
     private final int requestLength;
     private final MacKey ticketKey;
     private final KeyedHash hash = new KeyedHash();
-    private final UnsafeBuffer numbers = new UnsafeBuffer(new byte[2 * Long.BYTES]);
+    private final UnsafeBuffer ticketInput = new UnsafeBuffer(new byte[2 * Long.BYTES]);
 
     /**
      * @param secrets keys derived from the cluster's secrets: first this process's own, then the others that it accepts.
@@ -59,19 +59,19 @@ public final class AdmissionToken {
 
     /** On the sender, appends a token to the request at the start of the datagram. */
     public void write(final MutableDirectBuffer datagram, final long ticket) {
-        datagram.putLong(requestLength, AuthHeader.PASS);
+        datagram.putLong(requestLength, AuthHeader.TOKEN);
         datagram.putLong(requestLength + TICKET_OFFSET, ticket);
-        hash.begin(keys.get(0)).add(datagram, 0, requestLength + CODE_OFFSET).end();
-        datagram.putLong(requestLength + CODE_OFFSET, hash.word(0));
-        datagram.putLong(requestLength + CODE_OFFSET + Long.BYTES, hash.word(1));
+        hash.begin(keys.get(0)).add(datagram, 0, requestLength + MAC_OFFSET).end();
+        datagram.putLong(requestLength + MAC_OFFSET, hash.word(0));
+        datagram.putLong(requestLength + MAC_OFFSET + Long.BYTES, hash.word(1));
     }
 
     /** On the receiver, returns true if the datagram has a token whose MAC matches an accepted secret. Does not check the token's age. */
-    public boolean isGenuine(final DirectBuffer datagram, final int length) {
-        if (length != requestLength + LENGTH || datagram.getLong(requestLength) != AuthHeader.PASS) {
+    public boolean hasValidMac(final DirectBuffer datagram, final int length) {
+        if (length != requestLength + LENGTH || datagram.getLong(requestLength) != AuthHeader.TOKEN) {
             return false;
         }
-        final int at = requestLength + CODE_OFFSET;
+        final int at = requestLength + MAC_OFFSET;
         boolean isGenuine = false;
         for (int i = 0; i < keys.size(); i++) {
             hash.begin(keys.get(i)).add(datagram, 0, at).end();
@@ -88,8 +88,8 @@ public final class AdmissionToken {
 
     /** On the receiver, computes the ticket that this sender must put in its tokens during the current period. */
     public long ticket(final InetSocketAddress sender, final long nowNs) {
-        numbers.putLong(0, Math.floorDiv(nowNs, PERIOD_NS));
-        numbers.putLong(Long.BYTES, sender.getPort());
-        return hash.begin(ticketKey).add(numbers.byteArray()).add(sender.getAddress().getAddress()).end().word(0);
+        ticketInput.putLong(0, Math.floorDiv(nowNs, PERIOD_NS));
+        ticketInput.putLong(Long.BYTES, sender.getPort());
+        return hash.begin(ticketKey).add(ticketInput.byteArray()).add(sender.getAddress().getAddress()).end().word(0);
     }
 }

@@ -8,14 +8,14 @@ import java.net.InetSocketAddress;
 
 /**
  * An incoming stream for which the driver was allowed to allocate term buffers. Owned by the driver's receiver thread; any thread may call
- * {@link #prove}, {@link #end} and {@link #release}.
+ * {@link #markAuthenticated}, {@link #end} and {@link #release}.
  */
 final class AdmittedStream {
     /**
      * Time from a stream's last datagram until its memory is certainly free: one liveness timeout for the image to become inactive, one for it to
      * linger, and one as a margin for the cleanup.
      */
-    static final long GONE_NS = 3 * Configuration.imageLivenessTimeoutNs();
+    static final long EXPIRY_NS = 3 * Configuration.imageLivenessTimeoutNs();
 
     private final int sessionId;
     private final int streamId;
@@ -25,11 +25,11 @@ final class AdmittedStream {
     private final boolean isAlwaysChecked;
     private final long admittedNs;
     private volatile boolean isEnded;
-    private volatile boolean isProven;
+    private volatile boolean isAuthenticated;
     private volatile boolean isReleased;
-    private long heardNs;
-    private boolean isDismissed;
-    private boolean isAsked;
+    private long lastDatagramNs;
+    private boolean isEvicted;
+    private boolean isNakSent;
 
     /** @param isAlwaysChecked true if authentication does not make the sender trusted, as for a client whose role may be limited. */
     AdmittedStream(final SetupFlyweight setup, final InetSocketAddress sender, final boolean isAlwaysChecked, final long nowNs) {
@@ -40,7 +40,7 @@ final class AdmittedStream {
         this.sender = sender;
         checker = new FrameChecker(setup);
         admittedNs = nowNs;
-        heardNs = nowNs;
+        lastDatagramNs = nowNs;
     }
 
     int sessionId() {
@@ -59,24 +59,24 @@ final class AdmittedStream {
         return nowNs - admittedNs;
     }
 
-    boolean isOf(final InetSocketAddress socket, final int stream) {
+    boolean isFrom(final InetSocketAddress socket, final int stream) {
         return streamId == stream && sender.equals(socket);
     }
 
     /** Marks the stream's sender as authenticated. */
-    void prove() {
-        if (!isProven) {
-            isProven = true;
+    void markAuthenticated() {
+        if (!isAuthenticated) {
+            isAuthenticated = true;
         }
     }
 
-    boolean isProven() {
-        return isProven;
+    boolean isAuthenticated() {
+        return isAuthenticated;
     }
 
     /** Returns true if the stream's frames reach the driver unchecked. */
     boolean isTrusted() {
-        return isProven && !isAlwaysChecked;
+        return isAuthenticated && !isAlwaysChecked;
     }
 
     /** Records that the stream's connection is closed. If the stream is not trusted, only its end-of-stream frames still reach the driver. */
@@ -85,8 +85,8 @@ final class AdmittedStream {
     }
 
     /** Drops all further datagrams of the stream unless it is authenticated, so that the driver times it out. */
-    void dismiss() {
-        isDismissed = true;
+    void evict() {
+        isEvicted = true;
     }
 
     /** Records that the driver freed the stream's memory before the timeout, because the sender ended the stream. Any thread may call this. */
@@ -95,33 +95,33 @@ final class AdmittedStream {
     }
 
     /** Returns true if the stream's memory is free again. The result then stays true, because its datagrams no longer reach the driver. */
-    boolean isGone(final long nowNs) {
-        return isReleased || nowNs - heardNs > GONE_NS;
+    boolean isFreed(final long nowNs) {
+        return isReleased || nowNs - lastDatagramNs > EXPIRY_NS;
     }
 
     /** Returns how many bytes of the datagram the driver may have, or 0 if none. */
-    int take(final DataHeaderFlyweight frames, final int length) {
+    int acceptFrames(final DataHeaderFlyweight frames, final int length) {
         if (isTrusted()) {
             return length;
         }
-        final boolean isDropped = isProven ? isEnded && !DataHeaderFlyweight.isEndOfStream(frames) : isDismissed;
-        return isDropped ? 0 : checker.take(frames, length, isProven);
+        final boolean isDropped = isAuthenticated ? isEnded && !DataHeaderFlyweight.isEndOfStream(frames) : isEvicted;
+        return isDropped ? 0 : checker.acceptFrames(frames, length, isAuthenticated);
     }
 
-    void takeBack() {
-        checker.takeBack();
+    void undoAccept() {
+        checker.undoAccept();
     }
 
     /** Records that a datagram of this stream was passed to the driver. */
-    void onHeard(final long nowNs) {
-        heardNs = nowNs;
-        isAsked = false;
+    void onDatagram(final long nowNs) {
+        lastDatagramNs = nowNs;
+        isNakSent = false;
     }
 
     /** Returns true if the driver may send a NAK. An unauthenticated peer gets at most one NAK for each datagram that it sends. */
-    boolean mayAskAgain() {
-        final boolean may = isProven || !isAsked;
-        isAsked = true;
+    boolean maySendNak() {
+        final boolean may = isAuthenticated || !isNakSent;
+        isNakSent = true;
         return may;
     }
 }

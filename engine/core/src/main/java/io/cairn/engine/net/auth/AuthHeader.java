@@ -6,13 +6,13 @@ package io.cairn.engine.net.auth;
  */
 final class AuthHeader {
     /** Header of a message that carries a MAC. */
-    static final long SEAL = word(48, 3);
+    static final long MAC = encode(48, 3);
     /** Header of a handshake request, by which a member asks a peer for a session key. */
-    static final long ASK = word(16, 4);
+    static final long KEY_REQUEST = encode(16, 4);
     /** Header of a handshake response. */
-    static final long ANSWER = word(16, 5);
+    static final long KEY_RESPONSE = encode(16, 5);
     /** Header of an admission token, which follows Aeron's setup frame. */
-    static final long PASS = word(24, 6);
+    static final long TOKEN = encode(24, 6);
 
     private static final int SCHEMA = 200;
     private static final int VERSION = 1;
@@ -20,7 +20,7 @@ final class AuthHeader {
     private AuthHeader() {
     }
 
-    private static long word(final int blockLength, final int template) {
+    private static long encode(final int blockLength, final int template) {
         return blockLength | (long)template << 16 | (long)SCHEMA << 32 | (long)VERSION << 48;
     }
 }

@@ -28,7 +28,7 @@ import org.agrona.MutableDirectBuffer;
  */
 public final class AuthenticatedStream {
     /** Length of the MAC header before each message. It is a multiple of eight, so that log records stay aligned. */
-    public static final int SEAL_LENGTH = 56;
+    public static final int MAC_HEADER_LENGTH = 56;
 
     private static final int FROM_OFFSET = 8;
     private static final int TO_OFFSET = 9;
@@ -36,8 +36,8 @@ public final class AuthenticatedStream {
     private static final int LENGTH_OFFSET = 12;
     private static final int SESSION_OFFSET = 16;
     private static final int COUNTER_OFFSET = 24;
-    private static final int BEGINS_OFFSET = 32;
-    private static final int CODE_OFFSET = 40;
+    private static final int HEADER_MAC_OFFSET = 32;
+    private static final int MAC_OFFSET = 40;
     /** Aeron's maximum message length. */
     private static final int MESSAGE_BYTES_MAX = 16 << 20;
     private static final int NONE = -1;
@@ -46,17 +46,17 @@ public final class AuthenticatedStream {
     private final int streamId;
     private final MacKeys keys;
     private final KeyedHash hash = new KeyedHash();
-    private final MacKey[] sealing = new MacKey[Membership.MEMBERS_MAX];
-    private final long[] sealed = new long[Membership.MEMBERS_MAX];
-    /** The current and previous receive key of each member. {@code taken} holds the last counter accepted under each key. */
-    private final MacKey[] checking = new MacKey[2 * Membership.MEMBERS_MAX];
-    private final long[] taken = new long[2 * Membership.MEMBERS_MAX];
+    private final MacKey[] sendKeys = new MacKey[Membership.MEMBERS_MAX];
+    private final long[] sendCounters = new long[Membership.MEMBERS_MAX];
+    /** The current and previous receive key of each member. {@code acceptedCounters} holds the last counter accepted under each key. */
+    private final MacKey[] receiveKeys = new MacKey[2 * Membership.MEMBERS_MAX];
+    private final long[] acceptedCounters = new long[2 * Membership.MEMBERS_MAX];
     /** For each member, the image and position of a verified message that Aeron will redeliver because the handler could not accept it. */
-    private final Object[] heldIn = new Object[Membership.MEMBERS_MAX];
-    private final long[] heldAt = new long[Membership.MEMBERS_MAX];
-    private int judgedFrom;
-    private int judgedSlot;
-    private long judgedCounter;
+    private final Object[] deferredImages = new Object[Membership.MEMBERS_MAX];
+    private final long[] deferredPositions = new long[Membership.MEMBERS_MAX];
+    private int verifiedFrom;
+    private int verifiedSlot;
+    private long verifiedCounter;
     private volatile long refusedCount;
 
     AuthenticatedStream(final int selfId, final int streamId, final MacKeys keys) {
@@ -66,39 +66,39 @@ public final class AuthenticatedStream {
     }
 
     /**
-     * Loads the current send key for a member, and returns false if none has been agreed yet. Call this before every {@code seal}, because the key
+     * Loads the current send key for a member, and returns false if none has been agreed yet. Call this before every {@code sign}, because the key
      * may have changed.
      */
-    public boolean isKeyed(final int to) {
-        final MacKey key = keys.own(to);
-        if (key != sealing[to]) {
-            sealing[to] = key;
-            sealed[to] = 0;
+    public boolean loadSendKey(final int to) {
+        final MacKey key = keys.sendKey(to);
+        if (key != sendKeys[to]) {
+            sendKeys[to] = key;
+            sendCounters[to] = 0;
         }
         return key != null;
     }
 
     /**
-     * Writes the MAC header for a message that fits in one fragment. {@link #isKeyed} must have returned true for the recipient.
+     * Writes the MAC header for a message that fits in one fragment. {@link #loadSendKey} must have returned true for the recipient.
      *
-     * @param offset where the header goes; the message starts {@link #SEAL_LENGTH} bytes later.
+     * @param offset where the header goes; the message starts {@link #MAC_HEADER_LENGTH} bytes later.
      * @param length the length of the message without the header.
      */
-    public void seal(final int to, final MutableDirectBuffer buffer, final int offset, final int length) {
+    public void sign(final int to, final MutableDirectBuffer buffer, final int offset, final int length) {
         final MacKey key = begin(to, buffer, offset, length);
-        buffer.putLong(offset + BEGINS_OFFSET, 0);
-        hash.begin(key).add(buffer, offset, CODE_OFFSET).add(buffer, offset + SEAL_LENGTH, length).end();
-        putCode(buffer, offset);
+        buffer.putLong(offset + HEADER_MAC_OFFSET, 0);
+        hash.begin(key).add(buffer, offset, MAC_OFFSET).add(buffer, offset + MAC_HEADER_LENGTH, length).end();
+        putMac(buffer, offset);
     }
 
     /**
-     * Writes the MAC header for a message of any length that is given in two parts. {@link #isKeyed} must have returned true for the recipient.
+     * Writes the MAC header for a message of any length that is given in two parts. {@link #loadSendKey} must have returned true for the recipient.
      *
-     * @param offset where the header goes; the first part starts {@link #SEAL_LENGTH} bytes later.
+     * @param offset where the header goes; the first part starts {@link #MAC_HEADER_LENGTH} bytes later.
      * @param length the length of the first part.
      * @param rest the buffer that holds the second part.
      */
-    public void seal(
+    public void sign(
         final int to,
         final MutableDirectBuffer buffer,
         final int offset,
@@ -107,33 +107,33 @@ public final class AuthenticatedStream {
         final int restOffset,
         final int restLength) {
         final MacKey key = begin(to, buffer, offset, length + restLength);
-        buffer.putLong(offset + BEGINS_OFFSET, hash.begin(key).add(buffer, offset, BEGINS_OFFSET).end().word(0));
-        hash.begin(key).add(buffer, offset, CODE_OFFSET).add(buffer, offset + SEAL_LENGTH, length).add(rest, restOffset, restLength).end();
-        putCode(buffer, offset);
+        buffer.putLong(offset + HEADER_MAC_OFFSET, hash.begin(key).add(buffer, offset, HEADER_MAC_OFFSET).end().word(0));
+        hash.begin(key).add(buffer, offset, MAC_OFFSET).add(buffer, offset + MAC_HEADER_LENGTH, length).add(rest, restOffset, restLength).end();
+        putMac(buffer, offset);
     }
 
     /** Writes the header's plain fields and advances the counter. If the message is then not sent, receivers tolerate the gap in the counters. */
     private MacKey begin(final int to, final MutableDirectBuffer buffer, final int offset, final int length) {
-        final MacKey key = sealing[to];
-        sealed[to]++;
-        buffer.putLong(offset, AuthHeader.SEAL);
+        final MacKey key = sendKeys[to];
+        sendCounters[to]++;
+        buffer.putLong(offset, AuthHeader.MAC);
         buffer.putByte(offset + FROM_OFFSET, (byte)selfId);
         buffer.putByte(offset + TO_OFFSET, (byte)to);
         buffer.putShort(offset + STREAM_OFFSET, (short)streamId);
         buffer.putInt(offset + LENGTH_OFFSET, length);
-        buffer.putLong(offset + SESSION_OFFSET, key.number());
-        buffer.putLong(offset + COUNTER_OFFSET, sealed[to]);
+        buffer.putLong(offset + SESSION_OFFSET, key.sessionId());
+        buffer.putLong(offset + COUNTER_OFFSET, sendCounters[to]);
         return key;
     }
 
-    private void putCode(final MutableDirectBuffer buffer, final int offset) {
-        buffer.putLong(offset + CODE_OFFSET, hash.word(0));
-        buffer.putLong(offset + CODE_OFFSET + Long.BYTES, hash.word(1));
+    private void putMac(final MutableDirectBuffer buffer, final int offset) {
+        buffer.putLong(offset + MAC_OFFSET, hash.word(0));
+        buffer.putLong(offset + MAC_OFFSET + Long.BYTES, hash.word(1));
     }
 
     /** Returns true if a message, or its first fragment, starts with a MAC header. Does not verify the MAC. */
-    public static boolean isSealed(final DirectBuffer buffer, final int offset, final int length) {
-        return length >= SEAL_LENGTH && buffer.getLong(offset) == AuthHeader.SEAL;
+    public static boolean hasMacHeader(final DirectBuffer buffer, final int offset, final int length) {
+        return length >= MAC_HEADER_LENGTH && buffer.getLong(offset) == AuthHeader.MAC;
     }
 
     /** Returns the sender id in the header, which is unverified and may be anything from 0 to 255. */
@@ -146,7 +146,7 @@ public final class AuthenticatedStream {
     }
 
     /** Returns true if the header names another member as sender, this member as recipient, this stream, and a valid length. */
-    boolean isAddressed(final DirectBuffer buffer, final int offset) {
+    boolean isHeaderValid(final DirectBuffer buffer, final int offset) {
         final int from = from(buffer, offset);
         final int length = buffer.getInt(offset + LENGTH_OFFSET);
         final boolean isFromPeer = from < Membership.MEMBERS_MAX && from != selfId;
@@ -154,7 +154,7 @@ public final class AuthenticatedStream {
         return isFromPeer && buffer.getByte(offset + TO_OFFSET) == selfId && buffer.getShort(offset + STREAM_OFFSET) == streamId && hasValidLength;
     }
 
-    /** Returns true if there is a receive key for the message's session. The message must have passed {@link #isAddressed}. */
+    /** Returns true if there is a receive key for the message's session. The message must have passed {@link #isHeaderValid}. */
     boolean isSessionKnown(final DirectBuffer buffer, final int offset) {
         return slotOf(from(buffer, offset), session(buffer, offset)) != NONE;
     }
@@ -164,18 +164,18 @@ public final class AuthenticatedStream {
      * slots and at most two valid keys, so a slot is always available.
      */
     private int slotOf(final int from, final long session) {
-        final MacKeys.Heard heard = keys.heard(from);
-        final MacKey key = heard == null ? null : heard.numbered(session);
+        final MacKeys.ReceiveKeys heard = keys.receiveKeys(from);
+        final MacKey key = heard == null ? null : heard.bySessionId(session);
         if (key == null) {
             return NONE;
         }
         final int first = 2 * from;
-        if (checking[first] == key || checking[first + 1] == key) {
-            return checking[first] == key ? first : first + 1;
+        if (receiveKeys[first] == key || receiveKeys[first + 1] == key) {
+            return receiveKeys[first] == key ? first : first + 1;
         }
-        final int slot = heard.has(checking[first]) ? first + 1 : first;
-        checking[slot] = key;
-        taken[slot] = 0;
+        final int slot = heard.contains(receiveKeys[first]) ? first + 1 : first;
+        receiveKeys[slot] = key;
+        acceptedCounters[slot] = 0;
         return slot;
     }
 
@@ -184,10 +184,11 @@ public final class AuthenticatedStream {
      *
      * @return true if the header is authentic and is not a replay.
      */
-    public boolean begins(final DirectBuffer buffer, final int offset, final int length) {
-        if (isSealed(buffer, offset, length) && isAddressed(buffer, offset)) {
+    public boolean verifyFirstFragment(final DirectBuffer buffer, final int offset, final int length) {
+        if (hasMacHeader(buffer, offset, length) && isHeaderValid(buffer, offset)) {
             final int slot = slotOf(from(buffer, offset), session(buffer, offset));
-            if (slot != NONE && buffer.getLong(offset + COUNTER_OFFSET) > taken[slot] && isBeginOf(checking[slot], buffer, offset)) {
+            if (slot != NONE && buffer.getLong(offset + COUNTER_OFFSET) > acceptedCounters[slot] && isHeaderMacValid(
+                receiveKeys[slot], buffer, offset)) {
                 return true;
             }
         }
@@ -199,27 +200,28 @@ public final class AuthenticatedStream {
      *
      * @param length the length of the MAC header and the message together.
      * @param image the source image, which with {@code position} identifies a redelivered message; null if messages are never redelivered.
-     * @return true if the message is authentic, is addressed to this member and stream, and is not a replay. The caller must then call {@link #take}
-     *     or {@link #hold}.
+     * @return true if the message is authentic, is addressed to this member and stream, and is not a replay. The caller must then call
+     * {@link #accept}     or {@link #defer}.
      */
-    public boolean isGood(final DirectBuffer buffer, final int offset, final int length, final Object image, final long position) {
-        if (!isSealed(buffer, offset, length) || !isAddressed(buffer, offset) || buffer.getInt(offset + LENGTH_OFFSET) != length - SEAL_LENGTH) {
+    public boolean verify(final DirectBuffer buffer, final int offset, final int length, final Object image, final long position) {
+        if (!hasMacHeader(buffer, offset, length) || !isHeaderValid(buffer, offset) || buffer.getInt(
+            offset + LENGTH_OFFSET) != length - MAC_HEADER_LENGTH) {
             return refuse();
         }
         final int from = from(buffer, offset);
         final int slot = slotOf(from, session(buffer, offset));
         final long counter = buffer.getLong(offset + COUNTER_OFFSET);
         // Reject replays before paying for the hash.
-        if (slot == NONE || counter <= taken[slot]) {
+        if (slot == NONE || counter <= acceptedCounters[slot]) {
             return refuse();
         }
-        final boolean isHeld = image != null && heldIn[from] == image && heldAt[from] == position;
-        if (!isHeld && !isCodeOf(checking[slot], buffer, offset, length)) {
+        final boolean isDeferred = image != null && deferredImages[from] == image && deferredPositions[from] == position;
+        if (!isDeferred && !isMacValid(receiveKeys[slot], buffer, offset, length)) {
             return refuse();
         }
-        judgedFrom = from;
-        judgedSlot = slot;
-        judgedCounter = counter;
+        verifiedFrom = from;
+        verifiedSlot = slot;
+        verifiedCounter = counter;
         return true;
     }
 
@@ -229,25 +231,25 @@ public final class AuthenticatedStream {
     }
 
     /** Verifies the MAC of a complete message. The comparison takes constant time, to prevent timing attacks. */
-    boolean isCodeOf(final MacKey key, final DirectBuffer buffer, final int offset, final int length) {
-        hash.begin(key).add(buffer, offset, CODE_OFFSET).add(buffer, offset + SEAL_LENGTH, length - SEAL_LENGTH).end();
-        return (buffer.getLong(offset + CODE_OFFSET) ^ hash.word(0) | buffer.getLong(offset + CODE_OFFSET + Long.BYTES) ^ hash.word(1)) == 0;
+    boolean isMacValid(final MacKey key, final DirectBuffer buffer, final int offset, final int length) {
+        hash.begin(key).add(buffer, offset, MAC_OFFSET).add(buffer, offset + MAC_HEADER_LENGTH, length - MAC_HEADER_LENGTH).end();
+        return (buffer.getLong(offset + MAC_OFFSET) ^ hash.word(0) | buffer.getLong(offset + MAC_OFFSET + Long.BYTES) ^ hash.word(1)) == 0;
     }
 
-    boolean isBeginOf(final MacKey key, final DirectBuffer buffer, final int offset) {
-        return buffer.getLong(offset + BEGINS_OFFSET) == hash.begin(key).add(buffer, offset, BEGINS_OFFSET).end().word(0);
+    boolean isHeaderMacValid(final MacKey key, final DirectBuffer buffer, final int offset) {
+        return buffer.getLong(offset + HEADER_MAC_OFFSET) == hash.begin(key).add(buffer, offset, HEADER_MAC_OFFSET).end().word(0);
     }
 
     /** Accepts the message that was just verified. From now on, its counter and all lower ones are rejected as replays. */
-    public void take() {
-        taken[judgedSlot] = judgedCounter;
-        heldIn[judgedFrom] = null;
+    public void accept() {
+        acceptedCounters[verifiedSlot] = verifiedCounter;
+        deferredImages[verifiedFrom] = null;
     }
 
     /** Records that Aeron will redeliver the message that was just verified. It cannot change in its term buffer, so it is not hashed again. */
-    public void hold(final Object image, final long position) {
-        heldIn[judgedFrom] = image;
-        heldAt[judgedFrom] = position;
+    public void defer(final Object image, final long position) {
+        deferredImages[verifiedFrom] = image;
+        deferredPositions[verifiedFrom] = position;
     }
 
     /** Returns the number of messages dropped as unauthenticated or replayed. */

@@ -18,8 +18,8 @@ import java.util.List;
  * is the first 16 bytes of HMAC-SHA256 over the message's sequence number and the message. Aeron delivers a stream in order and without gaps, so the
  * sequence number is not sent: a message that is changed, repeated, reordered or left out fails the check.
  *
- * <p>Both ends announce MACs by {@linkplain #mark marking} their nonce. The handshake authenticates the nonces, so nobody on the path can remove the
- * mark to make two ends that support MACs go without (as the downgrade sentinel of TLS 1.3, RFC 8446, 4.1.3).
+ * <p>Both ends announce MACs by {@linkplain #markMacSupport marking} their nonce. The handshake authenticates the nonces, so nobody on the path can
+ * remove the mark to make two ends that support MACs go without (as the downgrade sentinel of TLS 1.3, RFC 8446, 4.1.3).
  *
  * <p>Owner: one thread.
  */
@@ -40,7 +40,7 @@ public final class ConnectionMac {
     private long receivedCount;
 
     /**
-     * @param secret one of the keys from {@link #keysOf}.
+     * @param secret one of the keys from {@link #deriveKeys}.
      * @param flags the flags in the client's connect request.
      * @param hello the client's nonce.
      * @param challenge the member's nonce.
@@ -62,18 +62,18 @@ public final class ConnectionMac {
      * Derives one key from each secret: first this process's own, then the others that it accepts. Returns an empty list if the authenticator is null
      * or is not a {@link SharedSecret}.
      */
-    public static List<byte[]> keysOf(final Authenticator authenticator) {
+    public static List<byte[]> deriveKeys(final Authenticator authenticator) {
         return authenticator instanceof SharedSecret secret ? secret.keysFor(PURPOSE) : List.of();
     }
 
     /** Marks a {@link SharedSecret} nonce in place to announce support for MACs, and returns it. 24 of its bytes stay random. */
-    public static byte[] mark(final byte[] nonce) {
+    public static byte[] markMacSupport(final byte[] nonce) {
         System.arraycopy(MARK, 0, nonce, 0, MARK.length);
         return nonce;
     }
 
     /** Returns true if the side that generated the nonce supports MACs. */
-    public static boolean isMarked(final byte[] nonce) {
+    public static boolean hasMacSupport(final byte[] nonce) {
         return nonce.length > MARK.length && Arrays.equals(nonce, 0, MARK.length, MARK, 0, MARK.length);
     }
 

@@ -34,9 +34,9 @@ final class FrameChecker {
     /** The start and end positions of the ranges that have arrived after {@link #nextPosition}, in ascending order. */
     private final LongArrayList ranges = new LongArrayList();
     private long nextPosition;
-    private long positionBefore;
+    private long previousPosition;
 
-    /** The setup frame must have passed {@link #isPossible}. */
+    /** The setup frame must have passed {@link #isValidSetup}. */
     FrameChecker(final SetupFlyweight setup) {
         sessionId = setup.sessionId();
         initialTermId = setup.initialTermId();
@@ -45,7 +45,7 @@ final class FrameChecker {
     }
 
     /** Returns true if the setup frame's term length, MTU and position are values that a real media driver could send. */
-    static boolean isPossible(final SetupFlyweight setup, final int length) {
+    static boolean isValidSetup(final SetupFlyweight setup, final int length) {
         if (length < SetupFlyweight.HEADER_LENGTH) {
             return false;
         }
@@ -69,8 +69,8 @@ final class FrameChecker {
     }
 
     /** Returns how many bytes of the datagram the driver may have, or 0 if none. The datagram must be at least one header long. */
-    int take(final DataHeaderFlyweight frames, final int length, final boolean allowsGaps) {
-        positionBefore = nextPosition;
+    int acceptFrames(final DataHeaderFlyweight frames, final int length, final boolean allowsGaps) {
+        previousPosition = nextPosition;
         final long position = position(frames.termId(), frames.termOffset());
         if (!isInTerm(frames.termOffset(), termLength) || position < nextPosition) {
             return 0;
@@ -91,12 +91,12 @@ final class FrameChecker {
         if (covered == 0) {
             return 0;
         }
-        record(position, position + covered, next);
+        addRange(position, position + covered, next);
         return takenLength;
     }
 
     /** Adds a range before the one at index {@code next}, and merges it with its neighbours. */
-    private void record(final long start, final long end, final int next) {
+    private void addRange(final long start, final long end, final int next) {
         final boolean joinsNext = next < ranges.size() && ranges.getLong(next) == end;
         final long mergedEnd = joinsNext ? ranges.getLong(next + 1) : end;
         if (joinsNext) {
@@ -113,10 +113,10 @@ final class FrameChecker {
         }
     }
 
-    /** Undoes the last call of {@link #take}, because the driver has no image for the stream. */
-    void takeBack() {
+    /** Undoes the last call of {@link #acceptFrames}, because the driver has no image for the stream. */
+    void undoAccept() {
         ranges.clear();
-        nextPosition = positionBefore;
+        nextPosition = previousPosition;
     }
 
     /**

@@ -27,21 +27,21 @@ final class HandshakeCodec {
     /** Length of the responder's nonce, in bytes. */
     static final int NONCE_LENGTH = 16;
     /** Set in a request if the requester cannot verify the responder's MACs, so that the responder renews its own send key. */
-    static final int FLAG_DEAF = 1;
+    static final int FLAG_NEEDS_NEW_KEY = 1;
 
     private static final int FROM_OFFSET = 8;
     private static final int TO_OFFSET = 9;
     private static final int FLAGS_OFFSET = 10;
     private static final int LENGTH_OFFSET = 12;
-    private static final int NUMBER_OFFSET = 16;
+    private static final int SESSION_ID_OFFSET = 16;
     private static final int BODY_OFFSET = 24;
-    private static final int CODE_LENGTH = 16;
+    private static final int MAC_LENGTH = 16;
     private static final int BODY_LENGTH_MAX = 512;
     private static final byte[] PURPOSE = "cairn member session 1".getBytes(StandardCharsets.US_ASCII);
 
     private final MacKey[] secrets;
     private final KeyedHash hash = new KeyedHash();
-    private final UnsafeBuffer out = new UnsafeBuffer(new byte[BODY_OFFSET + BODY_LENGTH_MAX + CODE_LENGTH]);
+    private final UnsafeBuffer out = new UnsafeBuffer(new byte[BODY_OFFSET + BODY_LENGTH_MAX + MAC_LENGTH]);
 
     /** @param secrets this member's own secret, followed by the others that it accepts. */
     HandshakeCodec(final List<byte[]> secrets) {
@@ -49,19 +49,19 @@ final class HandshakeCodec {
     }
 
     /** Encodes a handshake message into {@link #encoded()} and returns its length. */
-    int encode(final long word, final int from, final int to, final int flags, final long number, final byte[] body) {
+    int encode(final long word, final int from, final int to, final int flags, final long sessionId, final byte[] body) {
         out.putLong(0, word);
         out.putByte(FROM_OFFSET, (byte)from);
         out.putByte(TO_OFFSET, (byte)to);
         out.putShort(FLAGS_OFFSET, (short)flags);
         out.putInt(LENGTH_OFFSET, body.length);
-        out.putLong(NUMBER_OFFSET, number);
+        out.putLong(SESSION_ID_OFFSET, sessionId);
         out.putBytes(BODY_OFFSET, body);
         final int codeAt = BODY_OFFSET + body.length;
         hash.begin(secrets[0]).add(out, 0, codeAt).end();
         out.putLong(codeAt, hash.word(0));
         out.putLong(codeAt + Long.BYTES, hash.word(1));
-        return codeAt + CODE_LENGTH;
+        return codeAt + MAC_LENGTH;
     }
 
     DirectBuffer encoded() {
@@ -69,16 +69,17 @@ final class HandshakeCodec {
     }
 
     static boolean isHandshake(final DirectBuffer buffer, final int offset, final int length) {
-        if (length < BODY_OFFSET + CODE_LENGTH || length > BODY_OFFSET + BODY_LENGTH_MAX + CODE_LENGTH) {
+        if (length < BODY_OFFSET + MAC_LENGTH || length > BODY_OFFSET + BODY_LENGTH_MAX + MAC_LENGTH) {
             return false;
         }
         final long word = buffer.getLong(offset);
-        return (word == AuthHeader.ASK || word == AuthHeader.ANSWER) && buffer.getInt(offset + LENGTH_OFFSET) == length - BODY_OFFSET - CODE_LENGTH;
+        return (word == AuthHeader.KEY_REQUEST || word == AuthHeader.KEY_RESPONSE) && buffer.getInt(
+            offset + LENGTH_OFFSET) == length - BODY_OFFSET - MAC_LENGTH;
     }
 
     /** Returns true if the message's MAC matches an accepted secret. The message must have passed {@link #isHandshake}. */
-    boolean isGenuine(final DirectBuffer buffer, final int offset, final int length) {
-        final int codeAt = length - CODE_LENGTH;
+    boolean hasValidMac(final DirectBuffer buffer, final int offset, final int length) {
+        final int codeAt = length - MAC_LENGTH;
         boolean isGenuine = false;
         for (final MacKey secret : secrets) {
             hash.begin(secret).add(buffer, offset, codeAt).end();
@@ -87,8 +88,8 @@ final class HandshakeCodec {
         return isGenuine;
     }
 
-    static boolean isAsk(final DirectBuffer buffer, final int offset) {
-        return buffer.getLong(offset) == AuthHeader.ASK;
+    static boolean isRequest(final DirectBuffer buffer, final int offset) {
+        return buffer.getLong(offset) == AuthHeader.KEY_REQUEST;
     }
 
     static int from(final DirectBuffer buffer, final int offset) {
@@ -99,12 +100,12 @@ final class HandshakeCodec {
         return buffer.getByte(offset + TO_OFFSET) & 0xFF;
     }
 
-    static boolean isDeaf(final DirectBuffer buffer, final int offset) {
-        return (buffer.getShort(offset + FLAGS_OFFSET) & FLAG_DEAF) != 0;
+    static boolean needsNewKey(final DirectBuffer buffer, final int offset) {
+        return (buffer.getShort(offset + FLAGS_OFFSET) & FLAG_NEEDS_NEW_KEY) != 0;
     }
 
-    static long number(final DirectBuffer buffer, final int offset) {
-        return buffer.getLong(offset + NUMBER_OFFSET);
+    static long sessionId(final DirectBuffer buffer, final int offset) {
+        return buffer.getLong(offset + SESSION_ID_OFFSET);
     }
 
     static byte[] body(final DirectBuffer buffer, final int offset) {
@@ -123,13 +124,13 @@ final class HandshakeCodec {
      * @param secret the index of the requester's secret; 0 is this member's own.
      * @param from the requester, which will sign messages with the key.
      * @param to the responder, which will verify them.
-     * @param number the session id from the request.
+     * @param sessionId the session id from the request.
      * @param nonce the nonce from the response.
      */
-    MacKey sessionKey(final int secret, final int from, final int to, final long number, final byte[] nonce) {
+    MacKey sessionKey(final int secret, final int from, final int to, final long sessionId, final byte[] nonce) {
         out.putByte(0, (byte)from);
         out.putByte(1, (byte)to);
-        out.putLong(2, number);
-        return new MacKey(number, hash.begin(secrets[secret]).add(PURPOSE).add(out, 0, 2 + Long.BYTES).add(nonce).end().bytes());
+        out.putLong(2, sessionId);
+        return new MacKey(sessionId, hash.begin(secrets[secret]).add(PURPOSE).add(out, 0, 2 + Long.BYTES).add(nonce).end().bytes());
     }
 }

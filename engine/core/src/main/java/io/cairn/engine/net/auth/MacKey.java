@@ -6,19 +6,19 @@ final class MacKey {
     private static final int INNER = 0x36;
     private static final int OUTER = 0x5C;
 
-    private final long number;
+    private final long sessionId;
     private final byte[] inner = new byte[BLOCK_LENGTH];
     private final byte[] outer = new byte[BLOCK_LENGTH];
 
     /**
-     * @param number the session id, or 0 if this is not a session key.
+     * @param sessionId the session id, or 0 if this is not a session key.
      * @param bytes the key, of at most 64 bytes.
      */
-    MacKey(final long number, final byte[] bytes) {
+    MacKey(final long sessionId, final byte[] bytes) {
         if (bytes.length > BLOCK_LENGTH) {
             throw new IllegalArgumentException("a key of " + bytes.length + " bytes");
         }
-        this.number = number;
+        this.sessionId = sessionId;
         for (int i = 0; i < BLOCK_LENGTH; i++) {
             final byte own = i < bytes.length ? bytes[i] : 0;
             inner[i] = (byte)(own ^ INNER);
@@ -26,8 +26,8 @@ final class MacKey {
         }
     }
 
-    long number() {
-        return number;
+    long sessionId() {
+        return sessionId;
     }
 
     byte[] inner() {

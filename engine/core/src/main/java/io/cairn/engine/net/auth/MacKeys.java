@@ -12,39 +12,39 @@ final class MacKeys {
      * @param current the newest key.
      * @param previous the key before it, or null if there was none.
      */
-    record Heard(MacKey current, MacKey previous) {
+    record ReceiveKeys(MacKey current, MacKey previous) {
         /** Returns the key with this session id, or null if neither key has it. */
-        MacKey numbered(final long number) {
-            if (number == current.number()) {
+        MacKey bySessionId(final long number) {
+            if (number == current.sessionId()) {
                 return current;
             }
-            return previous != null && number == previous.number() ? previous : null;
+            return previous != null && number == previous.sessionId() ? previous : null;
         }
 
-        boolean has(final MacKey key) {
+        boolean contains(final MacKey key) {
             return key != null && (key == current || key == previous);
         }
     }
 
-    private final AtomicReferenceArray<MacKey> own = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
-    private final AtomicReferenceArray<Heard> heard = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
+    private final AtomicReferenceArray<MacKey> sendKeys = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
+    private final AtomicReferenceArray<ReceiveKeys> receiveKeys = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
 
     /** Returns the key that signs messages to the member, or null if none has been agreed. */
-    MacKey own(final int member) {
-        return own.get(member);
+    MacKey sendKey(final int member) {
+        return sendKeys.get(member);
     }
 
-    void own(final int member, final MacKey key) {
-        own.set(member, key);
+    void sendKey(final int member, final MacKey key) {
+        sendKeys.set(member, key);
     }
 
     /** Returns the keys that verify messages from the member, or null if it has not started a session. */
-    Heard heard(final int member) {
-        return heard.get(member);
+    ReceiveKeys receiveKeys(final int member) {
+        return receiveKeys.get(member);
     }
 
-    void hear(final int member, final MacKey key) {
-        final Heard before = heard.get(member);
-        heard.set(member, new Heard(key, before == null ? null : before.current()));
+    void addReceiveKey(final int member, final MacKey key) {
+        final ReceiveKeys before = receiveKeys.get(member);
+        receiveKeys.set(member, new ReceiveKeys(key, before == null ? null : before.current()));
     }
 }

@@ -26,55 +26,55 @@ import java.util.concurrent.TimeUnit;
  *
  * <p><b>Denial of service.</b> A key stays valid until a new one is agreed, and both handshake messages carry a MAC under the secret. A replayed ASK
  * causes at most one more ANSWER, which goes to the member's endpoint and not to the datagram's source. Each member gets a few answers per
- * {@link #ANSWER_NS}, at most one for each session id, so replays of an old ASK cannot starve a new one. A message of an unknown session is hashed
- * only while an ANSWER is outstanding.
+ * {@link #RESPONSE_WINDOW_NS}, at most one for each session id, so replays of an old ASK cannot starve a new one. A message of an unknown session is
+ * hashed only while an ANSWER is outstanding.
  *
  * <p><b>Restarts.</b> A member that cannot verify a peer's messages sets a flag in its ASK, and the peer then requests a new key. This happens at
  * startup, and if only unverifiable messages have arrived for {@link #SILENCE_NS}. Members send each other hello messages four times a second, so a
  * stale key is always noticed.
  *
- * <p>Owned by the Sequencer thread. Any thread may call {@link #sendsPlain} and {@link #takesPlain}, and each stream has its own owner.
+ * <p>Owned by the Sequencer thread. Any thread may call {@link #sendsWithoutMac} and {@link #acceptsWithoutMac}, and each stream has its own owner.
  */
 public final class PeerAuthenticator {
     private static final int CONTROL = 1;
     private static final int LOG = 2;
     private static final int SNAPSHOTS = 3;
-    private static final long ASK_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long ASK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final long ANSWER_NS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final int ANSWERS = 8;
+    private static final long REQUEST_BACKOFF_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long REQUEST_BACKOFF_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RESPONSE_WINDOW_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final int RESPONSES_MAX = 8;
     private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long NOTICE_NS = TimeUnit.SECONDS.toNanos(3);
     private static final long NEVER_NS = TimeUnit.DAYS.toNanos(1);
 
     /** Handshake state for one other member. The timestamps of events that have not happened start far in the past. */
     private static final class Peer {
-        private final long[] answeredNumbers = new long[ANSWERS];
-        private final long[] answeredNs = new long[ANSWERS];
+        private final long[] respondedSessionIds = new long[RESPONSES_MAX];
+        private final long[] respondedNs = new long[RESPONSES_MAX];
         private final byte[] nonce = new byte[HandshakeCodec.NONCE_LENGTH];
         /** True if the nonce was sent in a handshake response and no session has started with it yet. */
-        private boolean isExpected;
+        private boolean isNonceUnused;
         /** Session id of the handshake request that awaits a response, or 0. */
-        private long asking;
-        private long askingSinceNs;
-        private long askedNs;
+        private long pendingSessionId;
+        private long pendingSinceNs;
+        private long lastRequestNs;
         private long notBeforeNs;
-        private long pauseNs = ASK_MIN_NS;
+        private long pauseNs = REQUEST_BACKOFF_MIN_NS;
         /** True if the send key must be renewed even though one exists. */
-        private boolean isDue;
-        private long urgedBy;
-        private boolean isGarbled;
-        private long heardNs;
-        private long plainNs;
-        private long strangeNs;
+        private boolean isRekeyDue;
+        private long rekeyRequestId;
+        private boolean hasFailedMac;
+        private long lastVerifiedNs;
+        private long lastWithoutMacNs;
+        private long lastWrongSecretNs;
 
         private Peer(final long nowNs) {
             notBeforeNs = nowNs;
-            heardNs = nowNs - NEVER_NS;
-            plainNs = heardNs;
-            strangeNs = heardNs;
-            for (int i = 0; i < ANSWERS; i++) {
-                answeredNs[i] = heardNs;
+            lastVerifiedNs = nowNs - NEVER_NS;
+            lastWithoutMacNs = lastVerifiedNs;
+            lastWrongSecretNs = lastVerifiedNs;
+            for (int i = 0; i < RESPONSES_MAX; i++) {
+                respondedNs[i] = lastVerifiedNs;
             }
         }
     }
@@ -130,12 +130,12 @@ public final class PeerAuthenticator {
     }
 
     /** Returns true if messages to the member go without a MAC, because authentication is optional and no key has been agreed. */
-    public boolean sendsPlain(final int member) {
-        return !isRequired && keys.own(member) == null;
+    public boolean sendsWithoutMac(final int member) {
+        return !isRequired && keys.sendKey(member) == null;
     }
 
     /** Returns true if a message without a MAC is acceptable. Otherwise counts it as refused on the stream. */
-    public boolean takesPlain(final AuthenticatedStream stream) {
+    public boolean acceptsWithoutMac(final AuthenticatedStream stream) {
         return !isRequired || stream.refuse();
     }
 
@@ -149,44 +149,45 @@ public final class PeerAuthenticator {
      *
      * @return the length of the request in {@link #encoded()}, or 0 if there is nothing to send.
      */
-    public int ask(final int member, final long nowNs) {
+    public int encodeRequest(final int member, final long nowNs) {
         final Peer peer = peers[member];
         if (nowNs - peer.notBeforeNs < 0) {
             return 0;
         }
-        final boolean isDeaf = keys.heard(member) == null || peer.isGarbled && nowNs - peer.heardNs > SILENCE_NS;
+        final boolean needsNewKey = keys.receiveKeys(member) == null || peer.hasFailedMac && nowNs - peer.lastVerifiedNs > SILENCE_NS;
         // A silent member may have restarted on an empty disk. It then learns this member's endpoint only from a handshake request.
-        final boolean isSilent = nowNs - peer.heardNs > SILENCE_NS;
-        if (keys.own(member) != null && !peer.isDue && !isDeaf && !isSilent) {
+        final boolean isSilent = nowNs - peer.lastVerifiedNs > SILENCE_NS;
+        if (keys.sendKey(member) != null && !peer.isRekeyDue && !needsNewKey && !isSilent) {
             return 0;
         }
-        if (peer.asking == 0) {
-            peer.asking = newNumber();
-            peer.askingSinceNs = nowNs;
-        } else if (!isRequired && nowNs - peer.askingSinceNs > SILENCE_NS && nowNs - peer.plainNs < SILENCE_NS) {
+        if (peer.pendingSessionId == 0) {
+            peer.pendingSessionId = newSessionId();
+            peer.pendingSinceNs = nowNs;
+        } else if (!isRequired && nowNs - peer.pendingSinceNs > SILENCE_NS && nowNs - peer.lastWithoutMacNs < SILENCE_NS) {
             // The peer ignores the handshake but sends messages without MACs, so it was rolled back to an older release. Stop sending MACs.
-            keys.own(member, null);
+            keys.sendKey(member, null);
         }
-        peer.askedNs = nowNs;
+        peer.lastRequestNs = nowNs;
         peer.notBeforeNs = nowNs + peer.pauseNs;
-        peer.pauseNs = Math.min(ASK_MAX_NS, 2 * peer.pauseNs);
-        return codec.encode(AuthHeader.ASK, selfId, member, isDeaf ? HandshakeCodec.FLAG_DEAF : 0, peer.asking, endpoint);
+        peer.pauseNs = Math.min(REQUEST_BACKOFF_MAX_NS, 2 * peer.pauseNs);
+        return codec.encode(
+            AuthHeader.KEY_REQUEST, selfId, member, needsNewKey ? HandshakeCodec.FLAG_NEEDS_NEW_KEY : 0, peer.pendingSessionId, endpoint);
     }
 
-    private long newNumber() {
-        long number = 0;
-        while (number == 0) {
-            number = random.nextLong();
+    private long newSessionId() {
+        long sessionId = 0;
+        while (sessionId == 0) {
+            sessionId = random.nextLong();
         }
-        return number;
+        return sessionId;
     }
 
-    /** Returns the buffer with the last encoded handshake message. The next {@link #ask} or {@link #answer} overwrites it. */
+    /** Returns the buffer with the last encoded handshake message. The next {@link #encodeRequest} or {@link #encodeResponse} overwrites it. */
     public DirectBuffer encoded() {
         return codec.encoded();
     }
 
-    /** Returns true if the message is a handshake request or response, which must be passed to {@link #hear}. */
+    /** Returns true if the message is a handshake request or response, which must be passed to {@link #onHandshake}. */
     public static boolean isHandshake(final DirectBuffer buffer, final int offset, final int length) {
         return HandshakeCodec.isHandshake(buffer, offset, length);
     }
@@ -201,92 +202,92 @@ public final class PeerAuthenticator {
      *
      * @return the id of the member that now expects a response, or -1 if none does.
      */
-    public int hear(final DirectBuffer buffer, final int offset, final int length, final long nowNs) {
+    public int onHandshake(final DirectBuffer buffer, final int offset, final int length, final long nowNs) {
         final int from = HandshakeCodec.from(buffer, offset);
         if (from >= Membership.MEMBERS_MAX || from == selfId || HandshakeCodec.to(buffer, offset) != selfId) {
             control.refuse();
             return -1;
         }
         final Peer peer = peers[from];
-        if (!codec.isGenuine(buffer, offset, length)) {
-            peer.strangeNs = nowNs;
+        if (!codec.hasValidMac(buffer, offset, length)) {
+            peer.lastWrongSecretNs = nowNs;
             control.refuse();
             return -1;
         }
-        final long number = HandshakeCodec.number(buffer, offset);
-        if (HandshakeCodec.isAsk(buffer, offset)) {
-            if (HandshakeCodec.isDeaf(buffer, offset) && number != peer.urgedBy) {
-                peer.urgedBy = number;
-                peer.isDue = true;
-                if (peer.asking != 0) {
+        final long sessionId = HandshakeCodec.sessionId(buffer, offset);
+        if (HandshakeCodec.isRequest(buffer, offset)) {
+            if (HandshakeCodec.needsNewKey(buffer, offset) && sessionId != peer.rekeyRequestId) {
+                peer.rekeyRequestId = sessionId;
+                peer.isRekeyDue = true;
+                if (peer.pendingSessionId != 0) {
                     // The peer is reachable again, so reset the backoff of the outstanding request.
-                    peer.pauseNs = ASK_MIN_NS;
-                    peer.notBeforeNs = peer.askedNs + ASK_MIN_NS;
+                    peer.pauseNs = REQUEST_BACKOFF_MIN_NS;
+                    peer.notBeforeNs = peer.lastRequestNs + REQUEST_BACKOFF_MIN_NS;
                 }
             }
             return from;
         }
         final byte[] nonce = HandshakeCodec.body(buffer, offset);
-        if (peer.asking != 0 && number == peer.asking && nonce.length == HandshakeCodec.NONCE_LENGTH) {
-            keys.own(from, codec.sessionKey(0, selfId, from, number, nonce));
-            peer.asking = 0;
-            peer.isDue = false;
-            peer.pauseNs = ASK_MIN_NS;
-            peer.notBeforeNs = nowNs + ASK_MAX_NS;
+        if (peer.pendingSessionId != 0 && sessionId == peer.pendingSessionId && nonce.length == HandshakeCodec.NONCE_LENGTH) {
+            keys.sendKey(from, codec.sessionKey(0, selfId, from, sessionId, nonce));
+            peer.pendingSessionId = 0;
+            peer.isRekeyDue = false;
+            peer.pauseNs = REQUEST_BACKOFF_MIN_NS;
+            peer.notBeforeNs = nowNs + REQUEST_BACKOFF_MAX_NS;
         }
         return -1;
     }
 
-    /** Returns the endpoint in a handshake request that {@link #hear} accepted: null if it is malformed, empty if the sender has none. */
+    /** Returns the endpoint in a handshake request that {@link #onHandshake} accepted: null if it is malformed, empty if the sender has none. */
     public static String endpointOf(final DirectBuffer buffer, final int offset) {
         return Endpoints.decode(HandshakeCodec.body(buffer, offset));
     }
 
     /**
-     * Encodes the response to a handshake request that {@link #hear} just accepted.
+     * Encodes the response to a handshake request that {@link #onHandshake} just accepted.
      *
      * @return the length of the response in {@link #encoded()}, or 0 if the member's rate limit is reached.
      */
-    public int answer(final DirectBuffer buffer, final int offset, final long nowNs) {
+    public int encodeResponse(final DirectBuffer buffer, final int offset, final long nowNs) {
         final int member = HandshakeCodec.from(buffer, offset);
-        final long number = HandshakeCodec.number(buffer, offset);
+        final long sessionId = HandshakeCodec.sessionId(buffer, offset);
         final Peer peer = peers[member];
         int oldest = 0;
-        for (int i = 0; i < ANSWERS; i++) {
-            if (peer.answeredNumbers[i] == number && nowNs - peer.answeredNs[i] < ANSWER_NS) {
+        for (int i = 0; i < RESPONSES_MAX; i++) {
+            if (peer.respondedSessionIds[i] == sessionId && nowNs - peer.respondedNs[i] < RESPONSE_WINDOW_NS) {
                 return 0;
             }
-            oldest = peer.answeredNs[i] - peer.answeredNs[oldest] < 0 ? i : oldest;
+            oldest = peer.respondedNs[i] - peer.respondedNs[oldest] < 0 ? i : oldest;
         }
-        if (nowNs - peer.answeredNs[oldest] < ANSWER_NS) {
+        if (nowNs - peer.respondedNs[oldest] < RESPONSE_WINDOW_NS) {
             return 0;
         }
-        peer.answeredNumbers[oldest] = number;
-        peer.answeredNs[oldest] = nowNs;
-        peer.isExpected = true;
-        return codec.encode(AuthHeader.ANSWER, selfId, member, 0, number, peer.nonce);
+        peer.respondedSessionIds[oldest] = sessionId;
+        peer.respondedNs[oldest] = nowNs;
+        peer.isNonceUnused = true;
+        return codec.encode(AuthHeader.KEY_RESPONSE, selfId, member, 0, sessionId, peer.nonce);
     }
 
     /** Returns true if an authenticated message from the member arrived within the last {@link #SILENCE_NS}. */
-    public boolean isHeard(final int member, final long nowNs) {
-        return keys.heard(member) != null && nowNs - peers[member].heardNs < SILENCE_NS;
+    public boolean hasRecentMessage(final int member, final long nowNs) {
+        return keys.receiveKeys(member) != null && nowNs - peers[member].lastVerifiedNs < SILENCE_NS;
     }
 
     /**
-     * Verifies a first fragment like {@link AuthenticatedStream#begins}, but also accepts the start of a new session.
+     * Verifies a first fragment like {@link AuthenticatedStream#verifyFirstFragment}, but also accepts the start of a new session.
      *
      * @return true if the message should be reassembled.
      */
-    public boolean begins(final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length) {
-        if (!AuthenticatedStream.isSealed(buffer, offset, length)) {
-            return takesPlain(stream);
+    public boolean verifyFirstFragment(final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length) {
+        if (!AuthenticatedStream.hasMacHeader(buffer, offset, length)) {
+            return acceptsWithoutMac(stream);
         }
-        meet(stream, buffer, offset, length, true);
-        return stream.begins(buffer, offset, length);
+        tryInstallReceiveKey(stream, buffer, offset, length, true);
+        return stream.verifyFirstFragment(buffer, offset, length);
     }
 
-    /** Verifies a complete message like {@link AuthenticatedStream#isGood}, but also accepts the start of a new session. */
-    public boolean isGood(
+    /** Verifies a complete message like {@link AuthenticatedStream#verify}, but also accepts the start of a new session. */
+    public boolean verify(
         final AuthenticatedStream stream,
         final DirectBuffer buffer,
         final int offset,
@@ -294,56 +295,57 @@ public final class PeerAuthenticator {
         final Object image,
         final long position,
         final long nowNs) {
-        meet(stream, buffer, offset, length, false);
-        if (!stream.isGood(buffer, offset, length, image, position)) {
+        tryInstallReceiveKey(stream, buffer, offset, length, false);
+        if (!stream.verify(buffer, offset, length, image, position)) {
             return false;
         }
         final Peer peer = peers[AuthenticatedStream.from(buffer, offset)];
-        peer.heardNs = nowNs;
-        peer.isGarbled = false;
+        peer.lastVerifiedNs = nowNs;
+        peer.hasFailedMac = false;
         return true;
     }
 
     /** Installs the receive key of an unknown session, if a handshake response is outstanding and the message verifies under its nonce. */
-    private void meet(final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length, final boolean isBegin) {
-        if (!stream.isAddressed(buffer, offset) || stream.isSessionKnown(buffer, offset)) {
+    private void tryInstallReceiveKey(
+        final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length, final boolean isBegin) {
+        if (!stream.isHeaderValid(buffer, offset) || stream.isSessionKnown(buffer, offset)) {
             return;
         }
         final int from = AuthenticatedStream.from(buffer, offset);
         final Peer peer = peers[from];
-        peer.isGarbled = true;
-        for (int secret = 0; peer.isExpected && secret < codec.secretCount(); secret++) {
+        peer.hasFailedMac = true;
+        for (int secret = 0; peer.isNonceUnused && secret < codec.secretCount(); secret++) {
             final MacKey candidate = codec.sessionKey(secret, from, selfId, AuthenticatedStream.session(buffer, offset), peer.nonce);
-            if (isBegin ? stream.isBeginOf(candidate, buffer, offset) : stream.isCodeOf(candidate, buffer, offset, length)) {
-                keys.hear(from, candidate);
+            if (isBegin ? stream.isHeaderMacValid(candidate, buffer, offset) : stream.isMacValid(candidate, buffer, offset, length)) {
+                keys.addReceiveKey(from, candidate);
                 random.nextBytes(peer.nonce);
-                peer.isExpected = false;
+                peer.isNonceUnused = false;
             }
         }
     }
 
     /** Records that a hello message without a MAC arrived in the member's name. */
-    public void onPlain(final int member, final long nowNs) {
-        peers[member].plainNs = nowNs;
-        peers[member].isDue |= !isRequired;
+    public void onHelloWithoutMac(final int member, final long nowNs) {
+        peers[member].lastWithoutMacNs = nowNs;
+        peers[member].isRekeyDue |= !isRequired;
     }
 
     /** Returns a warning that lists the members that fail to authenticate and gives the remedy, or an empty string if there are none. */
     public String notice(final long nowNs) {
         final StringBuilder plain = new StringBuilder();
-        final StringBuilder strange = new StringBuilder();
+        final StringBuilder wrongSecret = new StringBuilder();
         for (int id = 0; id < peers.length; id++) {
-            if (isHeard(id, nowNs)) {
+            if (hasRecentMessage(id, nowNs)) {
                 continue;
             }
-            if (nowNs - peers[id].strangeNs < NOTICE_NS) {
-                strange.append(strange.isEmpty() ? "" : ", ").append(id);
-            } else if (isRequired && nowNs - peers[id].plainNs < NOTICE_NS) {
+            if (nowNs - peers[id].lastWrongSecretNs < NOTICE_NS) {
+                wrongSecret.append(wrongSecret.isEmpty() ? "" : ", ").append(id);
+            } else if (isRequired && nowNs - peers[id].lastWithoutMacNs < NOTICE_NS) {
                 plain.append(plain.isEmpty() ? "" : ", ").append(id);
             }
         }
-        if (!strange.isEmpty()) {
-            return "members " + strange + " have another secret than this one: give all of them the same, or name both while you exchange it" +
+        if (!wrongSecret.isEmpty()) {
+            return "members " + wrongSecret + " have another secret than this one: give all of them the same, or name both while you exchange it" +
                 " (cluster.secrets.accepted)";
         }
         return plain.isEmpty() ? "" : "members " + plain + " do not authenticate and are ignored: they have no secret, or run an older version; "

@@ -8,32 +8,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the streams of one port that arrive without an admission token. At most {@link #PLACES} may be unauthenticated at a time. Together they may
+ * Limits the streams of one port that arrive without an admission token. At most {@link #SLOTS} may be unauthenticated at a time. Together they may
  * use a quarter of the free memory, up to {@link #BYTES_MAX}, but a single stream may use nearly all of it.
  *
  * <p>A host gets a slot only while it holds fewer than remain free, so a few hosts that keep failing to authenticate cannot take them all. When a
- * stream is refused, unauthenticated streams older than {@link #PROOF_NS} are dropped. Their slots become free once the driver has released their
- * memory.
+ * stream is refused, unauthenticated streams older than {@link #AUTH_TIMEOUT_NS} are dropped. Their slots become free once the driver has released
+ * their memory.
  *
- * <p>Owned by the driver's receiver thread; the Sequencer calls {@link #prove}.
+ * <p>Owned by the driver's receiver thread; the Sequencer calls {@link #markAuthenticated}.
  */
-final class PendingStreams implements PortGate.Admission {
-    static final int PLACES = 32;
+final class PendingStreams implements PortFilter.Admission {
+    static final int SLOTS = 32;
     static final long BYTES_MAX = 256L << 20;
-    static final long PROOF_NS = TimeUnit.SECONDS.toNanos(5);
+    static final long AUTH_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final int ROOM_SHARE = 4;
+    private static final int FREE_SPACE_DIVISOR = 4;
     /** Memory that a single large stream must leave free. It is more than the gateway needs to accept clients. */
-    private static final long LEFT_BYTES = 48L << 20;
+    private static final long RESERVE_BYTES = 48L << 20;
 
     private final int termLengthMax;
-    private final LongSupplier roomBytes;
+    private final LongSupplier freeSpaceBytes;
     /** Copy-on-write, so that other threads can iterate over it. */
     private volatile AdmittedStream[] streams = {};
 
-    PendingStreams(final int termLengthMax, final LongSupplier roomBytes) {
+    PendingStreams(final int termLengthMax, final LongSupplier freeSpaceBytes) {
         this.termLengthMax = termLengthMax;
-        this.roomBytes = roomBytes;
+        this.freeSpaceBytes = freeSpaceBytes;
     }
 
     @Override
@@ -41,25 +41,25 @@ final class PendingStreams implements PortGate.Admission {
         if (newcomer.termLength() > termLengthMax) {
             return false;
         }
-        int places = 0;
-        int placesOfHost = 0;
+        int slots = 0;
+        int slotsOfHost = 0;
         long takenBytes = 0;
         for (final AdmittedStream stream : streams) {
-            if (stream.isGone(nowNs)) {
+            if (stream.isFreed(nowNs)) {
                 streams = ArrayUtil.remove(streams, stream);
-            } else if (!stream.isProven()) {
-                places++;
-                placesOfHost += stream.sender().getAddress().equals(newcomer.sender().getAddress()) ? 1 : 0;
+            } else if (!stream.isAuthenticated()) {
+                slots++;
+                slotsOfHost += stream.sender().getAddress().equals(newcomer.sender().getAddress()) ? 1 : 0;
                 takenBytes += bytes(stream);
             }
         }
-        if (placesOfHost < PLACES - places && fits(takenBytes, bytes(newcomer))) {
+        if (slotsOfHost < SLOTS - slots && fits(takenBytes, bytes(newcomer))) {
             streams = ArrayUtil.add(streams, newcomer);
             return true;
         }
         for (final AdmittedStream stream : streams) {
-            if (stream.ageNs(nowNs) > PROOF_NS) {
-                stream.dismiss();
+            if (stream.ageNs(nowNs) > AUTH_TIMEOUT_NS) {
+                stream.evict();
             }
         }
         return false;
@@ -75,14 +75,15 @@ final class PendingStreams implements PortGate.Admission {
     }
 
     private boolean fits(final long takenBytes, final long moreBytes) {
-        final long freeBytes = roomBytes.getAsLong();
-        return takenBytes + moreBytes <= Math.min(BYTES_MAX, freeBytes / ROOM_SHARE) || takenBytes == 0 && moreBytes <= freeBytes - LEFT_BYTES;
+        final long freeBytes = freeSpaceBytes.getAsLong();
+        return takenBytes + moreBytes <= Math.min(
+            BYTES_MAX, freeBytes / FREE_SPACE_DIVISOR) || takenBytes == 0 && moreBytes <= freeBytes - RESERVE_BYTES;
     }
 
     /** Returns true if the host has a live stream that has authenticated. */
-    boolean hasProven(final InetAddress host, final long nowNs) {
+    boolean hasAuthenticated(final InetAddress host, final long nowNs) {
         for (final AdmittedStream stream : streams) {
-            if (stream.isProven() && !stream.isGone(nowNs) && stream.sender().getAddress().equals(host)) {
+            if (stream.isAuthenticated() && !stream.isFreed(nowNs) && stream.sender().getAddress().equals(host)) {
                 return true;
             }
         }
@@ -92,7 +93,7 @@ final class PendingStreams implements PortGate.Admission {
     /** Frees the slot of an unauthenticated Aeron session whose memory the driver has released. Any thread may call this. */
     void release(final int sessionId) {
         for (final AdmittedStream stream : streams) {
-            if (stream.sessionId() == sessionId && !stream.isProven()) {
+            if (stream.sessionId() == sessionId && !stream.isAuthenticated()) {
                 stream.release();
             }
         }
@@ -108,10 +109,10 @@ final class PendingStreams implements PortGate.Admission {
     }
 
     /** Marks an Aeron session as authenticated. Has no effect if the session was admitted with a token. */
-    void prove(final int sessionId) {
+    void markAuthenticated(final int sessionId) {
         for (final AdmittedStream stream : streams) {
             if (stream.sessionId() == sessionId) {
-                stream.prove();
+                stream.markAuthenticated();
             }
         }
     }

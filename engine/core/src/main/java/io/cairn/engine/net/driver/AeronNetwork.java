@@ -11,7 +11,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.net.Endpoints;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
@@ -56,13 +56,13 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private static final int CONTROL_TERM_LENGTH = 1 << 16;
     /** Aeron's minimum size. It holds about 8,000 counters, and a member with the maximum number of clients uses about 3,000. */
     private static final int COUNTERS_LENGTH = 1 << 20;
-    private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
     /** A network that stays up this long counts as recovered, which resets the count of rebuild attempts. */
-    private static final long HELD_NS = TimeUnit.SECONDS.toNanos(20);
+    private static final long STABLE_NS = TimeUnit.SECONDS.toNanos(20);
     /** Consecutive rebuild attempts before giving up. With backoff they take about a minute. */
-    private static final int TRIES_MAX = 16;
+    private static final int BACKOFF_DOUBLINGS_MAX = 16;
     private static final long DRIVER_SILENCE_MS = 2_500;
     private static final int SPINS = 5;
     private static final int YIELDS = 5;
@@ -77,12 +77,12 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
 
     private final DriverMode mode;
     private final IdleKind idle;
-    private final Supplier<Path> place;
+    private final Supplier<Path> directorySupplier;
     private final ErrorHandler errorHandler;
     private final NanoClock clock;
-    private final Gate gate;
+    private final AdmissionControl admission;
     /** Lets the owner sleep on the driver's sockets. Null unless the driver runs in invoker mode. */
-    private final SocketWatch watch;
+    private final SocketSelector socketSelector;
     private final PathFaults pathFaults;
     /** The sockets of the current driver, or null if the driver is external. */
     private DriverSockets sockets;
@@ -93,74 +93,75 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private int mtuLength;
     private Path directory;
     /** The driver's CnC file. If it disappears, the driver's directory has been deleted. */
-    private File sign;
+    private File cncFile;
     /** Volatile because the owner writes the driver and the client, and another thread may close them. */
     private volatile MediaDriver driver;
     private volatile Aeron aeron;
     /** The last error reported by the Aeron client, which may have closed itself as a result. Any thread may write it. */
-    private volatile Throwable complaint;
-    private boolean online;
-    private boolean letGo;
-    private boolean signMissed;
-    private long lookedNs;
-    private long builtNs;
+    private volatile Throwable clientError;
+    private boolean isOnline;
+    private boolean areLinksDropped;
+    private boolean isCncFileMissing;
+    private long checkedNs;
+    private long startedNs;
     private long notBeforeNs;
-    private int tries;
-    private String reason = "";
+    private int restartAttempts;
+    private String offlineReason = "";
 
     /** Creates the network without starting it. See {@link #open} for the parameters. */
     AeronNetwork(
         final DriverMode mode,
         final IdleKind idle,
-        final Supplier<Path> place,
-        final Gate gate,
+        final Supplier<Path> directorySupplier,
+        final AdmissionControl admission,
         final ErrorHandler errorHandler,
         final NanoClock clock) {
-        this.gate = gate;
+        this.admission = admission;
         this.mode = mode;
         this.idle = idle;
-        this.place = place;
+        this.directorySupplier = directorySupplier;
         this.errorHandler = errorHandler;
         this.clock = clock;
         pathFaults = new PathFaults(errorHandler);
-        watch = mode == DriverMode.INVOKER ? new SocketWatch() : null;
+        socketSelector = mode == DriverMode.INVOKER ? new SocketSelector() : null;
     }
 
     /**
      * Starts an embedded driver or finds an external one, and connects to it.
      *
      * @param idle the idle strategy of an embedded driver's threads.
-     * @param place supplies the driver's directory on every start. An embedded driver deletes its contents.
-     * @param gate admission control for an embedded driver's ports.
+     * @param directorySupplier supplies the driver's directory on every start. An embedded driver deletes its contents.
+     * @param admission admission control for an embedded driver's ports.
      * @param errorHandler receives the errors of the driver and the Aeron client.
      */
     public static AeronNetwork open(
-        final DriverMode mode, final IdleKind idle, final Supplier<Path> place, final Gate gate, final ErrorHandler errorHandler) {
-        final AeronNetwork network = new AeronNetwork(mode, idle, place, gate, errorHandler, SystemNanoClock.INSTANCE);
-        network.build();
+        final DriverMode mode, final IdleKind idle, final Supplier<Path> directorySupplier, final AdmissionControl admission,
+        final ErrorHandler errorHandler) {
+        final AeronNetwork network = new AeronNetwork(mode, idle, directorySupplier, admission, errorHandler, SystemNanoClock.INSTANCE);
+        network.start();
         return network;
     }
 
     /** Starts the driver if it is embedded, and connects the client. Closes both again on failure. */
-    void build() {
-        directory = place.get();
+    void start() {
+        directory = directorySupplier.get();
         if (mode != DriverMode.EXTERNAL) {
             DriverDirectory.requireOnlyDriverFiles(directory);
         }
         try {
-            driver = mode == DriverMode.EXTERNAL ? null : launchOrLeaveNothing();
+            driver = mode == DriverMode.EXTERNAL ? null : launchOrCleanUp();
             burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;
             aeron = connect();
         } catch (final RuntimeException ex) {
-            dismantle();
+            closeClientAndDriver();
             throw ex;
         }
-        sign = directory.resolve(CncFileDescriptor.CNC_FILE).toFile();
-        signMissed = false;
-        complaint = null;
-        builtNs = clock.nanoTime();
-        lookedNs = builtNs;
-        online = true;
+        cncFile = directory.resolve(CncFileDescriptor.CNC_FILE).toFile();
+        isCncFileMissing = false;
+        clientError = null;
+        startedNs = clock.nanoTime();
+        checkedNs = startedNs;
+        isOnline = true;
     }
 
     private Aeron connect() {
@@ -177,15 +178,15 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         return Aeron.connect(context);
     }
 
-    /** The Aeron client reports an error before it closes itself, but not every error is fatal, so {@link #examine} checks afterwards. */
+    /** The Aeron client reports an error before it closes itself, but not every error is fatal, so {@link #checkClientOpen} checks afterwards. */
     private void onError(final Throwable error) {
-        complaint = error;
+        clientError = error;
         errorHandler.onError(error);
     }
 
     @Override
-    public Gate gate() {
-        return gate;
+    public AdmissionControl admission() {
+        return admission;
     }
 
     @Override
@@ -205,12 +206,12 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
 
     @Override
     public Sleeper sleeper() {
-        return watch;
+        return socketSelector;
     }
 
     @Override
     public Aeron current() {
-        return online ? aeron : null;
+        return isOnline ? aeron : null;
     }
 
     /**
@@ -223,7 +224,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     public int invoke(final int driverTurns) {
         final boolean interrupted = Thread.interrupted();
         try {
-            return online ? run(driverTurns) : renew();
+            return isOnline ? run(driverTurns) : restart();
         } finally {
             keepInterrupt(interrupted);
         }
@@ -235,7 +236,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         try {
             return aeron.addSubscription(channel, streamId);
         } catch (final AeronException ex) {
-            lose(ex);
+            goOffline(ex);
             throw ex;
         } finally {
             keepInterrupt(interrupted);
@@ -254,37 +255,37 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         if (mode == DriverMode.INVOKER) {
             final AgentInvoker invoker = driver.sharedAgentInvoker();
             for (int i = 0, turn = 1; i < driverTurns && turn > 0; i++) {
-                turn = turn(invoker, invoker.agent(), driver.context().errorHandler());
-                if (i == 0 && turn >= DatagramBurst.FULL_BYTES && online) {
-                    work += turn(invoker, burst, driver.context().errorHandler());
+                turn = runDutyCycle(invoker, invoker.agent(), driver.context().errorHandler());
+                if (i == 0 && turn >= DatagramBurst.FULL_BYTES && isOnline) {
+                    work += runDutyCycle(invoker, burst, driver.context().errorHandler());
                 }
                 work += turn;
             }
         }
-        if (online) {
-            work += turn(aeron.conductorAgentInvoker(), aeron.conductorAgentInvoker().agent(), aeron.context().errorHandler());
+        if (isOnline) {
+            work += runDutyCycle(aeron.conductorAgentInvoker(), aeron.conductorAgentInvoker().agent(), aeron.context().errorHandler());
         }
-        if (online && complaint != null) {
-            examine();
+        if (isOnline && clientError != null) {
+            checkClientOpen();
         }
         final long nowNs = clock.nanoTime();
-        if (online && nowNs - lookedNs > LOOK_NS) {
-            lookedNs = nowNs;
-            look();
+        if (isOnline && nowNs - checkedNs > CHECK_INTERVAL_NS) {
+            checkedNs = nowNs;
+            checkCncFile();
         }
         return work;
     }
 
     /** Runs one duty cycle of the agent. Bypasses {@code AgentInvoker.invoke}, which would close the agent for good on an interrupt. */
-    private int turn(final AgentInvoker invoker, final Agent agent, final ErrorHandler handler) {
+    private int runDutyCycle(final AgentInvoker invoker, final Agent agent, final ErrorHandler handler) {
         if (!invoker.isRunning()) {
-            lose(new AeronException("it was closed"));
+            goOffline(new AeronException("it was closed"));
             return 0;
         }
         try {
             return agent.doWork();
         } catch (final AgentTerminationException ex) {
-            lose(complaint == null ? ex : complaint);
+            goOffline(clientError == null ? ex : clientError);
         } catch (final Exception ex) {
             handler.onError(ex);
         }
@@ -292,80 +293,81 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     /** Checks whether the Aeron client survived its last error: {@code hasActiveCommands} throws if the client is closed. */
-    private void examine() {
-        final Throwable last = complaint;
-        complaint = null;
+    private void checkClientOpen() {
+        final Throwable last = clientError;
+        clientError = null;
         try {
             aeron.hasActiveCommands();
         } catch (final AeronException ex) {
-            lose(last);
+            goOffline(last);
         }
     }
 
-    private void look() {
+    private void checkCncFile() {
         // File.length() does not allocate, and returns 0 for a missing file.
-        if (sign.length() != 0 || signMissed) {
+        if (cncFile.length() != 0 || isCncFileMissing) {
             return;
         }
-        signMissed = true;
+        isCncFileMissing = true;
         final AeronException gone = new AeronException("its files in " + directory + " were removed");
         if (mode == DriverMode.EXTERNAL) {
             errorHandler.onError(new AeronException("the media driver must be started anew: " + gone.getMessage(), gone));
         } else {
-            lose(gone);
+            goOffline(gone);
         }
     }
 
-    private void lose(final Throwable why) {
-        if (online) {
-            online = false;
-            letGo = false;
-            tries = clock.nanoTime() - builtNs > HELD_NS ? 0 : tries;
-            reason = Objects.toString(why.getMessage(), why.getClass().getSimpleName());
-            errorHandler.onError(new AeronException("the network is built anew, since the media driver or its client ended: " + reason, why));
+    private void goOffline(final Throwable why) {
+        if (isOnline) {
+            isOnline = false;
+            areLinksDropped = false;
+            restartAttempts = clock.nanoTime() - startedNs > STABLE_NS ? 0 : restartAttempts;
+            offlineReason = Objects.toString(why.getMessage(), why.getClass().getSimpleName());
+            errorHandler.onError(new AeronException("the network is built anew, since the media driver or its client ended: " + offlineReason, why));
         }
     }
 
-    private int renew() {
+    private int restart() {
         final long nowNs = clock.nanoTime();
-        if (!letGo) {
+        if (!areLinksDropped) {
             // In this cycle, all users see that there is no client and drop their links. The grace period starts now.
-            letGo = true;
-            notBeforeNs = nowNs + Math.min(PAUSE_MAX_NS, GRACE_NS << tries);
+            areLinksDropped = true;
+            notBeforeNs = nowNs + Math.min(PAUSE_MAX_NS, GRACE_NS << restartAttempts);
             return 0;
         }
         if (nowNs - notBeforeNs < 0) {
             return 0;
         }
-        dismantle();
-        if (mode == DriverMode.EXTERNAL && !isDriverThere()) {
+        closeClientAndDriver();
+        if (mode == DriverMode.EXTERNAL && !isDriverActive()) {
             notBeforeNs = nowNs + GRACE_NS;
             return 0;
         }
-        if (tries == TRIES_MAX) {
+        if (restartAttempts == BACKOFF_DOUBLINGS_MAX) {
             // Reset the count, in case the owner catches the exception and keeps invoking.
-            tries = 0;
-            throw new EngineException("the network could not be built anew in " + TRIES_MAX + " tries: " + reason.lines().findFirst().orElse(""));
+            restartAttempts = 0;
+            throw new EngineException(
+                "the network could not be built anew in " + BACKOFF_DOUBLINGS_MAX + " tries: " + offlineReason.lines().findFirst().orElse(""));
         }
-        tries++;
+        restartAttempts++;
         try {
-            build();
+            start();
         } catch (final RuntimeException ex) {
-            letGo = false;
-            reason = Objects.toString(ex.getMessage(), ex.getClass().getSimpleName());
+            areLinksDropped = false;
+            offlineReason = Objects.toString(ex.getMessage(), ex.getClass().getSimpleName());
             errorHandler.onError(ex);
         }
         return 1;
     }
 
-    private void dismantle() {
+    private void closeClientAndDriver() {
         CloseHelper.quietCloseAll(aeron, driver);
         aeron = null;
         driver = null;
         burst = null;
     }
 
-    private boolean isDriverThere() {
+    private boolean isDriverActive() {
         try {
             return CommonContext.isDriverActive(directory.toFile(), DRIVER_SILENCE_MS, said -> { });
         } catch (final RuntimeException ex) {
@@ -375,7 +377,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     /** Launches the embedded driver. If that fails, deletes the directory that was created for it, provided that it is empty. */
-    private MediaDriver launchOrLeaveNothing() {
+    private MediaDriver launchOrCleanUp() {
         try {
             return launch();
         } catch (final RuntimeException ex) {
@@ -421,7 +423,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             .warnIfDirectoryExists(false)
             .dirDeleteOnStart(true)
             .dirDeleteOnShutdown(true);
-        sockets = new DriverSockets(context, gate, watch, pathFaults, SocketBuffers.granted());
+        sockets = new DriverSockets(context, admission, socketSelector, pathFaults, SocketBuffers.granted());
         sockets.onMember(basePort, mtuLength);
         AllocatedLogs.install(context);
         return MediaDriver.launch(context);
@@ -466,7 +468,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     public void close() {
         final boolean interrupted = Thread.interrupted();
         try {
-            CloseHelper.closeAll(aeron, driver, watch);
+            CloseHelper.closeAll(aeron, driver, socketSelector);
         } finally {
             keepInterrupt(interrupted);
         }

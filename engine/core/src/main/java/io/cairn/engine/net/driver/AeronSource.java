@@ -3,7 +3,7 @@ package io.cairn.engine.net.driver;
 import io.aeron.Aeron;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 
 /**
  * Supplies the current Aeron client. If the media driver or the client fails, there is no client for a while, and then a new one. Users must check in
@@ -30,7 +30,7 @@ public interface AeronSource {
     int invoke(int driverTurns);
 
     /** Returns the admission control for incoming streams, which must be notified when a peer authenticates. */
-    Gate gate();
+    AdmissionControl admission();
 
     /** Returns true if publications can send through {@linkplain SharedSockets shared sockets}, which requires an embedded driver. */
     default boolean sharesSockets() {

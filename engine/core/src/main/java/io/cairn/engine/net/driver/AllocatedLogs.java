@@ -66,12 +66,12 @@ final class AllocatedLogs implements LogFactory {
 
     @Override
     public RawLog newPublication(final long correlationId, final int termBufferLength, final boolean useSparseFiles) {
-        return allocated(files().newPublication(correlationId, termBufferLength, true));
+        return preallocate(files().newPublication(correlationId, termBufferLength, true));
     }
 
     @Override
     public RawLog newImage(final long correlationId, final int termBufferLength, final boolean useSparseFiles) {
-        return allocated(files().newImage(correlationId, termBufferLength, true));
+        return preallocate(files().newImage(correlationId, termBufferLength, true));
     }
 
     /** Creates Aeron's own factory lazily, because the system counters that it needs exist only after the driver has started. */
@@ -85,7 +85,7 @@ final class AllocatedLogs implements LogFactory {
     }
 
     /** Preallocates the file of a new log. Nothing has been written to the log yet, so its contents may be overwritten. */
-    private RawLog allocated(final RawLog log) {
+    private RawLog preallocate(final RawLog log) {
         final Path file = Path.of(log.fileName());
         final long length = LogBufferDescriptor.computeLogLength(log.termLength(), context.filePageSize());
         try {

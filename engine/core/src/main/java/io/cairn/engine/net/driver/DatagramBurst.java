@@ -24,13 +24,13 @@ final class DatagramBurst implements Agent {
 
     /** @param driver the composite agent of a driver in invoker mode. */
     DatagramBurst(final Agent driver) {
-        agents = Arrays.stream(partsOf(driver)).filter(agent -> agent instanceof Sender || agent instanceof Receiver).toArray(Agent[]::new);
+        agents = Arrays.stream(agentsOf(driver)).filter(agent -> agent instanceof Sender || agent instanceof Receiver).toArray(Agent[]::new);
         if (agents.length == 0) {
             Fallbacks.report("aeron-bursts", "datagrams are moved one at a time, which is slower; put the supported Aeron version on the class path");
         }
     }
 
-    private static Agent[] partsOf(final Agent driver) {
+    private static Agent[] agentsOf(final Agent driver) {
         try {
             final Field field = CompositeAgent.class.getDeclaredField("agents");
             field.setAccessible(true);

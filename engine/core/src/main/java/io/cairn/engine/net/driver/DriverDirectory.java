@@ -24,25 +24,25 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     /** The memory file system that is preferred for driver files. */
     public static final Path MEMORY = Path.of("/dev/shm");
     /** Free space that {@link #MEMORY} must have for a member to use it. */
-    public static final long MEMBER_ROOM_BYTES = 512L << 20;
+    public static final long MEMBER_FREE_BYTES = 512L << 20;
     /** Free space that {@link #MEMORY} must have for a client to prefer it. */
-    public static final long CLIENT_ROOM_BYTES = 128L << 20;
+    public static final long CLIENT_FREE_BYTES = 128L << 20;
     /** The minimum free space with which a driver can start. */
-    private static final long ROOM_BYTES_MIN = 24L << 20;
+    private static final long FREE_BYTES_MIN = 24L << 20;
 
     private final Path memory;
     private final Path disk;
     private final boolean isShared;
-    private final long roomBytes;
+    private final long wantedFreeBytes;
     private final String purpose;
     private DriverLease lease;
 
     /** @param isShared true if other processes also keep driver directories under {@code disk}. */
-    private DriverDirectory(final Path memory, final Path disk, final boolean isShared, final long roomBytes, final String purpose) {
+    private DriverDirectory(final Path memory, final Path disk, final boolean isShared, final long wantedFreeBytes, final String purpose) {
         this.memory = memory;
         this.disk = disk;
         this.isShared = isShared;
-        this.roomBytes = roomBytes;
+        this.wantedFreeBytes = wantedFreeBytes;
         this.purpose = purpose;
     }
 
@@ -55,21 +55,21 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     }
 
     static DriverDirectory ofMember(final Path dataDirectory, final Path memory) {
-        return new DriverDirectory(memory, dataDirectory.resolve("aeron"), false, MEMBER_ROOM_BYTES, "member in " + dataDirectory.toAbsolutePath());
+        return new DriverDirectory(memory, dataDirectory.resolve("aeron"), false, MEMBER_FREE_BYTES, "member in " + dataDirectory.toAbsolutePath());
     }
 
     /**
      * Creates the directory supplier for a process without a data directory. It falls back to {@code java.io.tmpdir}.
      *
      * @param purpose a description that is written into the lock file for operators.
-     * @param roomBytes the free space wanted in {@code /dev/shm}.
+     * @param wantedFreeBytes the free space wanted in {@code /dev/shm}.
      */
-    public static DriverDirectory temporary(final String purpose, final long roomBytes) {
-        return temporary(purpose, roomBytes, MEMORY, Path.of(System.getProperty("java.io.tmpdir")));
+    public static DriverDirectory temporary(final String purpose, final long wantedFreeBytes) {
+        return temporary(purpose, wantedFreeBytes, MEMORY, Path.of(System.getProperty("java.io.tmpdir")));
     }
 
-    static DriverDirectory temporary(final String purpose, final long roomBytes, final Path memory, final Path disk) {
-        return new DriverDirectory(memory, disk, true, roomBytes, purpose);
+    static DriverDirectory temporary(final String purpose, final long wantedFreeBytes, final Path memory, final Path disk) {
+        return new DriverDirectory(memory, disk, true, wantedFreeBytes, purpose);
     }
 
     /**
@@ -81,39 +81,39 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     @Override
     public Path get() {
         close();
-        DriverLease.sweep(memory);
+        DriverLease.deleteAbandoned(memory);
         if (isShared) {
-            DriverLease.sweep(disk);
+            DriverLease.deleteAbandoned(disk);
         }
-        if (room(memory) >= roomBytes) {
-            return leased(memory);
+        if (usableBytes(memory) >= wantedFreeBytes) {
+            return newLeasedDirectory(memory);
         }
         if (MEMORY.equals(memory) && OperatingSystem.CURRENT.hasLinuxInterfaces()) {
-            Fallbacks.report("shared-memory", described(memory) + " but " + (roomBytes >> 20) +
+            Fallbacks.report("shared-memory", describeSpace(memory) + " but " + (wantedFreeBytes >> 20) +
                 " MiB are needed, so messages may go through files on disk and be slow; enlarge it (docker run --shm-size=1g)");
         }
         if (!isShared) {
             return disk;
         }
-        final Path roomier = room(disk) >= room(memory) ? disk : memory;
-        if (room(roomier) < ROOM_BYTES_MIN) {
-            throw new EngineException("there is no room for the files of a media driver: " + described(memory) + ", " + described(disk) +
+        final Path roomier = usableBytes(disk) >= usableBytes(memory) ? disk : memory;
+        if (usableBytes(roomier) < FREE_BYTES_MIN) {
+            throw new EngineException("there is no room for the files of a media driver: " + describeSpace(memory) + ", " + describeSpace(disk) +
                 "; make /dev/shm larger (docker run --shm-size=256m), or name another directory with -Djava.io.tmpdir");
         }
-        return leased(roomier);
+        return newLeasedDirectory(roomier);
     }
 
-    private Path leased(final Path parent) {
+    private Path newLeasedDirectory(final Path parent) {
         final Path directory = DriverLease.newDirectory(parent);
-        lease = DriverLease.take(directory, purpose);
+        lease = DriverLease.acquire(directory, purpose);
         return directory;
     }
 
-    private static String described(final Path place) {
-        return place + (Files.isWritable(place) ? " has " + (room(place) >> 20) + " MiB free" : " cannot be written");
+    private static String describeSpace(final Path place) {
+        return place + (Files.isWritable(place) ? " has " + (usableBytes(place) >> 20) + " MiB free" : " cannot be written");
     }
 
-    private static long room(final Path place) {
+    private static long usableBytes(final Path place) {
         if (MEMORY.equals(place) && !OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             return 0;
         }
@@ -135,7 +135,7 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
      * otherwise under the data directory.
      */
     public static Path of(final Path dataDirectory) {
-        if (room(MEMORY) < MEMBER_ROOM_BYTES) {
+        if (usableBytes(MEMORY) < MEMBER_FREE_BYTES) {
             return dataDirectory.resolve("aeron");
         }
         final String path = dataDirectory.toAbsolutePath().normalize().toString();

@@ -61,12 +61,12 @@ public final class DriverLease implements AutoCloseable {
      * Locks a directory from {@link DriverDirectory#get}; call this before the driver starts. The lease does nothing if the directory does not have a
      * generated name or its file system does not support locks.
      */
-    public static DriverLease take(final Path directory) {
-        return take(directory, "media driver");
+    public static DriverLease acquire(final Path directory) {
+        return acquire(directory, "media driver");
     }
 
     /** @param purpose a description that is written into the lock file for operators. */
-    static DriverLease take(final Path directory, final String purpose) {
+    static DriverLease acquire(final Path directory, final String purpose) {
         if (!directory.getFileName().toString().startsWith(PREFIX)) {
             return new DriverLease(directory, null, null);
         }
@@ -97,19 +97,19 @@ public final class DriverLease implements AutoCloseable {
         }
     }
 
-    /** Does nothing, because {@link #take(Path)} already marks the directory. */
+    /** Does nothing, because {@link #acquire(Path)} already marks the directory. */
     @Deprecated
     public void mark() {
         // Kept for compatibility.
     }
 
     /** Deletes the sibling driver directories left by the same user's dead processes, and returns their paths. */
-    public List<Path> sweep() {
-        return sweep(directory.toAbsolutePath().getParent());
+    public List<Path> deleteAbandoned() {
+        return deleteAbandoned(directory.toAbsolutePath().getParent());
     }
 
     /** Deletes the abandoned driver directories under {@code parent}, and leaves all other files alone. */
-    static List<Path> sweep(final Path parent) {
+    static List<Path> deleteAbandoned(final Path parent) {
         final List<Path> gone = new ArrayList<>();
         try (DirectoryStream<Path> locks = Files.newDirectoryStream(parent, PREFIX + "*" + SUFFIX)) {
             for (final Path file : locks) {
@@ -127,7 +127,7 @@ public final class DriverLease implements AutoCloseable {
         return gone;
     }
 
-    private static UserPrincipal user() throws IOException {
+    private static UserPrincipal currentUser() throws IOException {
         if (OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             return Files.getOwner(SELF);
         }
@@ -145,7 +145,7 @@ public final class DriverLease implements AutoCloseable {
      */
     private static boolean isAbandoned(final Path file, final Path candidate) {
         try {
-            final UserPrincipal self = user();
+            final UserPrincipal self = currentUser();
             if (!self.equals(Files.getOwner(file, LinkOption.NOFOLLOW_LINKS)) ||
                 Files.exists(candidate, LinkOption.NOFOLLOW_LINKS) && !self.equals(Files.getOwner(candidate, LinkOption.NOFOLLOW_LINKS))) {
                 return false;

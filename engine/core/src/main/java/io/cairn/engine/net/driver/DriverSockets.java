@@ -4,8 +4,8 @@ import io.aeron.driver.Configuration;
 import io.aeron.driver.DataPacketDispatcher;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.media.UdpChannel;
+import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.auth.AdmissionToken;
-import io.cairn.engine.net.auth.Gate;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.concurrent.status.AtomicCounter;
 
@@ -16,9 +16,9 @@ import java.io.File;
  * by the driver's conductor thread.
  */
 final class DriverSockets {
-    private final Gate gate;
+    private final AdmissionControl admission;
     /** Null unless the driver runs in invoker mode. */
-    private final SocketWatch watch;
+    private final SocketSelector watch;
     private final PathFaults faults;
     private final SocketBuffers buffers;
     private final File directory;
@@ -33,13 +33,14 @@ final class DriverSockets {
     private volatile int mtuLength;
 
     /** Installs itself in the context of a driver that has not been launched yet. */
-    DriverSockets(final MediaDriver.Context context, final Gate gate, final SocketWatch watch, final PathFaults faults, final SocketBuffers buffers) {
-        this.gate = gate;
+    DriverSockets(final MediaDriver.Context context, final AdmissionControl admission, final SocketSelector watch, final PathFaults faults,
+        final SocketBuffers buffers) {
+        this.admission = admission;
         this.watch = watch;
         this.faults = faults;
         this.buffers = buffers;
         directory = new File(context.aeronDirectoryName());
-        token = gate.hasPasses() ? gate.newPass() : null;
+        token = admission.usesTokens() ? admission.newToken() : null;
         controlFrames = ControlFrameQueue.install(context);
         if (controlFrames == null) {
             Fallbacks.report("aeron-sockets", "requests and replies cannot share a socket, so clients behind NAT cannot connect; " +
@@ -50,7 +51,7 @@ final class DriverSockets {
             .initialWindowLength(buffers.receiveBytes())
             .congestControlSupplier((id, channel, stream, session, termLength, mtu, control, source, clock, ofDriver, counters) ->
                 new AdaptiveWindow(Configuration.receiverWindowLength(termLength, buffers.receiveBytes()),
-                    () -> gate.onReleased(purposeOf(channel), session)))
+                    () -> admission.onReleased(purposeOf(channel), session)))
             .receiveChannelEndpointSupplier(this::newReceivingSocket)
             .sendChannelEndpointSupplier(this::newSendingSocket);
     }
@@ -71,16 +72,16 @@ final class DriverSockets {
         return controlFrames != null;
     }
 
-    private Gate.Port purposeOf(final UdpChannel channel) {
+    private AdmissionControl.Port purposeOf(final UdpChannel channel) {
         return TransportChannels.purposeOf(channel.remoteData().getPort() - basePort);
     }
 
     private ReceivingSocket newReceivingSocket(
         final UdpChannel channel, final DataPacketDispatcher dispatcher, final AtomicCounter status, final MediaDriver.Context context) {
-        final Gate.Port purpose = purposeOf(channel);
-        final boolean isShared = canShare() && purpose == Gate.Port.CLIENTS;
+        final AdmissionControl.Port purpose = purposeOf(channel);
+        final boolean isShared = canShare() && purpose == AdmissionControl.Port.CLIENTS;
         final ReceivingSocket socket = new ReceivingSocket(
-            channel, dispatcher, status, context, watch, gate.open(purpose, directory::getUsableSpace),
+            channel, dispatcher, status, context, watch, admission.open(purpose, directory::getUsableSpace),
             new ProbeResponder(mtuLength, buffers, basePort == 0 ? faults : null), isShared ? controlFrames : null);
         if (isShared) {
             shared[channel.hasTag() ? (int)channel.tag() : SharedSockets.CLIENT_PORT] = socket;

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 public final class HostAddresses {
     private static final int THREADS_MAX = 64;
     private static final long IDLE_S = 10;
-    private static final long AGAIN_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long REFRESH_NS = TimeUnit.SECONDS.toNanos(1);
 
     /** Resolves host names. Tests substitute their own implementation. */
     @FunctionalInterface
@@ -38,11 +38,11 @@ public final class HostAddresses {
         InetAddress[] find(String host) throws UnknownHostException;
     }
 
-    /** The cache entry of one name. Only the lookup that set {@code looking} to true writes the other fields. */
+    /** The cache entry of one name. Only the lookup that set {@code isResolving} to true writes the other fields. */
     private static final class Host {
         private volatile InetAddress address;
-        private volatile boolean looking;
-        private volatile long lookedNs;
+        private volatile boolean isResolving;
+        private volatile long resolvedNs;
     }
 
     private final Lookup lookup;
@@ -62,30 +62,30 @@ public final class HostAddresses {
     }
 
     /** Converts a valid HOST:PORT to ADDRESS:PORT without blocking. Returns null while the host is unresolved. */
-    public String place(final String endpoint) {
+    public String resolve(final String endpoint) {
         final String name = Endpoints.host(endpoint);
         if (Endpoints.isAddress(name)) {
             return endpoint;
         }
         final Host host = hosts.computeIfAbsent(name, any -> new Host());
-        if (!host.looking && (host.lookedNs == 0 || clock.nanoTime() - host.lookedNs > AGAIN_NS)) {
-            host.looking = true;
+        if (!host.isResolving && (host.resolvedNs == 0 || clock.nanoTime() - host.resolvedNs > REFRESH_NS)) {
+            host.isResolving = true;
             try {
                 threads.execute(() -> lookUp(name, host));
             } catch (final RejectedExecutionException | OutOfMemoryError ex) {
                 // No lookup thread is available. The next call tries again.
-                host.looking = false;
+                host.isResolving = false;
             }
         }
-        return place(host, endpoint);
+        return resolve(host, endpoint);
     }
 
     /**
-     * Like {@link #place(String)}, but blocks for the lookup if no address is cached. A starting member uses it for its own name.
+     * Like {@link #resolve(String)}, but blocks for the lookup if no address is cached. A starting member uses it for its own name.
      *
      * @return ADDRESS:PORT, or null if the host cannot be resolved.
      */
-    public String awaitPlace(final String endpoint) {
+    public String awaitResolved(final String endpoint) {
         final String name = Endpoints.host(endpoint);
         if (Endpoints.isAddress(name)) {
             return endpoint;
@@ -94,7 +94,7 @@ public final class HostAddresses {
         if (host.address == null) {
             lookUp(name, host);
         }
-        return place(host, endpoint);
+        return resolve(host, endpoint);
     }
 
     /** Returns a new, empty cache that uses the same resolver. */
@@ -107,7 +107,7 @@ public final class HostAddresses {
         threads.shutdown();
     }
 
-    private static String place(final Host host, final String endpoint) {
+    private static String resolve(final Host host, final String endpoint) {
         final InetAddress address = host.address;
         return address == null ? null : Endpoints.of(address.getHostAddress(), Endpoints.port(endpoint));
     }
@@ -122,8 +122,8 @@ public final class HostAddresses {
             // Keep the cached address, if there is one. A later call retries the lookup.
         } finally {
             // Set the low bit, because 0 means that no lookup has run.
-            host.lookedNs = clock.nanoTime() | 1;
-            host.looking = false;
+            host.resolvedNs = clock.nanoTime() | 1;
+            host.isResolving = false;
         }
     }
 }

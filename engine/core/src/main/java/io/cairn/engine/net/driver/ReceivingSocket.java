@@ -9,8 +9,8 @@ import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.protocol.DataHeaderFlyweight;
 import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.SetupFlyweight;
-import io.cairn.engine.net.auth.PortGate;
-import io.cairn.engine.net.auth.PortGate.Verdict;
+import io.cairn.engine.net.auth.PortFilter;
+import io.cairn.engine.net.auth.PortFilter.Verdict;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.AtomicCounter;
@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A receive endpoint of an embedded media driver. It passes on only the datagrams that its {@link PortGate} admits, answers probes, and wakes the
+ * A receive endpoint of an embedded media driver. It passes on only the datagrams that its {@link PortFilter} admits, answers probes, and wakes the
  * thread that invokes the driver. If it is {@linkplain SharedSockets shared}, it also forwards control frames to the publications that send through
  * it.
  *
@@ -29,9 +29,9 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ReceivingSocket extends ReceiveChannelEndpoint {
     /** Null unless the driver runs in invoker mode. */
-    private final SocketWatch watch;
+    private final SocketSelector watch;
     /** Null if this port admits every stream. */
-    private final PortGate gate;
+    private final PortFilter filter;
     private final ProbeResponder probes;
     /** Null unless this socket is shared. */
     private final ControlFrameQueue controlFrames;
@@ -46,13 +46,13 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         final DataPacketDispatcher dispatcher,
         final AtomicCounter status,
         final MediaDriver.Context context,
-        final SocketWatch watch,
-        final PortGate gate,
+        final SocketSelector watch,
+        final PortFilter filter,
         final ProbeResponder probes,
         final ControlFrameQueue controlFrames) {
         super(channel, dispatcher, status, context);
         this.watch = watch;
-        this.gate = gate;
+        this.filter = filter;
         this.probes = probes;
         this.controlFrames = controlFrames;
         clock = context.receiverCachedNanoClock();
@@ -101,11 +101,11 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     @Override
     public void onSetupMessage(
         final SetupFlyweight setup, final UnsafeBuffer buffer, final int length, final InetSocketAddress sender, final int transportIndex) {
-        final Verdict verdict = gate == null ? Verdict.TAKE : gate.onSetup(setup, length, sender, clock.nanoTime());
+        final Verdict verdict = filter == null ? Verdict.TAKE : filter.onSetup(setup, length, sender, clock.nanoTime());
         if (verdict == Verdict.TAKE) {
             super.onSetupMessage(setup, buffer, length, sender, transportIndex);
         } else if (verdict == Verdict.ASK) {
-            sendTo(TicketDescriptor.encode(ticket, gate.ticket(sender, clock.nanoTime())), sender);
+            sendTo(TicketDescriptor.encode(ticket, filter.ticket(sender, clock.nanoTime())), sender);
         } else if (verdict == Verdict.BUSY) {
             sendTo(TicketDescriptor.encode(ticket, TicketDescriptor.BUSY), sender);
         }
@@ -114,16 +114,16 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     @Override
     public int onDataPacket(
         final DataHeaderFlyweight frames, final UnsafeBuffer buffer, final int length, final InetSocketAddress sender, final int transportIndex) {
-        final Verdict verdict = gate == null ? Verdict.TAKE : gate.onData(frames, length, sender, clock.nanoTime());
+        final Verdict verdict = filter == null ? Verdict.TAKE : filter.onData(frames, length, sender, clock.nanoTime());
         if (verdict == Verdict.ASK) {
             sendSetupElicitingStatusMessage(transportIndex, sender, frames.sessionId(), frames.streamId());
         }
         if (verdict != Verdict.TAKE) {
             return 0;
         }
-        final int takenBytes = super.onDataPacket(frames, buffer, gate == null ? length : gate.takenLength(), sender, transportIndex);
-        if (takenBytes == 0 && gate != null) {
-            gate.onTooEarly(frames.sessionId());
+        final int takenBytes = super.onDataPacket(frames, buffer, filter == null ? length : filter.acceptedLength(), sender, transportIndex);
+        if (takenBytes == 0 && filter != null) {
+            filter.onImageMissing(frames.sessionId());
         }
         return takenBytes;
     }
@@ -132,7 +132,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     public void sendNakMessage(
         final ImageConnection[] senders, final int sessionId, final int streamId, final int termId, final int termOffset, final int length) {
         final int askedLength = naks.onGap(sessionId, termId, termOffset, length, clock.nanoTime());
-        if (askedLength > 0 && (gate == null || gate.mayAskAgain(sessionId))) {
+        if (askedLength > 0 && (filter == null || filter.maySendNak(sessionId))) {
             super.sendNakMessage(senders, sessionId, streamId, termId, termOffset, askedLength);
         }
     }
@@ -141,7 +141,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     public void close() {
         super.close();
         if (watch != null) {
-            watch.forgetClosed();
+            watch.deregisterClosed();
         }
     }
 }

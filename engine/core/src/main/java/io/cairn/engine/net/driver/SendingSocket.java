@@ -23,10 +23,10 @@ import java.nio.ByteBuffer;
 final class SendingSocket extends SendChannelEndpoint {
     private static final int SETUP_LENGTH = SetupFlyweight.HEADER_LENGTH;
     /** How many recent setup frames are kept, to be resent as soon as a ticket arrives. The driver resends any others after 100 ms. */
-    private static final int REMEMBERED = 4;
+    private static final int RECENT_SETUPS_MAX = 4;
 
     /** Writes admission tokens. Null if there is no shared secret. */
-    private final AdmissionToken pass;
+    private final AdmissionToken token;
     /** The socket to send through, or null if this endpoint uses its own. */
     private final ReceivingSocket shared;
     private final PathFaults faults;
@@ -35,10 +35,10 @@ final class SendingSocket extends SendChannelEndpoint {
     private final NanoClock clock;
     private final ByteBuffer datagram = ByteBuffer.allocate(SETUP_LENGTH + AdmissionToken.LENGTH);
     private final UnsafeBuffer view = new UnsafeBuffer(datagram);
-    private final byte[][] setups = new byte[REMEMBERED][SETUP_LENGTH];
+    private final byte[][] recentSetups = new byte[RECENT_SETUPS_MAX][SETUP_LENGTH];
     private final PendingSetups pending;
     private final SetupFlyweight setupView = new SetupFlyweight();
-    private final long[] sentNs = new long[REMEMBERED];
+    private final long[] sentNs = new long[RECENT_SETUPS_MAX];
     private long setupCount;
     private long ticket;
     private UnsafeBuffer probe;
@@ -47,13 +47,13 @@ final class SendingSocket extends SendChannelEndpoint {
         final UdpChannel channel,
         final AtomicCounter status,
         final MediaDriver.Context context,
-        final AdmissionToken pass,
+        final AdmissionToken token,
         final ReceivingSocket shared,
         final PathFaults faults,
         final PendingSetups pending) {
         super(channel, status, context);
         this.pending = pending;
-        this.pass = pass;
+        this.token = token;
         this.shared = shared;
         this.faults = faults;
         peer = channel.remoteData();
@@ -91,14 +91,14 @@ final class SendingSocket extends SendChannelEndpoint {
         if (isSetup && isAbandoned(buffer)) {
             return SETUP_LENGTH;
         }
-        if (pass == null || !isSetup) {
+        if (token == null || !isSetup) {
             detector.onSent(buffer.remaining());
             return transmit(buffer);
         }
-        final int slot = (int)(setupCount++ % REMEMBERED);
-        buffer.get(setups[slot]);
+        final int slot = (int)(setupCount++ % RECENT_SETUPS_MAX);
+        buffer.get(recentSetups[slot]);
         sentNs[slot] = clock.nanoTime();
-        return Math.min(SETUP_LENGTH, sendWithPass(setups[slot]));
+        return Math.min(SETUP_LENGTH, sendWithToken(recentSetups[slot]));
     }
 
     private boolean isAbandoned(final ByteBuffer setup) {
@@ -106,9 +106,9 @@ final class SendingSocket extends SendChannelEndpoint {
         return pending.isAbandoned(setupView.sessionId());
     }
 
-    private int sendWithPass(final byte[] setup) {
+    private int sendWithToken(final byte[] setup) {
         view.putBytes(0, setup);
-        pass.write(view, ticket);
+        token.write(view, ticket);
         return transmit(datagram.clear());
     }
 
@@ -152,9 +152,9 @@ final class SendingSocket extends SendChannelEndpoint {
             pending.onBusy(peer);
         } else if (TicketDescriptor.isTicket(buffer, length) && TicketDescriptor.ticket(buffer) != ticket) {
             ticket = TicketDescriptor.ticket(buffer);
-            for (int slot = 0; slot < Math.min(setupCount, REMEMBERED); slot++) {
+            for (int slot = 0; slot < Math.min(setupCount, RECENT_SETUPS_MAX); slot++) {
                 if (clock.nanoTime() - sentNs[slot] < Configuration.PUBLICATION_SETUP_TIMEOUT_NS) {
-                    sendWithPass(setups[slot]);
+                    sendWithToken(recentSetups[slot]);
                 }
             }
         }

@@ -5,7 +5,7 @@ import io.aeron.ChannelUriStringBuilder;
 import io.aeron.CommonContext;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.cairn.engine.net.Endpoints;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.raft.Membership;
 import org.agrona.BitUtil;
 import org.agrona.concurrent.SystemNanoClock;
@@ -53,28 +53,28 @@ public final class TransportChannels {
     private final String[] hosts = new String[Membership.MEMBERS_MAX];
     private final int[] ports = new int[Membership.MEMBERS_MAX];
     private final HostAddresses addresses;
-    private final boolean ipc;
+    private final boolean isIpc;
     private final int controlTermLength;
     private final int logTermLength;
     private final int mtuLength;
 
     /** Like the other constructor, but resolves host names with the system's resolver. */
-    public TransportChannels(final boolean ipc, final int controlTermLength, final int logTermLength, final int mtuLength) {
-        this(new HostAddresses(InetAddress::getAllByName, SystemNanoClock.INSTANCE), ipc, controlTermLength, logTermLength, mtuLength);
+    public TransportChannels(final boolean isIpc, final int controlTermLength, final int logTermLength, final int mtuLength) {
+        this(new HostAddresses(InetAddress::getAllByName, SystemNanoClock.INSTANCE), isIpc, controlTermLength, logTermLength, mtuLength);
     }
 
     /**
      * Creates channels that know no endpoint yet.
      *
-     * @param ipc true if all members share one driver.
+     * @param isIpc true if all members share one driver.
      * @param controlTermLength the control stream's term buffer length, a power of two of at least 64 KiB.
      * @param logTermLength the log stream's term buffer length. A message may be an eighth of it, up to 16 MiB.
      * @param mtuLength the datagram length or {@link Datagrams#BY_NETWORK}, which must be the same on all members.
      */
     public TransportChannels(
-        final HostAddresses addresses, final boolean ipc, final int controlTermLength, final int logTermLength, final int mtuLength) {
+        final HostAddresses addresses, final boolean isIpc, final int controlTermLength, final int logTermLength, final int mtuLength) {
         this.addresses = addresses;
-        this.ipc = ipc;
+        this.isIpc = isIpc;
         this.controlTermLength = termLength(controlTermLength, mtuLength);
         this.logTermLength = termLength(logTermLength, mtuLength);
         this.mtuLength = mtuLength;
@@ -98,12 +98,12 @@ public final class TransportChannels {
      */
     public boolean endpoint(final int id, final String endpoint) {
         if (endpoint == null) {
-            return ipc || hosts[id] != null;
+            return isIpc || hosts[id] != null;
         }
         final int port = Endpoints.port(endpoint);
         if (!isMemberPort(port)) {
             throw new IllegalArgumentException("member " + id + " has the endpoint '" + endpoint +
-                "': write HOST:PORT, with ten free ports from PORT on" + Endpoints.hint(endpoint));
+                "': write HOST:PORT, with ten free ports from PORT on" + Endpoints.ipv6Hint(endpoint));
         }
         endpoints[id] = endpoint;
         hosts[id] = Endpoints.host(endpoint);
@@ -117,12 +117,12 @@ public final class TransportChannels {
     }
 
     /** Returns the member's current ADDRESS:PORT without blocking, or null while its host is unresolved. Over shared memory, returns its id. */
-    public String place(final int id) {
-        return ipc ? Integer.toString(id) : addresses.place(endpoint(id));
+    public String resolvedAddress(final int id) {
+        return isIpc ? Integer.toString(id) : addresses.resolve(endpoint(id));
     }
 
     /** Returns the channel on which the member listens for clients. */
-    public String clientsOf(final int id) {
+    public String clientChannel(final int id) {
         return channel(id, CLIENTS_PORT, logTermLength);
     }
 
@@ -130,8 +130,8 @@ public final class TransportChannels {
      * Returns the stream id on which the member listens for clients. Over UDP it is the same for all members, so a client need not know a member's
      * id.
      */
-    public int clientsStreamOf(final int id) {
-        return ipc ? clientStream(id) : CLIENT_STREAM;
+    public int clientStreamId(final int id) {
+        return isIpc ? clientStream(id) : CLIENT_STREAM;
     }
 
     /** Returns the stream id on which the member listens for clients over shared memory. */
@@ -140,15 +140,16 @@ public final class TransportChannels {
     }
 
     /** Returns the purpose of the port at the given offset from a member's base port. */
-    static Gate.Port purposeOf(final int distance) {
-        return distance == CLIENTS_PORT ? Gate.Port.CLIENTS : distance == CONTROL_PORT ? Gate.Port.CONTROL : Gate.Port.BULK;
+    static AdmissionControl.Port purposeOf(final int distance) {
+        return distance == CLIENTS_PORT ? AdmissionControl.Port.CLIENTS : distance == CONTROL_PORT ? AdmissionControl.Port.CONTROL :
+            AdmissionControl.Port.BULK;
     }
 
     /**
      * Adds a random session id to a UDP publication's channel. Aeron assigns session ids sequentially, so an attacker who saw one could otherwise
      * claim the next ones before their owner does.
      */
-    public static String withDrawnSession(final String channel) {
+    public static String withRandomSessionId(final String channel) {
         return channel.startsWith(CommonContext.IPC_CHANNEL) ? channel : ChannelUri.addSessionId(channel, SESSIONS.nextInt());
     }
 
@@ -159,35 +160,35 @@ public final class TransportChannels {
 
     /** Returns true if all members share one media driver. */
     public boolean isSharedMemory() {
-        return ipc;
+        return isIpc;
     }
 
     /** Returns channels with the same settings, but without any endpoints or cached addresses. */
     public TransportChannels emptyCopy() {
-        return new TransportChannels(addresses.emptyCopy(), ipc, controlTermLength, logTermLength, mtuLength);
+        return new TransportChannels(addresses.emptyCopy(), isIpc, controlTermLength, logTermLength, mtuLength);
     }
 
-    public String controlOf(final int id) {
+    public String controlChannel(final int id) {
         return channel(id, CONTROL_PORT, controlTermLength);
     }
 
-    public String logOf(final int id) {
+    public String logChannel(final int id) {
         return channel(id, LOG_PORT, logTermLength);
     }
 
-    public String snapshotOf(final int id) {
+    public String snapshotChannel(final int id) {
         return channel(id, SNAPSHOT_PORT, SNAPSHOT_TERM_LENGTH);
     }
 
-    public int snapshotStreamOf(final int id) {
+    public int snapshotStreamId(final int id) {
         return STREAM_BASE + STREAMS * id + SNAPSHOT_PORT;
     }
 
-    public int controlStreamOf(final int id) {
+    public int controlStreamId(final int id) {
         return STREAM_BASE + STREAMS * id + CONTROL_PORT;
     }
 
-    public int logStreamOf(final int id) {
+    public int logStreamId(final int id) {
         return STREAM_BASE + STREAMS * id + LOG_PORT;
     }
 
@@ -197,13 +198,13 @@ public final class TransportChannels {
 
     private String channel(final int id, final int port, final int termLength) {
         final ChannelUriStringBuilder builder = new ChannelUriStringBuilder().termLength(termLength).sparse(true);
-        if (ipc) {
+        if (isIpc) {
             return builder.media("ipc").mtu(Datagrams.lengthMax(mtuLength)).build();
         }
         if (hosts[id] == null) {
             throw new IllegalArgumentException("no endpoint is known of member " + id);
         }
-        final String place = addresses.place(Endpoints.of(hosts[id], ports[id] + port));
+        final String place = addresses.resolve(Endpoints.of(hosts[id], ports[id] + port));
         if (place == null) {
             throw new IllegalArgumentException("the address of member " + id + " is not known: " + hosts[id]);
         }

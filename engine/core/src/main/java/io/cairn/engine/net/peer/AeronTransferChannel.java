@@ -45,30 +45,30 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private final FragmentAssembler assembler;
     private final FragmentHandler handler;
     /** Null if members do not authenticate with a shared secret. */
-    private final PeerAuthenticator guard;
+    private final PeerAuthenticator authenticator;
     /** Null if TLS is off. */
     private final PeerTls tls;
     private final boolean isTlsRequired;
-    private final UnsafeBuffer sealedPrefix = new UnsafeBuffer(new byte[AuthenticatedStream.SEAL_LENGTH + PREFIX_LENGTH_MAX]);
+    private final UnsafeBuffer signedPrefix = new UnsafeBuffer(new byte[AuthenticatedStream.MAC_HEADER_LENGTH + PREFIX_LENGTH_MAX]);
     private final PeerLink[] links = new PeerLink[Membership.MEMBERS_MAX];
     private final AtomicReferenceArray<ExclusivePublication> publications = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
-    private final AtomicIntegerArray ends = new AtomicIntegerArray(Membership.MEMBERS_MAX);
+    private final AtomicIntegerArray linkEndFlags = new AtomicIntegerArray(Membership.MEMBERS_MAX);
     /** Written by the Sequencer, which replaces it after a driver restart. */
     private volatile Subscription subscription;
     /** Bit set of the members to which the Snapshotter wants a link. Only the Snapshotter writes it. */
-    private volatile long wanted;
+    private volatile long wantedMembers;
     private Aeron aeron;
-    private Subscription polled;
+    private Subscription polledSubscription;
     private Receiver receiver;
 
     AeronTransferChannel(
-        final TransportChannels channels, final int selfId, final PeerAuthenticator guard, final PeerTls tls, final boolean isTlsRequired) {
+        final TransportChannels channels, final int selfId, final PeerAuthenticator authenticator, final PeerTls tls, final boolean isTlsRequired) {
         this.tls = tls;
         this.isTlsRequired = isTlsRequired;
         this.channels = channels;
         this.selfId = selfId;
-        this.guard = guard;
-        final FragmentHandler whole = guard == null ? this::onMessage : this::onGuarded;
+        this.authenticator = authenticator;
+        final FragmentHandler whole = authenticator == null ? this::onMessage : this::verifyAndDeliver;
         assembler = new FragmentAssembler(whole, ASSEMBLED_LENGTH_MIN, true);
         handler = this::onFragment;
     }
@@ -76,27 +76,27 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     /** Subscribes with the source's current Aeron client. Called by the Sequencer. */
     void listen(final AeronSource source) {
         aeron = source.current();
-        subscription = source.subscribe(channels.snapshotOf(selfId), channels.snapshotStreamOf(selfId));
+        subscription = source.subscribe(channels.snapshotChannel(selfId), channels.snapshotStreamId(selfId));
     }
 
     /** Drops the subscription and all links after the driver has failed. Called by the Sequencer. */
-    void forget() {
+    void detach() {
         subscription = null;
         closeLinks();
     }
 
     /** Opens the links that the Snapshotter wants and closes the others. Called by the Sequencer; returns the amount of work done. */
     int doWork(final long reachable, final long nowNs) {
-        final long wantedNow = wanted & reachable;
+        final long wantedNow = wantedMembers & reachable;
         int work = 0;
         for (int id = 0; id < links.length; id++) {
             final boolean isWanted = (wantedNow & 1L << id) != 0;
-            if (links[id] != null && (!isWanted || ends.get(id) == ENDED)) {
+            if (links[id] != null && (!isWanted || linkEndFlags.get(id) == ENDED)) {
                 close(id);
                 work++;
             }
             if (isWanted && links[id] == null) {
-                links[id] = new PeerLink(aeron, channels.snapshotOf(id), channels.snapshotStreamOf(id));
+                links[id] = new PeerLink(aeron, channels.snapshotChannel(id), channels.snapshotStreamId(id));
             }
             if (links[id] != null) {
                 work += links[id].doWork(nowNs);
@@ -119,15 +119,15 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         publications.set(id, null);
         links[id].close();
         links[id] = null;
-        ends.set(id, 0);
+        linkEndFlags.set(id, 0);
     }
 
     @Override
     public int poll(final Receiver to, final int limit) {
         final Subscription from = subscription;
-        if (from != polled) {
+        if (from != polledSubscription) {
             assembler.clear();
-            polled = from;
+            polledSubscription = from;
         }
         receiver = to;
         final int work = tls == null ? 0 : tls.transfers().doWork(publications, to, System.nanoTime());
@@ -143,23 +143,23 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             return;
         }
         final boolean isBegin = (header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.BEGIN_FRAG_FLAG;
-        final boolean isKept = !isBegin || guard == null ||
-            (AuthenticatedStream.isSealed(buffer, offset, length) ? guard.snapshots().begins(buffer, offset, length) :
-                guard.takesPlain(guard.snapshots()));
+        final boolean isKept = !isBegin || authenticator == null ||
+            (AuthenticatedStream.hasMacHeader(buffer, offset, length) ? authenticator.snapshots().verifyFirstFragment(buffer, offset, length) :
+                authenticator.acceptsWithoutMac(authenticator.snapshots()));
         if (isKept && !isTlsRequired) {
             assembler.onFragment(buffer, offset, length, header);
         }
     }
 
-    private void onGuarded(final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        final AuthenticatedStream stream = guard.snapshots();
-        if (!AuthenticatedStream.isSealed(buffer, offset, length)) {
-            if (guard.takesPlain(stream)) {
+    private void verifyAndDeliver(final DirectBuffer buffer, final int offset, final int length, final Header header) {
+        final AuthenticatedStream stream = authenticator.snapshots();
+        if (!AuthenticatedStream.hasMacHeader(buffer, offset, length)) {
+            if (authenticator.acceptsWithoutMac(stream)) {
                 onMessage(buffer, offset, length, header);
             }
-        } else if (stream.isGood(buffer, offset, length, null, 0)) {
-            stream.take();
-            onMessage(buffer, offset + AuthenticatedStream.SEAL_LENGTH, length - AuthenticatedStream.SEAL_LENGTH, header);
+        } else if (stream.verify(buffer, offset, length, null, 0)) {
+            stream.accept();
+            onMessage(buffer, offset + AuthenticatedStream.MAC_HEADER_LENGTH, length - AuthenticatedStream.MAC_HEADER_LENGTH, header);
         }
     }
 
@@ -177,23 +177,23 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         final int dataLength) {
         final ExclusivePublication publication = publications.get(member);
         if (publication == null) {
-            if ((wanted & 1L << member) == 0) {
-                wanted = wanted | 1L << member;
+            if ((wantedMembers & 1L << member) == 0) {
+                wantedMembers = wantedMembers | 1L << member;
             }
             return false;
         }
         if (tls != null && !tls.sendsClearText(member)) {
             return tls.transfers().send(member, publication, prefix, prefixLength, data, dataOffset, dataLength);
         }
-        final boolean isPlain = guard == null || guard.sendsPlain(member);
-        if (!isPlain && (!guard.snapshots().isKeyed(member) || isBackPressured(publication))) {
+        final boolean isPlain = authenticator == null || authenticator.sendsWithoutMac(member);
+        if (!isPlain && (!authenticator.snapshots().loadSendKey(member) || isBackPressured(publication))) {
             return false;
         }
         final long result = isPlain ?
             offer(publication, prefix, prefixLength, data, dataOffset, dataLength) :
-            offer(publication, sealedPrefix, seal(member, prefix, prefixLength, data, dataOffset, dataLength), data, dataOffset, dataLength);
+            offer(publication, signedPrefix, sign(member, prefix, prefixLength, data, dataOffset, dataLength), data, dataOffset, dataLength);
         if (result == Publication.CLOSED || result == Publication.MAX_POSITION_EXCEEDED) {
-            ends.set(member, ENDED);
+            linkEndFlags.set(member, ENDED);
         }
         return result > 0;
     }
@@ -214,22 +214,22 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             publication.offer(prefix, 0, prefixLength, data, dataOffset, dataLength);
     }
 
-    /** Builds the MAC header and the prefix in {@code sealedPrefix}, and returns their combined length. */
-    private int seal(
+    /** Builds the MAC header and the prefix in {@code signedPrefix}, and returns their combined length. */
+    private int sign(
         final int member, final DirectBuffer prefix, final int prefixLength, final DirectBuffer data, final int dataOffset, final int dataLength) {
-        sealedPrefix.putBytes(AuthenticatedStream.SEAL_LENGTH, prefix, 0, prefixLength);
+        signedPrefix.putBytes(AuthenticatedStream.MAC_HEADER_LENGTH, prefix, 0, prefixLength);
         if (dataLength == 0) {
-            guard.snapshots().seal(member, sealedPrefix, 0, prefixLength);
+            authenticator.snapshots().sign(member, signedPrefix, 0, prefixLength);
         } else {
-            guard.snapshots().seal(member, sealedPrefix, 0, prefixLength, data, dataOffset, dataLength);
+            authenticator.snapshots().sign(member, signedPrefix, 0, prefixLength, data, dataOffset, dataLength);
         }
-        return AuthenticatedStream.SEAL_LENGTH + prefixLength;
+        return AuthenticatedStream.MAC_HEADER_LENGTH + prefixLength;
     }
 
     @Override
     public void release(final int member) {
-        if ((wanted & 1L << member) != 0) {
-            wanted = wanted & ~(1L << member);
+        if ((wantedMembers & 1L << member) != 0) {
+            wantedMembers = wantedMembers & ~(1L << member);
         }
     }
 

@@ -44,7 +44,7 @@ import java.util.Objects;
 public final class AeronTransport implements Transport {
     private static final int LOG_FRAGMENTS_SHARE = 2;
     /** Driver duty cycles per call. Each cycle reads only one datagram from each socket, so with a single cycle acknowledgements would pile up. */
-    private static final int DRIVER_TURNS = 4;
+    private static final int DRIVER_CYCLES_MAX = 4;
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 16;
     /**
      * Maximum batch of entries. Only a complete message resets a follower's election timer, so even on a slow path a batch must arrive well within
@@ -64,18 +64,18 @@ public final class AeronTransport implements Transport {
     private final ControlledFragmentAssembler assembler;
     private final BufferClaim claim = new BufferClaim();
     /** Null if members do not authenticate with a shared secret. */
-    private final PeerAuthenticator guard;
+    private final PeerAuthenticator authenticator;
     /** Null if TLS is off. */
     private final PeerTls tls;
     private final MemberTls memberTls;
     private final PeerNotices notices = new PeerNotices();
-    private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[AuthenticatedStream.SEAL_LENGTH + MessageCodec.PREFIX_LENGTH]);
+    private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[AuthenticatedStream.MAC_HEADER_LENGTH + MessageCodec.PREFIX_LENGTH]);
     private final Message message = new Message();
     private final RecordRun records = new RecordRun();
     private final ControlledFragmentHandler controlHandler = (buffer, offset, length, header) -> onFragment(true, buffer, offset, length, header);
     private final ControlledFragmentHandler logHandler = (buffer, offset, length, header) -> onFragment(false, buffer, offset, length, header);
-    private final HelloCodec introductionCodec = new HelloCodec();
-    private final Hello introduction = new Hello();
+    private final HelloCodec helloCodec = new HelloCodec();
+    private final Hello hello = new Hello();
     private long nowNs;
     private Aeron aeron;
     /** The source image and position of the fragment being handled. */
@@ -91,7 +91,7 @@ public final class AeronTransport implements Transport {
      * Creates the transport and subscribes to this member's streams.
      *
      * @param source the Aeron client, which this transport invokes but does not close.
-     * @param guard adds and verifies MACs; null if members do not authenticate with a shared secret.
+     * @param authenticator adds and verifies MACs; null if members do not authenticate with a shared secret.
      * @param endpoint the HOST:PORT at which other members reach this one; null if it has none.
      */
     public AeronTransport(
@@ -99,7 +99,7 @@ public final class AeronTransport implements Transport {
         final MessageCodec codec,
         final int selfId,
         final TransportChannels channels,
-        final PeerAuthenticator guard,
+        final PeerAuthenticator authenticator,
         final MemberTls memberTls,
         final String endpoint,
         final NanoClock clock) {
@@ -108,14 +108,14 @@ public final class AeronTransport implements Transport {
         this.selfId = selfId;
         this.channels = channels;
         this.clock = clock;
-        this.guard = guard;
+        this.authenticator = authenticator;
         this.memberTls = memberTls;
         nowNs = clock.nanoTime();
         links = new PeerLinks(selfId, channels, this::onUnlinked, nowNs);
         final TlsStream control = new TlsStream(
             TlsStream.CONTROL, selfId, Objects.requireNonNullElse(endpoint, ""), channels.isSharedMemory(), memberTls, notices, source::wake);
-        tls = memberTls.service() == null ? null : new PeerTls(control, links, source.gate(), this::onDecrypted, nowNs);
-        transferChannel = new AeronTransferChannel(channels, selfId, guard, tls, memberTls.isRequired());
+        tls = memberTls.service() == null ? null : new PeerTls(control, links, source.admission(), this::onDecrypted, nowNs);
+        transferChannel = new AeronTransferChannel(channels, selfId, authenticator, tls, memberTls.isRequired());
         assembler = new ControlledFragmentAssembler(this::onLogMessage, ASSEMBLED_LENGTH_MIN, true);
         listen();
     }
@@ -125,8 +125,8 @@ public final class AeronTransport implements Transport {
     }
 
     private void listen() {
-        controlSubscription = source.subscribe(channels.controlOf(selfId), channels.controlStreamOf(selfId));
-        logSubscription = source.subscribe(channels.logOf(selfId), channels.logStreamOf(selfId));
+        controlSubscription = source.subscribe(channels.controlChannel(selfId), channels.controlStreamId(selfId));
+        logSubscription = source.subscribe(channels.logChannel(selfId), channels.logStreamId(selfId));
         transferChannel.listen(source);
         aeron = source.current();
         links.attach(aeron);
@@ -141,10 +141,10 @@ public final class AeronTransport implements Transport {
         if (now != aeron) {
             detach();
             assembler.clear();
-            transferChannel.forget();
+            transferChannel.detach();
             aeron = null;
             if (now != null) {
-                listenAgain();
+                resubscribe();
             }
         }
         return aeron != null;
@@ -157,17 +157,17 @@ public final class AeronTransport implements Transport {
         }
     }
 
-    private void listenAgain() {
+    private void resubscribe() {
         try {
             listen();
         } catch (final AeronException ex) {
             // The source has recorded the failure and will supply a new client later.
-            transferChannel.forget();
+            transferChannel.detach();
         }
     }
 
     @Override
-    public void reach(final ClusterConfiguration configuration) {
+    public void configure(final ClusterConfiguration configuration) {
         if (configuration.clusterId() != 0) {
             codec.clusterId(configuration.clusterId());
         }
@@ -175,12 +175,12 @@ public final class AeronTransport implements Transport {
     }
 
     @Override
-    public void meet(final int id, final String endpoint) {
-        links.meet(id, endpoint);
+    public void linkNonMember(final int id, final String endpoint) {
+        links.linkNonMember(id, endpoint);
     }
 
     @Override
-    public void belong(final long clusterId) {
+    public void setClusterId(final long clusterId) {
         codec.clusterId(clusterId);
     }
 
@@ -191,19 +191,19 @@ public final class AeronTransport implements Transport {
 
     @Override
     public int doWork() {
-        int work = source.invoke(DRIVER_TURNS);
+        int work = source.invoke(DRIVER_CYCLES_MAX);
         if (!isOnline()) {
             return work;
         }
         nowNs = clock.nanoTime();
         work += links.doWork(nowNs) + (tls == null ? 0 : tls.doWork(aeron, nowNs));
-        for (long rest = guard == null ? 0 : links.linked(); rest != 0; rest &= rest - 1) {
+        for (long rest = authenticator == null ? 0 : links.linkedMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (sendsClearText(id) && links.control()[id].isConnected()) {
-                work += say(id, guard.ask(id, nowNs));
+                work += sendHandshake(id, authenticator.encodeRequest(id, nowNs));
             }
         }
-        return work + transferChannel.doWork(links.linked(), nowNs);
+        return work + transferChannel.doWork(links.linkedMembers(), nowNs);
     }
 
     private boolean sendsClearText(final int member) {
@@ -225,12 +225,12 @@ public final class AeronTransport implements Transport {
     }
 
     /** Sends the handshake message that the authenticator has encoded, unless the length is 0. Returns the amount of work done. */
-    private int say(final int member, final int length) {
+    private int sendHandshake(final int member, final int length) {
         if (length == 0) {
             return 0;
         }
         final PeerLink link = links.control()[member];
-        link.isTaken(link.publication().offer(guard.encoded(), 0, length));
+        link.checkOffer(link.publication().offer(authenticator.encoded(), 0, length));
         return 1;
     }
 
@@ -264,14 +264,14 @@ public final class AeronTransport implements Transport {
     private void refuseClearText(final DirectBuffer buffer, final int offset, final int length) {
         clearTextRefusedCount++;
         final int from = PeerAuthenticator.isHandshake(buffer, offset, length) ? PeerAuthenticator.senderOf(buffer, offset) :
-            decodeIntroduction(buffer, offset, length) ? introduction.from : selfId;
+            decodeHello(buffer, offset, length) ? hello.from : selfId;
         if (from != selfId && from < Membership.MEMBERS_MAX) {
             tls.onClearText(from);
         }
     }
 
-    private boolean decodeIntroduction(final DirectBuffer buffer, final int offset, final int length) {
-        return introductionCodec.isIntroduction(buffer, offset, length) && introductionCodec.decode(buffer, offset, length, introduction);
+    private boolean decodeHello(final DirectBuffer buffer, final int offset, final int length) {
+        return helloCodec.isHello(buffer, offset, length) && helloCodec.decode(buffer, offset, length, hello);
     }
 
     private boolean onDecrypted(final int member, final DirectBuffer buffer, final int length) {
@@ -279,14 +279,14 @@ public final class AeronTransport implements Transport {
     }
 
     private Action onControlFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        if (guard == null) {
+        if (authenticator == null) {
             return onMessage(ANY_MEMBER, buffer, offset, length);
         }
         if (PeerAuthenticator.isHandshake(buffer, offset, length)) {
             onHandshake(buffer, offset, length);
             return Action.CONTINUE;
         }
-        return onGuarded(guard.control(), buffer, offset, length, header);
+        return verifyAndDeliver(authenticator.control(), buffer, offset, length, header);
     }
 
     /**
@@ -294,64 +294,66 @@ public final class AeronTransport implements Transport {
      * ignored if authenticated messages are already arriving from the member.
      */
     private void onHandshake(final DirectBuffer buffer, final int offset, final int length) {
-        final int member = guard.hear(buffer, offset, length, nowNs);
+        final int member = authenticator.onHandshake(buffer, offset, length, nowNs);
         if (member < 0) {
             return;
         }
-        if (!guard.isHeard(member, nowNs)) {
-            meet(member, PeerAuthenticator.endpointOf(buffer, offset));
+        if (!authenticator.hasRecentMessage(member, nowNs)) {
+            linkNonMember(member, PeerAuthenticator.endpointOf(buffer, offset));
         }
         if (links.control()[member] != null && links.control()[member].isConnected()) {
-            say(member, guard.answer(buffer, offset, nowNs));
+            sendHandshake(member, authenticator.encodeResponse(buffer, offset, nowNs));
         }
     }
 
     /** Authenticates the first fragment of a log message before reassembly, so that a rejected message takes no memory. */
     private Action onLogFragment(final DirectBuffer buffer, final int offset, final int length, final Header header) {
         final boolean isBegin = (header.flags() & FrameDescriptor.UNFRAGMENTED) == FrameDescriptor.BEGIN_FRAG_FLAG;
-        if (isBegin && guard != null && !guard.begins(guard.log(), buffer, offset, length)) {
+        if (isBegin && authenticator != null && !authenticator.verifyFirstFragment(authenticator.log(), buffer, offset, length)) {
             return Action.CONTINUE;
         }
         return assembler.onFragment(buffer, offset, length, header);
     }
 
     private Action onLogMessage(final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        return guard == null ? onMessage(ANY_MEMBER, buffer, offset, length) : onGuarded(guard.log(), buffer, offset, length, header);
+        return authenticator == null ? onMessage(ANY_MEMBER, buffer, offset, length) : verifyAndDeliver(
+            authenticator.log(), buffer, offset, length, header);
     }
 
-    private Action onGuarded(
+    private Action verifyAndDeliver(
         final AuthenticatedStream stream, final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        if (!AuthenticatedStream.isSealed(buffer, offset, length)) {
-            if (decodeIntroduction(buffer, offset, length)) {
-                guard.onPlain(introduction.from, nowNs);
+        if (!AuthenticatedStream.hasMacHeader(buffer, offset, length)) {
+            if (decodeHello(buffer, offset, length)) {
+                authenticator.onHelloWithoutMac(hello.from, nowNs);
             }
-            return guard.takesPlain(stream) ? onMessage(ANY_MEMBER, buffer, offset, length) : Action.CONTINUE;
+            return authenticator.acceptsWithoutMac(stream) ? onMessage(ANY_MEMBER, buffer, offset, length) : Action.CONTINUE;
         }
-        if (!guard.isGood(stream, buffer, offset, length, image, position, nowNs)) {
+        if (!authenticator.verify(stream, buffer, offset, length, image, position, nowNs)) {
             return Action.CONTINUE;
         }
-        if (stream == guard.control()) {
-            source.gate().onMemberProven(header.sessionId());
+        if (stream == authenticator.control()) {
+            source.admission().onMemberAuthenticated(header.sessionId());
         }
-        final Action action = onMessage(ANY_MEMBER, buffer, offset + AuthenticatedStream.SEAL_LENGTH, length - AuthenticatedStream.SEAL_LENGTH);
+        final Action action = onMessage(
+            ANY_MEMBER, buffer, offset + AuthenticatedStream.MAC_HEADER_LENGTH, length - AuthenticatedStream.MAC_HEADER_LENGTH);
         if (action == Action.ABORT) {
-            stream.hold(image, position);
+            stream.defer(image, position);
         } else {
-            stream.take();
+            stream.accept();
         }
         return action;
     }
 
     /** @param sender the member that the message must be from, or {@link #ANY_MEMBER} to accept any sender. */
     private Action onMessage(final int sender, final DirectBuffer buffer, final int offset, final int length) {
-        if (introductionCodec.isIntroduction(buffer, offset, length)) {
-            if (!introductionCodec.decode(buffer, offset, length, introduction)) {
+        if (helloCodec.isHello(buffer, offset, length)) {
+            if (!helloCodec.decode(buffer, offset, length, hello)) {
                 return Action.CONTINUE;
             }
-            final boolean isFromSender = sender == ANY_MEMBER || sender == introduction.from;
-            if (isFromSender && introduction.to == selfId && introduction.from != selfId) {
-                links.onIntroduction(introduction);
-                receiver.onIntroduction(introduction);
+            final boolean isFromSender = sender == ANY_MEMBER || sender == hello.from;
+            if (isFromSender && hello.to == selfId && hello.from != selfId) {
+                links.onHello(hello);
+                receiver.onHello(hello);
             }
             return Action.CONTINUE;
         }
@@ -378,8 +380,9 @@ public final class AeronTransport implements Transport {
             codec.encodePrefix(out, run, prefix, 0);
             return tls.send(!isEntries, out.to, prefix, MessageCodec.PREFIX_LENGTH, run.buffer());
         }
-        final AuthenticatedStream stream = guard == null || guard.sendsPlain(out.to) ? null : isEntries ? guard.log() : guard.control();
-        if (stream != null && !stream.isKeyed(out.to)) {
+        final AuthenticatedStream stream = authenticator == null || authenticator.sendsWithoutMac(
+            out.to) ? null : isEntries ? authenticator.log() : authenticator.control();
+        if (stream != null && !stream.loadSendKey(out.to)) {
             return false;
         }
         final ExclusivePublication publication = link.publication();
@@ -387,11 +390,11 @@ public final class AeronTransport implements Transport {
         if (result == Publication.ADMIN_ACTION) {
             result = offer(publication, out, run, stream);
         }
-        return link.isTaken(result);
+        return link.checkOffer(result);
     }
 
     @Override
-    public boolean introduces() {
+    public boolean carriesHellos() {
         return true;
     }
 
@@ -401,23 +404,23 @@ public final class AeronTransport implements Transport {
         if (link == null || link.publication() == null) {
             return false;
         }
-        out.isUnheard = links.isSilent(out.to);
+        out.isReceiverSilent = links.isSilent(out.to);
         // Send the hello over TLS even while clear text is in use, because receiving it makes a migrating peer switch to TLS.
-        final boolean isEncrypted = tls != null && tls.send(true, out.to, introductionCodec.encoded(), introductionCodec.encode(out, 0), NO_BODY);
+        final boolean isEncrypted = tls != null && tls.send(true, out.to, helloCodec.encoded(), helloCodec.encode(out, 0), NO_BODY);
         return sendsClearText(out.to) && link.publication() != null ? sendClearText(link, out) : isEncrypted;
     }
 
     private boolean sendClearText(final PeerLink link, final Hello out) {
-        if (guard == null || guard.sendsPlain(out.to)) {
-            final int length = introductionCodec.encode(out, 0);
-            return link.isTaken(link.publication().offer(introductionCodec.encoded(), 0, length));
+        if (authenticator == null || authenticator.sendsWithoutMac(out.to)) {
+            final int length = helloCodec.encode(out, 0);
+            return link.checkOffer(link.publication().offer(helloCodec.encoded(), 0, length));
         }
-        if (!guard.control().isKeyed(out.to)) {
+        if (!authenticator.control().loadSendKey(out.to)) {
             return false;
         }
-        final int length = introductionCodec.encode(out, AuthenticatedStream.SEAL_LENGTH);
-        guard.control().seal(out.to, introductionCodec.encoded(), 0, length);
-        return link.isTaken(link.publication().offer(introductionCodec.encoded(), 0, AuthenticatedStream.SEAL_LENGTH + length));
+        final int length = helloCodec.encode(out, AuthenticatedStream.MAC_HEADER_LENGTH);
+        authenticator.control().sign(out.to, helloCodec.encoded(), 0, length);
+        return link.checkOffer(link.publication().offer(helloCodec.encoded(), 0, AuthenticatedStream.MAC_HEADER_LENGTH + length));
     }
 
     /**
@@ -426,7 +429,7 @@ public final class AeronTransport implements Transport {
      * @param stream the stream that adds the MAC, or null to send none.
      */
     private long offer(final ExclusivePublication publication, final Message out, final RecordRun run, final AuthenticatedStream stream) {
-        final int messageAt = stream == null ? 0 : AuthenticatedStream.SEAL_LENGTH;
+        final int messageAt = stream == null ? 0 : AuthenticatedStream.MAC_HEADER_LENGTH;
         final int prefixLength = messageAt + MessageCodec.PREFIX_LENGTH;
         final int length = prefixLength + run.length();
         if (length > publication.maxPayloadLength()) {
@@ -436,7 +439,7 @@ public final class AeronTransport implements Transport {
             }
             codec.encodePrefix(out, run, prefix, messageAt);
             if (stream != null) {
-                stream.seal(out.to, prefix, 0, MessageCodec.PREFIX_LENGTH, run.buffer(), 0, run.length());
+                stream.sign(out.to, prefix, 0, MessageCodec.PREFIX_LENGTH, run.buffer(), 0, run.length());
             }
             return publication.offer(prefix, 0, prefixLength, run.buffer(), 0, run.length());
         }
@@ -445,7 +448,7 @@ public final class AeronTransport implements Transport {
             codec.encodePrefix(out, run, claim.buffer(), claim.offset() + messageAt);
             claim.buffer().putBytes(claim.offset() + prefixLength, run.buffer(), 0, run.length());
             if (stream != null) {
-                stream.seal(out.to, claim.buffer(), claim.offset(), length - messageAt);
+                stream.sign(out.to, claim.buffer(), claim.offset(), length - messageAt);
             }
             claim.commit();
         }
@@ -458,8 +461,8 @@ public final class AeronTransport implements Transport {
     }
 
     @Override
-    public long reachable() {
-        return links.linked();
+    public long reachableMembers() {
+        return links.linkedMembers();
     }
 
     @Override
@@ -476,22 +479,22 @@ public final class AeronTransport implements Transport {
     public String notice() {
         final String path = source.pathFaults() == null ? "" : source.pathFaults().betweenMembers(nowNs);
         for (int id = 0; path.isEmpty() && id < Membership.MEMBERS_MAX; id++) {
-            final String problem = notices.of(id, nowNs);
+            final String problem = notices.textFor(id, nowNs);
             if (problem != null && links.isSilent(id)) {
                 return problem;
             }
         }
-        return guard == null || !path.isEmpty() ? path : guard.notice(nowNs);
+        return authenticator == null || !path.isEmpty() ? path : authenticator.notice(nowNs);
     }
 
     @Override
-    public String refusal(final int id) {
-        return notices.of(id, nowNs);
+    public String authenticationFailure(final int id) {
+        return notices.textFor(id, nowNs);
     }
 
     @Override
     public long refusedCount() {
-        return clearTextRefusedCount + (guard == null ? 0 : guard.refusedCount()) + (tls == null ? 0 : tls.refusedCount());
+        return clearTextRefusedCount + (authenticator == null ? 0 : authenticator.refusedCount()) + (tls == null ? 0 : tls.refusedCount());
     }
 
     @Override
@@ -501,7 +504,7 @@ public final class AeronTransport implements Transport {
 
     @Override
     public int recordBytesMax() {
-        return channels.messageBytesMax() - MessageCodec.PREFIX_LENGTH - (guard == null ? 0 : AuthenticatedStream.SEAL_LENGTH);
+        return channels.messageBytesMax() - MessageCodec.PREFIX_LENGTH - (authenticator == null ? 0 : AuthenticatedStream.MAC_HEADER_LENGTH);
     }
 
     /** Returns true if the links to the peer are currently connected. */

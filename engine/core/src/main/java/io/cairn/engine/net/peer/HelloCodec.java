@@ -29,7 +29,7 @@ final class HelloCodec {
     private final MessageHeaderDecoder headerDecoder = new MessageHeaderDecoder();
     private final IntroductionMessageEncoder encoder = new IntroductionMessageEncoder();
     private final IntroductionMessageDecoder decoder = new IntroductionMessageDecoder();
-    private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[AuthenticatedStream.SEAL_LENGTH + LENGTH_MAX]);
+    private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[AuthenticatedStream.MAC_HEADER_LENGTH + LENGTH_MAX]);
     private final String[] names = new String[Membership.MEMBERS_MAX];
     private String encodedName = "";
     private byte[] encodedNameBytes = new byte[0];
@@ -39,23 +39,23 @@ final class HelloCodec {
      *
      * @param offset 0, or the length of a MAC header to leave room for one.
      */
-    int encode(final Hello introduction, final int offset) {
-        if (!encodedName.equals(introduction.endpoint)) {
-            encodedName = introduction.endpoint;
+    int encode(final Hello hello, final int offset) {
+        if (!encodedName.equals(hello.endpoint)) {
+            encodedName = hello.endpoint;
             encodedNameBytes = encodedName.getBytes(StandardCharsets.UTF_8);
         }
         encoder.wrapAndApplyHeader(scratch, offset, headerEncoder)
-            .clusterId(introduction.clusterId)
-            .incarnation(introduction.incarnation)
-            .listHash(introduction.listHash)
-            .from((short)introduction.from)
-            .to((short)introduction.to)
-            .standing((short)introduction.standing)
-            .featureLevel((short)introduction.featureLevel)
+            .clusterId(hello.clusterId)
+            .incarnation(hello.incarnation)
+            .listHash(hello.listHash)
+            .from((short)hello.from)
+            .to((short)hello.to)
+            .standing((short)hello.status)
+            .featureLevel((short)hello.featureLevel)
             .checksum(0)
-            .unheard((short)(introduction.isUnheard ? 1 : 0))
+            .unheard((short)(hello.isReceiverSilent ? 1 : 0))
             .putEndpoint(encodedNameBytes, 0, Math.min(encodedNameBytes.length, Endpoints.LENGTH_MAX));
-        final int length = encoder.limit() - offset + introduction.machine.encode(scratch, encoder.limit());
+        final int length = encoder.limit() - offset + hello.machine.encode(scratch, encoder.limit());
         encoder.checksum(Crc32c.compute(scratch, offset, length) & 0xFFFF_FFFFL);
         return length;
     }
@@ -66,7 +66,7 @@ final class HelloCodec {
     }
 
     /** Returns true if the message header identifies a hello. Only {@link #decode} validates the contents. */
-    boolean isIntroduction(final DirectBuffer buffer, final int offset, final int length) {
+    boolean isHello(final DirectBuffer buffer, final int offset, final int length) {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
             return false;
         }
@@ -75,13 +75,13 @@ final class HelloCodec {
             headerDecoder.templateId() == IntroductionMessageDecoder.TEMPLATE_ID;
     }
 
-    /** Decodes a hello into {@code introduction}. Returns false if the checksum or a field is invalid. */
-    boolean decode(final DirectBuffer buffer, final int offset, final int length, final Hello introduction) {
+    /** Decodes a hello into {@code hello}. Returns false if the checksum or a field is invalid. */
+    boolean decode(final DirectBuffer buffer, final int offset, final int length, final Hello hello) {
         headerDecoder.wrap(buffer, offset);
         final int blockLength = headerDecoder.blockLength();
         final int nameAt = MessageHeaderDecoder.ENCODED_LENGTH + blockLength + IntroductionMessageDecoder.endpointHeaderLength();
         if (blockLength < BLOCK_LENGTH_MIN || length > LENGTH_MAX || nameAt > length ||
-            !isChecksumGood(buffer, offset, length)) {
+            !isChecksumValid(buffer, offset, length)) {
             return false;
         }
         final int nameLength = buffer.getShort(offset + nameAt - IntroductionMessageDecoder.endpointHeaderLength(), LITTLE_ENDIAN) & 0xFFFF;
@@ -92,27 +92,27 @@ final class HelloCodec {
         if (decoder.from() >= Membership.MEMBERS_MAX || decoder.to() >= Membership.MEMBERS_MAX) {
             return false;
         }
-        if (decoder.standing() < Hello.BLANK || decoder.standing() > Hello.MEMBER) {
+        if (decoder.standing() < Hello.JOINING || decoder.standing() > Hello.MEMBER) {
             return false;
         }
         final String endpoint = name(decoder.from(), buffer, offset + nameAt, nameLength);
         if (endpoint == null) {
             return false;
         }
-        introduction.clusterId = decoder.clusterId();
-        introduction.incarnation = decoder.incarnation();
-        introduction.listHash = decoder.listHash();
-        introduction.from = decoder.from();
-        introduction.to = decoder.to();
-        introduction.standing = decoder.standing();
-        introduction.featureLevel = decoder.featureLevel();
-        introduction.isUnheard = blockLength > BLOCK_LENGTH_MIN && decoder.unheard() != 0;
-        introduction.endpoint = endpoint;
-        introduction.machine.decode(buffer, offset + nameAt + nameLength, length - nameAt - nameLength);
+        hello.clusterId = decoder.clusterId();
+        hello.incarnation = decoder.incarnation();
+        hello.listHash = decoder.listHash();
+        hello.from = decoder.from();
+        hello.to = decoder.to();
+        hello.status = decoder.standing();
+        hello.featureLevel = decoder.featureLevel();
+        hello.isReceiverSilent = blockLength > BLOCK_LENGTH_MIN && decoder.unheard() != 0;
+        hello.endpoint = endpoint;
+        hello.machine.decode(buffer, offset + nameAt + nameLength, length - nameAt - nameLength);
         return true;
     }
 
-    private boolean isChecksumGood(final DirectBuffer buffer, final int offset, final int length) {
+    private boolean isChecksumValid(final DirectBuffer buffer, final int offset, final int length) {
         final int found = buffer.getInt(offset + CHECKSUM_OFFSET, LITTLE_ENDIAN);
         scratch.putBytes(0, buffer, offset, length);
         scratch.putInt(CHECKSUM_OFFSET, 0);

@@ -4,7 +4,7 @@ import io.cairn.engine.codec.MessageHeaderDecoder;
 import io.cairn.engine.codec.MessageHeaderEncoder;
 import io.cairn.engine.codec.RaftMessageDecoder;
 import io.cairn.engine.codec.RaftMessageEncoder;
-import io.cairn.engine.raft.Fetched;
+import io.cairn.engine.raft.FetchResult;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
 import io.cairn.wal.layout.Crc32c;
@@ -36,7 +36,7 @@ public final class MessageCodec {
     private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[PREFIX_LENGTH]);
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[SCRATCH_LENGTH]);
     private long clusterId;
-    private long foreignCount;
+    private long otherClusterCount;
     private long malformedCount;
 
     /** Creates a codec for one cluster. If the cluster id is not known yet, pass 0; all incoming messages are then rejected. */
@@ -62,7 +62,7 @@ public final class MessageCodec {
             .term(message.term)
             .logIndex(message.logIndex)
             .logTerm(message.logTerm)
-            .commitIndex(secondIndex(message))
+            .commitIndex(commitIndexField(message))
             .context(message.type == Message.FETCH ? message.anchorChain << CHAIN_SHIFT | message.nonce : message.wireContext())
             .segmentId(records.segmentId())
             .recordCount(records.count())
@@ -91,7 +91,7 @@ public final class MessageCodec {
         final int recordsOffset = offset + MessageHeaderDecoder.ENCODED_LENGTH + blockLength + RaftMessageDecoder.recordsHeaderLength();
         decoder.wrap(buffer, offset + MessageHeaderDecoder.ENCODED_LENGTH, blockLength, headerDecoder.version());
         if (decoder.clusterId() != clusterId || clusterId == 0) {
-            foreignCount++;
+            otherClusterCount++;
             return false;
         }
         message.type = decoder.messageType();
@@ -103,7 +103,7 @@ public final class MessageCodec {
         message.logTerm = decoder.logTerm();
         final long secondIndex = decoder.commitIndex();
         final long context = decoder.context();
-        takeOver(message, secondIndex, context);
+        decodeSharedFields(message, secondIndex, context);
         message.fromWire(context, (decoder.flags() & 1) != 0);
         message.needsAllVoters = (decoder.flags() & 2) != 0;
         message.isVolumeFull = (decoder.flags() & 4) != 0;
@@ -114,7 +114,7 @@ public final class MessageCodec {
         } else {
             records.wrap(buffer, recordsOffset, recordsLength, count, decoder.segmentId());
         }
-        if (secondIndex < 0 || context < 0 || !isSensible(message, records)) {
+        if (secondIndex < 0 || context < 0 || !hasValidFields(message, records)) {
             malformedCount++;
             return false;
         }
@@ -122,21 +122,21 @@ public final class MessageCodec {
     }
 
     /** Returns the value for the wire field {@code commitIndex}. Message types that have no commit index reuse that field. */
-    private static long secondIndex(final Message message) {
+    private static long commitIndexField(final Message message) {
         return switch (message.type) {
-            case Message.APPEND_REJECTED -> message.refusedIndex;
+            case Message.APPEND_REJECTED -> message.rejectedIndex;
             case Message.FETCH -> message.anchorIndex;
             case Message.FETCH_RESPONSE -> message.nonce;
             default -> message.commitIndex;
         };
     }
 
-    private static void takeOver(final Message message, final long secondIndex, final long context) {
+    private static void decodeSharedFields(final Message message, final long secondIndex, final long context) {
         final boolean isFetch = message.type == Message.FETCH;
         final boolean isAnswer = message.type == Message.FETCH_RESPONSE;
         final boolean isRejected = message.type == Message.APPEND_REJECTED;
         message.commitIndex = isFetch || isAnswer || isRejected ? 0 : secondIndex;
-        message.refusedIndex = isRejected ? secondIndex : 0;
+        message.rejectedIndex = isRejected ? secondIndex : 0;
         message.anchorIndex = isFetch ? secondIndex : 0;
         message.anchorChain = isFetch ? context >>> CHAIN_SHIFT : 0;
         message.nonce = isFetch ? context & Message.NONCE_MAX : isAnswer ? secondIndex : 0;
@@ -154,11 +154,11 @@ public final class MessageCodec {
             return false;
         }
         final long recordsLength = buffer.getInt(offset + prefixLength - RaftMessageDecoder.recordsHeaderLength(), LITTLE_ENDIAN);
-        return recordsLength == length - prefixLength && isChecksumGood(buffer, offset, prefixLength);
+        return recordsLength == length - prefixLength && isChecksumValid(buffer, offset, prefixLength);
     }
 
     /** Verifies the CRC of the message prefix, which is computed with the checksum field set to zero. */
-    private boolean isChecksumGood(final DirectBuffer buffer, final int offset, final int prefixLength) {
+    private boolean isChecksumValid(final DirectBuffer buffer, final int offset, final int prefixLength) {
         final int found = buffer.getInt(offset + CHECKSUM_OFFSET, LITTLE_ENDIAN);
         if (prefixLength > scratch.capacity()) {
             return false;
@@ -168,24 +168,24 @@ public final class MessageCodec {
         return Crc32c.compute(scratch, 0, prefixLength) == found;
     }
 
-    private static boolean isSensible(final Message message, final RecordRun records) {
+    private static boolean hasValidFields(final Message message, final RecordRun records) {
         final boolean hasInvalidMember = message.from >= Membership.MEMBERS_MAX || message.to >= Membership.MEMBERS_MAX;
         final boolean hasNegativeField = message.term < 0 || message.logIndex < 0 || message.logTerm < 0 || records.count() < 0;
         if (hasInvalidMember || hasNegativeField) {
             return false;
         }
-        if (message.type == Message.FETCH_RESPONSE && message.fetchResult == Fetched.PRESENT) {
-            return records.count() > 0 && records.isWhole(message.logIndex);
+        if (message.type == Message.FETCH_RESPONSE && message.fetchResult == FetchResult.PRESENT) {
+            return records.count() > 0 && records.isIntact(message.logIndex);
         }
         if (message.type != Message.APPEND) {
             return records.count() == 0 && records.length() == 0;
         }
-        return records.isWhole(message.logIndex + 1);
+        return records.isIntact(message.logIndex + 1);
     }
 
     /** Returns the number of messages dropped because they belong to another cluster. */
-    public long foreignCount() {
-        return foreignCount;
+    public long otherClusterCount() {
+        return otherClusterCount;
     }
 
     /** Returns the number of messages dropped because they were corrupt, invalid or of another schema. */

@@ -32,13 +32,13 @@ final class PeerLink implements FrameSink, AutoCloseable {
     private static final long NOT_REQUESTED = Aeron.NULL_VALUE;
     private static final long PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     /**
      * How many consecutive one-second checks must find the publication stalled before it is replaced. The limit doubles with each replacement, and
      * even the minimum is longer than a live peer needs to connect.
      */
-    private static final int PATIENCE_MIN = 3;
-    private static final int PATIENCE_MAX = 12;
+    private static final int STALLED_CHECKS_MIN = 3;
+    private static final int STALLED_CHECKS_MAX = 12;
 
     private final Aeron aeron;
     private final String channel;
@@ -49,12 +49,12 @@ final class PeerLink implements FrameSink, AutoCloseable {
     private long rebuiltCount;
     /** Backoff after the driver refuses the publication. A cause such as an unresolvable host would still be there in the next cycle. */
     private long pauseNs;
-    private long askAgainNs;
-    private long lookedNs;
-    private int patience = PATIENCE_MIN;
-    private int unheard;
-    private boolean taken;
-    private boolean refused;
+    private long retryAtNs;
+    private long checkedNs;
+    private int stalledChecksLimit = STALLED_CHECKS_MIN;
+    private int stalledChecks;
+    private boolean hasOfferSucceeded;
+    private boolean hasOfferFailed;
 
     PeerLink(final Aeron aeron, final String channel, final int streamId) {
         this.aeron = aeron;
@@ -65,18 +65,18 @@ final class PeerLink implements FrameSink, AutoCloseable {
     /** Requests the publication, polls for the driver's answer, or checks for a stall. Returns the amount of work done. */
     int doWork(final long nowNs) {
         if (publication != null) {
-            if (!isDeaf(nowNs)) {
+            if (!isStalled(nowNs)) {
                 return 0;
             }
-            patience = Math.min(PATIENCE_MAX, 2 * patience);
-            return end();
+            stalledChecksLimit = Math.min(STALLED_CHECKS_MAX, 2 * stalledChecksLimit);
+            return discardPublication();
         }
-        if (registrationId == NOT_REQUESTED && pauseNs != 0 && nowNs - askAgainNs < 0) {
+        if (registrationId == NOT_REQUESTED && pauseNs != 0 && nowNs - retryAtNs < 0) {
             return 0;
         }
         try {
             if (registrationId == NOT_REQUESTED) {
-                registrationId = aeron.asyncAddExclusivePublication(TransportChannels.withDrawnSession(channel), streamId);
+                registrationId = aeron.asyncAddExclusivePublication(TransportChannels.withRandomSessionId(channel), streamId);
                 return 1;
             }
             publication = aeron.getExclusivePublication(registrationId);
@@ -85,39 +85,39 @@ final class PeerLink implements FrameSink, AutoCloseable {
             registrationId = NOT_REQUESTED;
             rebuiltCount++;
             pauseNs = Math.min(PAUSE_MAX_NS, Math.max(PAUSE_MIN_NS, 2 * pauseNs));
-            askAgainNs = nowNs + pauseNs;
+            retryAtNs = nowNs + pauseNs;
         }
         if (publication == null) {
             return 0;
         }
         pauseNs = 0;
-        lookedNs = nowNs;
+        checkedNs = nowNs;
         return 1;
     }
 
-    private boolean isDeaf(final long nowNs) {
-        if (nowNs - lookedNs < LOOK_NS) {
+    private boolean isStalled(final long nowNs) {
+        if (nowNs - checkedNs < CHECK_INTERVAL_NS) {
             return false;
         }
-        lookedNs = nowNs;
-        final boolean isHeard = taken || !refused && publication.isConnected();
-        taken = false;
-        refused = false;
-        unheard = isHeard ? 0 : unheard + 1;
-        if (isHeard) {
-            patience = PATIENCE_MIN;
+        checkedNs = nowNs;
+        final boolean isAlive = hasOfferSucceeded || !hasOfferFailed && publication.isConnected();
+        hasOfferSucceeded = false;
+        hasOfferFailed = false;
+        stalledChecks = isAlive ? 0 : stalledChecks + 1;
+        if (isAlive) {
+            stalledChecksLimit = STALLED_CHECKS_MIN;
         }
         // Wait longest for a connected peer. It may just be slow at writing its log, and a new publication would lose the data in flight.
-        return unheard >= (publication.isConnected() ? PATIENCE_MAX : patience);
+        return stalledChecks >= (publication.isConnected() ? STALLED_CHECKS_MAX : stalledChecksLimit);
     }
 
-    private int end() {
+    private int discardPublication() {
         publication.close();
         publication = null;
         registrationId = NOT_REQUESTED;
-        unheard = 0;
-        taken = false;
-        refused = false;
+        stalledChecks = 0;
+        hasOfferSucceeded = false;
+        hasOfferFailed = false;
         rebuiltCount++;
         return 1;
     }
@@ -128,14 +128,14 @@ final class PeerLink implements FrameSink, AutoCloseable {
     }
 
     /** Records the result of an offer, and discards the publication if it can no longer be used. Returns true if the offer succeeded. */
-    boolean isTaken(final long result) {
+    boolean checkOffer(final long result) {
         if (result > 0) {
-            taken = true;
+            hasOfferSucceeded = true;
             return true;
         }
-        refused = true;
+        hasOfferFailed = true;
         if (result == Publication.CLOSED || result == Publication.MAX_POSITION_EXCEEDED) {
-            end();
+            discardPublication();
         }
         return false;
     }
@@ -151,7 +151,7 @@ final class PeerLink implements FrameSink, AutoCloseable {
             return false;
         }
         sink.wrap(publication).offer(header, payload, offset, length);
-        return isTaken(sink.result());
+        return checkOffer(sink.result());
     }
 
     boolean isConnected() {

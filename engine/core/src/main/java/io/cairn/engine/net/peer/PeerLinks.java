@@ -25,18 +25,18 @@ final class PeerLinks {
     private final PeerLink[] control = new PeerLink[Membership.MEMBERS_MAX];
     private final PeerLink[] log = new PeerLink[Membership.MEMBERS_MAX];
     /** For each member, the resolved address that its links use, and the endpoint from which it was resolved. */
-    private final String[] linkedTo = new String[Membership.MEMBERS_MAX];
-    private final String[] linkedAs = new String[Membership.MEMBERS_MAX];
+    private final String[] linkedAddresses = new String[Membership.MEMBERS_MAX];
+    private final String[] linkedEndpoints = new String[Membership.MEMBERS_MAX];
     /** For each member, the time of its last hello, and of its last hello that confirmed that it receives this member's messages. */
-    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
-    private final long[] reachedNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastHelloNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastConfirmedNs = new long[Membership.MEMBERS_MAX];
     /** Null while there is no media driver. */
     private Aeron aeron;
     private long nowNs;
     private long resolvedNs;
-    private long linked;
+    private long linkedMembers;
     private long members;
-    private long guests;
+    private long nonMembers;
 
     /** @param onUnlinked receives the id of each member whose links are closed. */
     PeerLinks(final int selfId, final TransportChannels channels, final IntConsumer onUnlinked, final long nowNs) {
@@ -45,8 +45,8 @@ final class PeerLinks {
         this.onUnlinked = onUnlinked;
         this.nowNs = nowNs;
         resolvedNs = nowNs;
-        Arrays.fill(heardNs, nowNs);
-        Arrays.fill(reachedNs, nowNs);
+        Arrays.fill(lastHelloNs, nowNs);
+        Arrays.fill(lastConfirmedNs, nowNs);
     }
 
     /** Closes all links and reopens them with the given Aeron client, unless it is null. */
@@ -68,15 +68,15 @@ final class PeerLinks {
         relink();
     }
 
-    /** See {@link Transport#meet}. */
-    void meet(final int id, final String endpoint) {
+    /** See {@link Transport#linkNonMember}. */
+    void linkNonMember(final int id, final String endpoint) {
         if (id == selfId || isConfigured(id)) {
             return;
         }
-        final String place = endpoint == null || endpoint.isEmpty() ? null : endpoint;
-        final boolean isKnown = (guests & 1L << id) != 0 && (place == null || place.equals(channels.endpoint(id)));
-        if (!isKnown && isReachable(id, place)) {
-            guests |= 1L << id;
+        final String address = endpoint == null || endpoint.isEmpty() ? null : endpoint;
+        final boolean isKnown = (nonMembers & 1L << id) != 0 && (address == null || address.equals(channels.endpoint(id)));
+        if (!isKnown && isReachable(id, address)) {
+            nonMembers |= 1L << id;
             relink();
         }
     }
@@ -92,28 +92,28 @@ final class PeerLinks {
 
     private void relink() {
         if (aeron != null) {
-            link(members | guests);
+            link(members | nonMembers);
         }
     }
 
     private void link(final long wanted) {
         for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
             final long bit = 1L << id;
-            final String place = (wanted & bit) == 0 ? null : placeOf(id);
-            if ((linked & bit) != 0 && !linkedTo[id].equals(place)) {
+            final String address = (wanted & bit) == 0 ? null : addressOf(id);
+            if ((linkedMembers & bit) != 0 && !linkedAddresses[id].equals(address)) {
                 control[id].close();
                 log[id].close();
                 control[id] = null;
                 log[id] = null;
                 onUnlinked.accept(id);
-                linked &= ~bit;
+                linkedMembers &= ~bit;
             }
-            if (place != null && (linked & bit) == 0) {
-                linkedTo[id] = place;
-                linkedAs[id] = channels.endpoint(id);
-                control[id] = new PeerLink(aeron, channels.controlOf(id), channels.controlStreamOf(id));
-                log[id] = new PeerLink(aeron, channels.logOf(id), channels.logStreamOf(id));
-                linked |= bit;
+            if (address != null && (linkedMembers & bit) == 0) {
+                linkedAddresses[id] = address;
+                linkedEndpoints[id] = channels.endpoint(id);
+                control[id] = new PeerLink(aeron, channels.controlChannel(id), channels.controlStreamId(id));
+                log[id] = new PeerLink(aeron, channels.logChannel(id), channels.logStreamId(id));
+                linkedMembers |= bit;
             }
         }
     }
@@ -122,9 +122,9 @@ final class PeerLinks {
      * Returns the address to link to. A member that confirms receiving this member's messages keeps its address, whatever DNS says; otherwise its
      * name is resolved again. A connected publication does not prove enough, because another member may now listen at that address.
      */
-    private String placeOf(final int id) {
-        final boolean isReached = isConnected(id) && nowNs - reachedNs[id] < SILENCE_NS;
-        return isReached && Objects.equals(linkedAs[id], channels.endpoint(id)) ? linkedTo[id] : channels.place(id);
+    private String addressOf(final int id) {
+        final boolean isReached = isConnected(id) && nowNs - lastConfirmedNs[id] < SILENCE_NS;
+        return isReached && Objects.equals(linkedEndpoints[id], channels.endpoint(id)) ? linkedAddresses[id] : channels.resolvedAddress(id);
     }
 
     /** Refreshes addresses and maintains the publications. Returns the amount of work done. */
@@ -135,21 +135,21 @@ final class PeerLinks {
             relink();
         }
         int work = 0;
-        for (long rest = linked; rest != 0; rest &= rest - 1) {
+        for (long rest = linkedMembers; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             work += control[id].doWork(nowNs) + log[id].doWork(nowNs);
         }
         return work;
     }
 
-    void onIntroduction(final Hello introduction) {
-        heardNs[introduction.from] = nowNs;
-        reachedNs[introduction.from] = introduction.isUnheard ? reachedNs[introduction.from] : nowNs;
+    void onHello(final Hello hello) {
+        lastHelloNs[hello.from] = nowNs;
+        lastConfirmedNs[hello.from] = hello.isReceiverSilent ? lastConfirmedNs[hello.from] : nowNs;
     }
 
     /** Returns true if no hello has arrived from the member within {@link #SILENCE_NS}. */
     boolean isSilent(final int id) {
-        return nowNs - heardNs[id] >= SILENCE_NS;
+        return nowNs - lastHelloNs[id] >= SILENCE_NS;
     }
 
     boolean isConfigured(final int id) {
@@ -161,8 +161,8 @@ final class PeerLinks {
     }
 
     /** Returns the bit set of the members that have links. */
-    long linked() {
-        return linked;
+    long linkedMembers() {
+        return linkedMembers;
     }
 
     /** Returns the live array of control links, indexed by member id, with null for members without a link. */

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /** Holds the latest reason why each member could not be authenticated. A reason expires unless it recurs. Thread-safe. */
 final class PeerNotices {
-    private static final long KEPT_NS = TimeUnit.SECONDS.toNanos(4);
+    private static final long LIFETIME_NS = TimeUnit.SECONDS.toNanos(4);
 
     private record Notice(String text, long setNs) {
     }
@@ -21,12 +21,12 @@ final class PeerNotices {
     /** Returns true if a reason for the member was set recently, so that a repeat need not be reported. */
     boolean isFresh(final int member, final long nowNs) {
         final Notice notice = notices.get(member);
-        return notice != null && nowNs - notice.setNs < KEPT_NS / 2;
+        return notice != null && nowNs - notice.setNs < LIFETIME_NS / 2;
     }
 
     /** Returns why the member could not be authenticated, or null if there is no current reason. */
-    String of(final int member, final long nowNs) {
+    String textFor(final int member, final long nowNs) {
         final Notice notice = notices.get(member);
-        return notice != null && nowNs - notice.setNs < KEPT_NS ? notice.text : null;
+        return notice != null && nowNs - notice.setNs < LIFETIME_NS ? notice.text : null;
     }
 }

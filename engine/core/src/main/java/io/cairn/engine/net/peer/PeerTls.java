@@ -2,7 +2,7 @@ package io.cairn.engine.net.peer;
 
 import io.aeron.Aeron;
 import io.aeron.Image;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.tls.FrameSink;
 import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.raft.Membership;
@@ -31,39 +31,39 @@ final class PeerTls {
 
     private final TlsStream control;
     private final PeerLinks links;
-    private final Gate gate;
+    private final AdmissionControl admission;
     private final Handler handler;
-    private final GuestLinks guests;
+    private final NonMemberLinks nonMemberLinks;
     private final TlsSender[] controlSenders = new TlsSender[Membership.MEMBERS_MAX];
     private final TlsSender[] logSenders = new TlsSender[Membership.MEMBERS_MAX];
     private final TlsReceiver controlReceiver;
     private final TlsReceiver logReceiver;
     private final TransferTls transfers;
     /** For each member: when its last TLS message arrived, when it last sent OPEN, and the Aeron session on which it authenticated. */
-    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastMessageNs = new long[Membership.MEMBERS_MAX];
     private final long[] openedNs = new long[Membership.MEMBERS_MAX];
     private final int[] aeronSessionIds = new int[Membership.MEMBERS_MAX];
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
     /** Bit sets of members: those whose senders were polled in the last cycle, and those whose control session was ready then. */
-    private long polled;
-    private long ready;
+    private long polledMembers;
+    private long readyMembers;
     private volatile long encrypted;
     private long nowNs;
 
-    PeerTls(final TlsStream control, final PeerLinks links, final Gate gate, final Handler handler, final long nowNs) {
+    PeerTls(final TlsStream control, final PeerLinks links, final AdmissionControl admission, final Handler handler, final long nowNs) {
         this.control = control;
         this.links = links;
-        this.gate = gate;
+        this.admission = admission;
         this.handler = handler;
         this.nowNs = nowNs;
-        guests = new GuestLinks(links.channels());
+        nonMemberLinks = new NonMemberLinks(links.channels());
         final TlsStream log = control.withId(TlsStream.LOG, control.wakeOwner());
         Arrays.setAll(controlSenders, member -> new TlsSender(control, member));
         Arrays.setAll(logSenders, member -> new TlsSender(log, member));
         controlReceiver = new TlsReceiver(control, new Members(true));
         logReceiver = new TlsReceiver(log, new Members(false));
         transfers = new TransferTls(control);
-        Arrays.fill(heardNs, nowNs - SILENCE_NS);
+        Arrays.fill(lastMessageNs, nowNs - SILENCE_NS);
         Arrays.fill(openedNs, nowNs);
     }
 
@@ -74,28 +74,28 @@ final class PeerTls {
     /** Opens sessions and sends pending ciphertext. Returns the amount of work done. */
     int doWork(final Aeron aeron, final long timeNs) {
         nowNs = timeNs;
-        int work = guests.doWork(aeron, nowNs) + transfers.sendReturns(links.control());
+        int work = nonMemberLinks.doWork(aeron, nowNs) + transfers.sendReturnFrames(links.control());
         long readyNow = 0;
         long heard = 0;
-        for (long rest = links.linked() | polled; rest != 0; rest &= rest - 1) {
+        for (long rest = links.linkedMembers() | polledMembers; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             publishEndpoint(id);
             work += doWork(controlSenders[id], links.control()[id]);
             readyNow |= controlSenders[id].isReady() ? 1L << id : 0;
-            heard |= nowNs - heardNs[id] < SILENCE_NS ? 1L << id : 0;
-            if ((ready & ~readyNow & 1L << id) != 0) {
+            heard |= nowNs - lastMessageNs[id] < SILENCE_NS ? 1L << id : 0;
+            if ((readyMembers & ~readyNow & 1L << id) != 0) {
                 // The control session has ended, so restart the log session too. A follower's log stream is idle, so it would otherwise learn only
                 // after the next election that the peer has lost that session.
                 logSenders[id].restart(nowNs);
             }
             work += doWork(logSenders[id], links.log()[id]);
         }
-        if ((readyNow & heard) != encrypted || polled != links.linked()) {
+        if ((readyNow & heard) != encrypted || polledMembers != links.linkedMembers()) {
             encrypted = readyNow & heard;
-            control.tls().clearTextMembers(Long.bitCount(links.linked() & ~encrypted));
+            control.tls().clearTextMembers(Long.bitCount(links.linkedMembers() & ~encrypted));
         }
-        polled = links.linked();
-        ready = readyNow;
+        polledMembers = links.linkedMembers();
+        readyMembers = readyNow;
         return work;
     }
 
@@ -125,7 +125,7 @@ final class PeerTls {
             return (isControl ? controlReceiver : logReceiver).onFrame(buffer, offset, length, image, nowNs);
         }
         if (isControl && control.isAddressed(buffer, offset) && endpoints[TlsFrame.from(buffer, offset)] != null) {
-            onReturn(TlsFrame.from(buffer, offset), buffer, offset, length, image);
+            onReturnFrame(TlsFrame.from(buffer, offset), buffer, offset, length, image);
         }
         return true;
     }
@@ -134,14 +134,14 @@ final class PeerTls {
      * Routes a return frame to its sender. TLS session ids are visible on the wire, so while a member is active, only the Aeron image on which it
      * authenticated may affect the sessions to it.
      */
-    private void onReturn(final int member, final DirectBuffer buffer, final int offset, final int length, final Image image) {
-        if (controlSenders[member].isReady() && nowNs - heardNs[member] < SILENCE_NS && image.sessionId() != aeronSessionIds[member]) {
+    private void onReturnFrame(final int member, final DirectBuffer buffer, final int offset, final int length, final Image image) {
+        if (controlSenders[member].isReady() && nowNs - lastMessageNs[member] < SILENCE_NS && image.sessionId() != aeronSessionIds[member]) {
             return;
         }
         switch (TlsFrame.stream(buffer, offset)) {
-            case TlsStream.CONTROL -> controlSenders[member].onReturn(buffer, offset, length, endpoints[member], nowNs);
-            case TlsStream.LOG -> logSenders[member].onReturn(buffer, offset, length, endpoints[member], nowNs);
-            default -> transfers.onReturn(buffer, offset, length);
+            case TlsStream.CONTROL -> controlSenders[member].onReturnFrame(buffer, offset, length, endpoints[member], nowNs);
+            case TlsStream.LOG -> logSenders[member].onReturnFrame(buffer, offset, length, endpoints[member], nowNs);
+            default -> transfers.onReturnFrame(buffer, offset, length);
         }
     }
 
@@ -150,7 +150,7 @@ final class PeerTls {
      * {@code accept} mode sends clear text until its session is open.
      */
     void onClearText(final int member) {
-        if (nowNs - openedNs[member] > SILENCE_NS && nowNs - heardNs[member] > SILENCE_NS && !control.notices().isFresh(member, nowNs)) {
+        if (nowNs - openedNs[member] > SILENCE_NS && nowNs - lastMessageNs[member] > SILENCE_NS && !control.notices().isFresh(member, nowNs)) {
             final String text = "member " + member + " does not use TLS and is ignored: start it with --cacert, --cert and --key, or this member " +
                 "with tls.mode=accept";
             control.notices().set(member, text, nowNs);
@@ -181,7 +181,7 @@ final class PeerTls {
     void clear() {
         controlReceiver.clear();
         logReceiver.clear();
-        guests.clear();
+        nonMemberLinks.clear();
     }
 
     /** Connects a {@link TlsReceiver} to this member's links. Only the control port admits peers that are not linked yet. */
@@ -197,7 +197,7 @@ final class PeerTls {
             if (!isControl || links.isConfigured(member)) {
                 return endpoints[member];
             }
-            return guests.isUsable(claimed) ? claimed : null;
+            return nonMemberLinks.isUsable(claimed) ? claimed : null;
         }
 
         @Override
@@ -210,7 +210,7 @@ final class PeerTls {
             if (endpoint == null || isLinkedAt(member, endpoint)) {
                 return links.control()[member];
             }
-            return isControl ? guests.linkTo(member, endpoint, nowNs) : null;
+            return isControl ? nonMemberLinks.linkTo(member, endpoint, nowNs) : null;
         }
 
         private boolean isLinkedAt(final int member, final String endpoint) {
@@ -220,10 +220,10 @@ final class PeerTls {
         @Override
         public void onAuthenticated(final int member, final String endpoint, final int aeronSessionId) {
             if (isControl) {
-                heardNs[member] = nowNs;
+                lastMessageNs[member] = nowNs;
                 aeronSessionIds[member] = aeronSessionId;
-                gate.onMemberProven(aeronSessionId);
-                links.meet(member, endpoint);
+                admission.onMemberAuthenticated(aeronSessionId);
+                links.linkNonMember(member, endpoint);
                 publishEndpoint(member);
                 controlSenders[member].onMemberUp(nowNs);
             }
@@ -232,7 +232,7 @@ final class PeerTls {
 
         @Override
         public boolean onMessage(final int member, final DirectBuffer buffer, final int length) {
-            heardNs[member] = nowNs;
+            lastMessageNs[member] = nowNs;
             return handler.onMessage(member, buffer, length);
         }
     }

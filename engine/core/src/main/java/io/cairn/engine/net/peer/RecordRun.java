@@ -57,7 +57,7 @@ public final class RecordRun implements EntryTerms {
      * Returns true if the buffer holds exactly {@link #count()} intact records. Their header checksums must be valid, their indexes must be
      * consecutive from {@code firstIndex}, and each must chain to its predecessor. Payloads are verified later, on append.
      */
-    public boolean isWhole(final long firstIndex) {
+    public boolean isIntact(final long firstIndex) {
         int at = 0;
         int chain = 0;
         for (int i = 0; i < count; i++) {

@@ -64,10 +64,10 @@ final class TlsReceiver {
             refusedCount++;
         } else if (TlsFrame.kind(buffer, offset) == TlsFrame.OPEN) {
             inbound.onOpen(buffer, offset, length, nowNs);
-        } else if (!inbound.isOf(buffer, offset)) {
+        } else if (!inbound.matchesSession(buffer, offset)) {
             refusedCount++;
             inbound.onUnknownSession(buffer, offset, nowNs);
-        } else if (inbound.session.isHolding()) {
+        } else if (inbound.session.hasDeferredMessage()) {
             return false;
         } else {
             inbound.session.receive(buffer, offset, length);
@@ -132,15 +132,15 @@ final class TlsReceiver {
             answeredNs = nowNs - ANSWER_INTERVAL_NS;
         }
 
-        private boolean isOf(final DirectBuffer buffer, final int offset) {
+        private boolean matchesSession(final DirectBuffer buffer, final int offset) {
             return session != null && TlsFrame.session(buffer, offset) == frames.session();
         }
 
         private void onOpen(final DirectBuffer buffer, final int offset, final int length, final long nowNs) {
-            if (!isOf(buffer, offset) && (isAuthenticated || nowNs - openedNs >= HANDSHAKE_INTERVAL_NS)) {
+            if (!matchesSession(buffer, offset) && (isAuthenticated || nowNs - openedNs >= HANDSHAKE_INTERVAL_NS)) {
                 begin(buffer, offset, length, nowNs);
             }
-            if (isOf(buffer, offset)) {
+            if (matchesSession(buffer, offset)) {
                 final FrameSink path = mayAnswer(nowNs) ? members.returnPath(member, endpoint) : null;
                 if (path != null) {
                     frames.send(path, TlsFrame.OPEN, NOTHING);

@@ -115,7 +115,7 @@ final class TlsSender {
      *
      * @param endpoint the endpoint for which the member's certificate must be valid.
      */
-    void onReturn(final DirectBuffer buffer, final int offset, final int length, final String endpoint, final long nowNs) {
+    void onReturnFrame(final DirectBuffer buffer, final int offset, final int length, final String endpoint, final long nowNs) {
         if (publication == null || TlsFrame.session(buffer, offset) != frames.session()) {
             return;
         }

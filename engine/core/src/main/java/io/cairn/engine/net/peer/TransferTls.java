@@ -25,8 +25,8 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
     private final TlsSender[] senders = new TlsSender[Membership.MEMBERS_MAX];
     private final TlsReceiver receiver;
     private final PublicationSink sink = new PublicationSink();
-    private final Queue<byte[]> arrived = new OneToOneConcurrentArrayQueue<>(FRAMES_MAX);
-    private final Queue<byte[]> leaving = new OneToOneConcurrentArrayQueue<>(FRAMES_MAX);
+    private final Queue<byte[]> incomingFrames = new OneToOneConcurrentArrayQueue<>(FRAMES_MAX);
+    private final Queue<byte[]> outgoingFrames = new OneToOneConcurrentArrayQueue<>(FRAMES_MAX);
     private final AtomicReferenceArray<String> endpoints = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
     private final Runnable wakeSequencer;
     private TransferChannel.Receiver listener;
@@ -46,18 +46,18 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
     }
 
     /** Queues a return frame for one of the Snapshotter's senders. Called by the Sequencer. */
-    void onReturn(final DirectBuffer buffer, final int offset, final int length) {
+    void onReturnFrame(final DirectBuffer buffer, final int offset, final int length) {
         if (length <= frameBytesMax()) {
             final byte[] frame = new byte[length];
             buffer.getBytes(offset, frame);
-            arrived.offer(frame);
+            incomingFrames.offer(frame);
         }
     }
 
     /** Sends the return frames that the Snapshotter's receiver has queued. Called by the Sequencer; returns the amount of work done. */
-    int sendReturns(final PeerLink[] controlLinks) {
+    int sendReturnFrames(final PeerLink[] controlLinks) {
         int work = 0;
-        for (byte[] bytes = leaving.poll(); bytes != null; bytes = leaving.poll()) {
+        for (byte[] bytes = outgoingFrames.poll(); bytes != null; bytes = outgoingFrames.poll()) {
             final UnsafeBuffer frame = new UnsafeBuffer(bytes);
             final PeerLink link = controlLinks[TlsFrame.to(frame, 0)];
             if (link != null) {
@@ -72,11 +72,11 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
     int doWork(final AtomicReferenceArray<ExclusivePublication> publications, final TransferChannel.Receiver to, final long nowNs) {
         listener = to;
         int work = receiver.doWork(nowNs);
-        for (byte[] bytes = arrived.poll(); bytes != null; bytes = arrived.poll()) {
+        for (byte[] bytes = incomingFrames.poll(); bytes != null; bytes = incomingFrames.poll()) {
             final UnsafeBuffer frame = new UnsafeBuffer(bytes);
             final String endpoint = endpoints.get(TlsFrame.from(frame, 0));
             if (endpoint != null) {
-                senders[TlsFrame.from(frame, 0)].onReturn(frame, 0, bytes.length, endpoint, nowNs);
+                senders[TlsFrame.from(frame, 0)].onReturnFrame(frame, 0, bytes.length, endpoint, nowNs);
             }
             work++;
         }
@@ -136,7 +136,7 @@ final class TransferTls implements TlsReceiver.Members, FrameSink {
         final byte[] frame = new byte[header.capacity() + length];
         header.getBytes(0, frame, 0, header.capacity());
         payload.getBytes(offset, frame, header.capacity(), length);
-        final boolean isQueued = leaving.offer(frame);
+        final boolean isQueued = outgoingFrames.offer(frame);
         wakeSequencer.run();
         return isQueued;
     }

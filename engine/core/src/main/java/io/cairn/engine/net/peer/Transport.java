@@ -13,7 +13,7 @@ public interface Transport extends AutoCloseable {
     @FunctionalInterface
     interface Receiver {
         /** Handles a hello from a member of this or another cluster. The object is valid only during the call. */
-        default void onIntroduction(final Hello introduction) {
+        default void onHello(final Hello introduction) {
         }
 
         /**
@@ -40,7 +40,7 @@ public interface Transport extends AutoCloseable {
     }
 
     /** Returns true if this transport carries hello messages, which are needed to bootstrap a cluster and to add members. */
-    default boolean introduces() {
+    default boolean carriesHellos() {
         return false;
     }
 
@@ -50,18 +50,18 @@ public interface Transport extends AutoCloseable {
      *
      * @param endpoint the HOST:PORT that the member claims; null or empty over shared memory.
      */
-    default void meet(final int id, final String endpoint) {
+    default void linkNonMember(final int id, final String endpoint) {
     }
 
     /** Sets the cluster id once it is known. Messages from other clusters are dropped. */
-    default void belong(final long clusterId) {
+    default void setClusterId(final long clusterId) {
     }
 
     /**
      * Applies the current cluster configuration: opens links to new members and closes those to removed ones. If the configuration has a cluster id,
      * the transport adopts it.
      */
-    void reach(ClusterConfiguration configuration);
+    void configure(ClusterConfiguration configuration);
 
     /** Returns false while no message can arrive because there is no media driver. */
     default boolean isListening() {
@@ -69,7 +69,7 @@ public interface Transport extends AutoCloseable {
     }
 
     /** Returns the bit set of the members that messages can be sent to. */
-    long reachable();
+    long reachableMembers();
 
     /** Returns the maximum total length of the log records to batch into one message, in bytes. */
     int recordsBytesMax();
@@ -90,7 +90,7 @@ public interface Transport extends AutoCloseable {
     }
 
     /** Returns why this member and the given one have just failed to authenticate each other, or null if they have not. */
-    default String refusal(final int id) {
+    default String authenticationFailure(final int id) {
         return null;
     }
 

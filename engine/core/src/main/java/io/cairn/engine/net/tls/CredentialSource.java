@@ -14,9 +14,9 @@ final class CredentialSource {
     private final String host;
 
     /** What the files held when they were last read. */
-    private OwnCertificate offered;
+    private OwnCertificate lastRead;
 
-    /** The CAs of {@link #offered} with the certificate that was in use before it, or null until it is needed. */
+    /** The CAs of {@link #lastRead} with the certificate that was in use before it, or null until it is needed. */
     private OwnCertificate fallback;
     private volatile OwnCertificate current;
 
@@ -29,7 +29,7 @@ final class CredentialSource {
         this.isMember = isMember;
         this.host = host;
         current = settings.context() == null ? parse(read()) : new OwnCertificate(new Credentials(settings.context()), isMember, host);
-        offered = current;
+        lastRead = current;
     }
 
     Credentials current() {
@@ -47,25 +47,25 @@ final class CredentialSource {
             return false;
         }
         final List<PemFile> files = read();
-        if (!files.equals(offered.credentials().files())) {
-            offered = currentOrParse(files);
+        if (!files.equals(lastRead.credentials().files())) {
+            lastRead = currentOrParse(files);
             fallback = null;
         }
         final OwnCertificate before = current;
-        if (offered != current && offered.problem(nowMs) != null) {
+        if (lastRead != current && lastRead.problem(nowMs) != null) {
             final List<PemFile> used = current().files();
             fallback = fallback != null ? fallback : currentOrParse(List.of(files.get(0), used.get(1), used.get(2)));
-            current = fallback.problem(nowMs) == null ? fallback : offered;
+            current = fallback.problem(nowMs) == null ? fallback : lastRead;
         } else {
-            current = offered;
+            current = lastRead;
         }
         return current != before;
     }
 
     /** Returns what an operator must repair in the files that were last read, or null if no problem is known. */
     String problem(final long nowMs) {
-        if (offered != current) {
-            return "the previous certificate stays in use, because " + offered.problem(nowMs);
+        if (lastRead != current) {
+            return "the previous certificate stays in use, because " + lastRead.problem(nowMs);
         }
         // A client learns of a refusal from its calls.
         return isMember ? current.problem(nowMs) : null;

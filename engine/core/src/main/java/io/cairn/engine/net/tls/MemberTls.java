@@ -19,7 +19,7 @@ public final class MemberTls implements AutoCloseable {
     }
 
     /** Returns an instance for a node without TLS, which logs no refusals. */
-    public static MemberTls off() {
+    public static MemberTls disabled() {
         return new MemberTls(null, false, new RefusalLog(line -> { }, SystemNanoClock.INSTANCE));
     }
 

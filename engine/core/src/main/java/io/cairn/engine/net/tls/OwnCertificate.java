@@ -57,7 +57,7 @@ final class OwnCertificate {
             throw new CertificateRefusal(TlsCause.KEY_USAGE, chain[0], "");
         }
         if (isMember && !isHandshakeDone) {
-            handshakeRefusal = shakeHands(chain);
+            handshakeRefusal = testHandshake(chain);
             isHandshakeDone = true;
         }
         if (handshakeRefusal != null) {
@@ -83,7 +83,7 @@ final class OwnCertificate {
     }
 
     /** Runs a handshake between members in memory, with this certificate at both ends. Returns the refusal, or null if it succeeds. */
-    private CertificateRefusal shakeHands(final X509Certificate[] chain) {
+    private CertificateRefusal testHandshake(final X509Certificate[] chain) {
         final TlsRecords sender = new TlsRecords(() -> { });
         final TlsRecords receiver = new TlsRecords(() -> { });
         try {

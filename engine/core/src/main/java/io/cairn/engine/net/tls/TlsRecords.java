@@ -24,7 +24,7 @@ final class TlsRecords {
     /** Large enough for the longest TLS record. An engine may ask for more. */
     private static final int BUFFER_LENGTH = PLAINTEXT_MAX + 1_024;
     /** An output buffer that has grown beyond this size is replaced once it is empty. */
-    private static final int KEPT_LENGTH_MAX = 256 << 10;
+    private static final int RETAINED_LENGTH_MAX = 256 << 10;
     /** Bounds the CPU time and memory that a peer can consume by requesting key updates. */
     private static final int UNSENT_KEY_UPDATES_MAX = 64;
     private static final int HANDSHAKE_CALLS_MAX = 1_000;
@@ -202,7 +202,7 @@ final class TlsRecords {
         sentOffset += length;
         if (unsentLength() == 0) {
             unsentKeyUpdates = 0;
-            replaceOutput(output.capacity() > KEPT_LENGTH_MAX ? ByteBuffer.allocate(packetLength) : output.clear());
+            replaceOutput(output.capacity() > RETAINED_LENGTH_MAX ? ByteBuffer.allocate(packetLength) : output.clear());
         }
     }
 }

@@ -21,7 +21,7 @@ public enum TlsRole {
     MEMBER;
 
     /** Returns the OU value that grants this role. */
-    public String word() {
+    public String organizationalUnit() {
         return name().toLowerCase(Locale.ROOT);
     }
 
@@ -33,7 +33,7 @@ public enum TlsRole {
                 // Go's x509 package puts several OUs into one multi-valued RDN.
                 final Attribute units = name.toAttributes().get("OU");
                 for (final TlsRole role : values()) {
-                    if (units != null && units.contains(role.word())) {
+                    if (units != null && units.contains(role.organizationalUnit())) {
                         roles.addAll(EnumSet.range(role == MEMBER ? MEMBER : READ, role));
                     }
                 }

@@ -44,8 +44,8 @@ public final class TlsSession {
     private final MessageAssembler message;
     private final ByteBuffer plaintext = ByteBuffer.allocate(TlsRecords.PLAINTEXT_MAX).order(LITTLE_ENDIAN);
     /** Received handshake bytes that are waiting for the next handshake step. */
-    private final ExpandableArrayBuffer waiting = new ExpandableArrayBuffer();
-    private int waitingLength;
+    private final ExpandableArrayBuffer pendingHandshake = new ExpandableArrayBuffer();
+    private int pendingLength;
     private int handshakeBytes;
     private boolean needsStep;
     private boolean isOpen;
@@ -67,7 +67,7 @@ public final class TlsSession {
         needsStep = end.isTlsClient();
     }
 
-    /** Accepts a frame from the peer. While {@link #isHolding} is true, the caller must leave frames in the Aeron stream. */
+    /** Accepts a frame from the peer. While {@link #hasDeferredMessage} is true, the caller must leave frames in the Aeron stream. */
     public void receive(final DirectBuffer buffer, final int offset, final int length) {
         final int payloadOffset = offset + TlsFrame.HEADER_LENGTH;
         final int payloadLength = length - TlsFrame.HEADER_LENGTH;
@@ -83,8 +83,8 @@ public final class TlsSession {
         } else if (payloadLength > HANDSHAKE_BYTES_MAX - handshakeBytes) {
             handshake.fail(TlsCause.PROTOCOL, "the handshake is longer than 64 KiB");
         } else {
-            waiting.putBytes(waitingLength, buffer, payloadOffset, payloadLength);
-            waitingLength += payloadLength;
+            pendingHandshake.putBytes(pendingLength, buffer, payloadOffset, payloadLength);
+            pendingLength += payloadLength;
             handshakeBytes += payloadLength;
             needsStep = true;
         }
@@ -108,8 +108,8 @@ public final class TlsSession {
         if (!needsStep && !handshake.isFinished()) {
             return 0;
         }
-        records.append(waiting, 0, waitingLength);
-        waitingLength = 0;
+        records.append(pendingHandshake, 0, pendingLength);
+        pendingLength = 0;
         needsStep = false;
         isOpen = handshake.isFinished();
         if (!isOpen) {
@@ -213,7 +213,7 @@ public final class TlsSession {
     }
 
     /** Returns true while a handshake step is running, queued, or about to be queued. */
-    public boolean isComputing() {
+    public boolean isHandshakeBusy() {
         if (failure() != null) {
             return false;
         }
@@ -227,7 +227,7 @@ public final class TlsSession {
     }
 
     /** Returns true if the handler has declined a message, which is waiting to be redelivered. */
-    public boolean isHolding() {
+    public boolean hasDeferredMessage() {
         return isOpen() && message.isComplete();
     }
 

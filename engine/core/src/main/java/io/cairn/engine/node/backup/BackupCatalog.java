@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 public final class BackupCatalog {
     private final StorageIo io;
     private final Path dir;
-    private final BackupInfo stored;
+    private final BackupInfo storedInfo;
     private final SnapshotArchive archive;
     private final NavigableMap<Long, SnapshotManifest> snapshots = new TreeMap<>();
     private final LogArchive log;
@@ -30,7 +30,7 @@ public final class BackupCatalog {
     public BackupCatalog(final StorageIo io, final Path dir, final ReadPace pace) {
         this.io = io;
         this.dir = dir;
-        stored = BackupInfo.read(io, dir);
+        storedInfo = BackupInfo.read(io, dir);
         archive = new SnapshotArchive(new SnapshotContext().dir(dir).storageIo(io).conclude());
         archive.list().forEach(manifest -> snapshots.put(manifest.index(), manifest));
         log = new LogArchive(io, dir, pace);
@@ -43,7 +43,7 @@ public final class BackupCatalog {
 
     /** Returns true if {@code backup.info} or a snapshot manifest identifies the history that the directory holds. */
     public boolean hasHistory() {
-        return stored != null || !snapshots.isEmpty();
+        return storedInfo != null || !snapshots.isEmpty();
     }
 
     LogArchive log() {
@@ -60,8 +60,8 @@ public final class BackupCatalog {
      * no snapshots either.
      */
     BackupInfo info() {
-        if (stored != null || snapshots.isEmpty()) {
-            return stored;
+        if (storedInfo != null || snapshots.isEmpty()) {
+            return storedInfo;
         }
         final LogPoint end = end();
         final long historyId = History.of(snapshots.lastEntry().getValue());
@@ -73,7 +73,7 @@ public final class BackupCatalog {
 
     /** Returns the last log entry that can be restored from this backup. */
     LogPoint end() {
-        return log.reach(LogPoint.of(snapshot(null)), Long.MAX_VALUE);
+        return log.lastContiguous(LogPoint.of(snapshot(null)), Long.MAX_VALUE);
     }
 
     private SnapshotManifest snapshot(final String name) {
@@ -85,7 +85,7 @@ public final class BackupCatalog {
         final List<Span> spans = new ArrayList<>();
         for (final SnapshotManifest manifest : snapshots.values()) {
             final Long next = snapshots.higherKey(manifest.index());
-            final LogPoint reached = log.reach(LogPoint.of(manifest), next == null ? Long.MAX_VALUE : next);
+            final LogPoint reached = log.lastContiguous(LogPoint.of(manifest), next == null ? Long.MAX_VALUE : next);
             final boolean isJoined = !spans.isEmpty() && spans.get(spans.size() - 1).lastIndex() + 1 >= manifest.index();
             final Span start = isJoined ? spans.remove(spans.size() - 1) : new Span(manifest.index(), manifest.timestampMs(), 0, 0);
             spans.add(new Span(start.firstIndex(), start.firstMs(), reached.index(), reached.timestampMs()));
@@ -97,7 +97,7 @@ public final class BackupCatalog {
     public List<String> verifyLog() {
         final List<String> findings = new ArrayList<>();
         log.verify(0).forEach(path -> findings.add(path + ": this log file is damaged"));
-        final String problem = snapshots.isEmpty() ? null : incompleteness();
+        final String problem = snapshots.isEmpty() ? null : incompleteReason();
         if (problem != null) {
             findings.add(dir + ": " + problem);
         }
@@ -110,7 +110,7 @@ public final class BackupCatalog {
         if (name != null) {
             return plan(snapshot, LogPoint.of(snapshot));
         }
-        final String problem = incompleteness();
+        final String problem = incompleteReason();
         if (problem != null) {
             throw new EngineException(dir + ": " + problem + "; to accept what is left, restore with --until " + end().index());
         }
@@ -118,10 +118,11 @@ public final class BackupCatalog {
     }
 
     /** Returns the reason that the newest restorable state may be older than the last backup, or null if the backup is complete. */
-    private String incompleteness() {
-        if (stored != null) {
-            return stored.index() == 0 ? "no backup into this directory has finished" : !end().isBefore(stored.index(), stored.term()) ? null :
-                "the last backup reached entry " + stored.index() + ", but the files after entry " + end().index() + " are missing or damaged";
+    private String incompleteReason() {
+        if (storedInfo != null) {
+            return storedInfo.index() == 0 ? "no backup into this directory has finished" : !end().isBefore(
+                storedInfo.index(), storedInfo.term()) ? null :
+                "the last backup reached entry " + storedInfo.index() + ", but the files after entry " + end().index() + " are missing or damaged";
         }
         if (isBackup(io, dir) || io.exists(dir.resolve(LogArchive.DIRECTORY))) {
             return BackupInfo.FILE_NAME + " is missing or damaged, so the backup may be incomplete";
@@ -139,7 +140,7 @@ public final class BackupCatalog {
         final SnapshotManifest named = snapshot(name);
         final Long nearest = snapshots.floorKey(index);
         final SnapshotManifest snapshot = name != null || nearest == null ? named : snapshots.get(nearest);
-        final LogPoint reached = log.reach(LogPoint.of(snapshot), index);
+        final LogPoint reached = log.lastContiguous(LogPoint.of(snapshot), index);
         if (reached.index() == index) {
             return plan(snapshot, reached);
         }
@@ -147,7 +148,7 @@ public final class BackupCatalog {
             throw new EngineException(dir + ": the log in this backup does not lead from snapshot " + name + " to entry " + index +
                 "; name another snapshot, or none");
         }
-        throw notCovered("entry " + index, span -> span.lastIndex() < index);
+        throw notCoveredError("entry " + index, span -> span.lastIndex() < index);
     }
 
     /** Returns the index of the last entry logged at or before the given time. */
@@ -162,7 +163,7 @@ public final class BackupCatalog {
                 describe(byLogTime) + " by log time and " + describe(byWallClock) + " by the wall clock; restore until an index instead");
         }
         if (byLogTime < 0) {
-            throw notCovered(time.toString(), span -> span.lastMs() < timeMs);
+            throw notCoveredError(time.toString(), span -> span.lastMs() < timeMs);
         }
         return byLogTime;
     }
@@ -176,8 +177,8 @@ public final class BackupCatalog {
         for (final SnapshotManifest manifest : snapshots.descendingMap().values()) {
             if (manifest.timestampMs() <= timeMs) {
                 final Long next = snapshots.higherKey(manifest.index());
-                final LogPoint found = log.reachTime(LogPoint.of(manifest), next == null ? Long.MAX_VALUE : next - 1, timeMs);
-                final boolean isNextKnown = snapshots.containsKey(found.index() + 1) || !log.following(found, found.index() + 1).isEmpty();
+                final LogPoint found = log.lastContiguousUntil(LogPoint.of(manifest), next == null ? Long.MAX_VALUE : next - 1, timeMs);
+                final boolean isNextKnown = snapshots.containsKey(found.index() + 1) || !log.filesAfter(found, found.index() + 1).isEmpty();
                 final boolean wasIdle = next == null && found.index() >= info().index() && timeMs <= info().currentAtMs() + info().clockOffsetMs();
                 return isNextKnown || wasIdle || found.timestampMs() == timeMs ? found.index() : -1;
             }
@@ -185,7 +186,7 @@ public final class BackupCatalog {
         return -1;
     }
 
-    private EngineException notCovered(final String what, final Predicate<Span> isEarlier) {
+    private EngineException notCoveredError(final String what, final Predicate<Span> isEarlier) {
         final List<Span> spans = spans();
         final int earlier = (int)spans.stream().filter(isEarlier).count();
         final List<String> nearest = new ArrayList<>();

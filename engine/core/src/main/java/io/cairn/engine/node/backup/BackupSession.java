@@ -76,7 +76,7 @@ public final class BackupSession implements Version {
         final UnsafeBuffer request = new UnsafeBuffer(query);
         final long position = request.getLong(1, ByteOrder.LITTLE_ENDIAN);
         return switch (query[0]) {
-            case CLOCK -> number(node.logTimeMs(isCurrent));
+            case CLOCK -> longAnswer(node.logTimeMs(isCurrent));
             case LOAD_LOG -> load(position, request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
             case READ_LOG -> position < 0 || position >= batch.capacity() ? SnapshotFiles.failed("the position is outside the batch") : new Answer(
                 SnapshotFiles.OK, new UnsafeBuffer(batch, (int)position, Math.min(batch.capacity() - (int)position, SnapshotFiles.LENGTH_MAX)));
@@ -90,13 +90,13 @@ public final class BackupSession implements Version {
         }
         try {
             batch = log.read(fromIndex, fromIndex + count - 1);
-            return number(batch.capacity());
+            return longAnswer(batch.capacity());
         } catch (final StorageException ex) {
             return SnapshotFiles.failed(ex.getMessage());
         }
     }
 
-    private static Answer number(final long value) {
+    private static Answer longAnswer(final long value) {
         final UnsafeBuffer body = new UnsafeBuffer(new byte[Long.BYTES]);
         body.putLong(0, value, ByteOrder.LITTLE_ENDIAN);
         return new Answer(SnapshotFiles.OK, body);

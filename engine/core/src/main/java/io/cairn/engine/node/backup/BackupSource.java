@@ -9,12 +9,12 @@ import java.nio.file.Path;
  * The snapshots and log that a backup reads from.
  *
  * @param directory the data directory whose log after the newest snapshot is copied too, or null if the backup ends at that snapshot.
- * @param leastIndex the index that the newest snapshot must include.
+ * @param indexMin the index that the newest snapshot must include.
  * @param currentAtMs the source has every write acknowledged before this wall-clock time; 0 if that was not confirmed.
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  */
 public record BackupSource(
-    StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long leastIndex, long currentAtMs, long clockOffsetMs) {
+    StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs) {
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 

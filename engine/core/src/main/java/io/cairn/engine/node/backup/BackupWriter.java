@@ -45,8 +45,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private final Path dir;
     private final BackupSource source;
     private final List<String> warnings = new ArrayList<>();
-    private BackupCatalog before;
-    private BackupInfo previous;
+    private BackupCatalog existing;
+    private BackupInfo previousInfo;
     private boolean isTailSkipped;
     private boolean wasDamaged;
     private EpochClock wallClock;
@@ -69,7 +69,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     public Outcome run() {
         final Path absolute = dir.toAbsolutePath().normalize();
         if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(io, absolute.getParent())) {
-            throw ownSnapshots(dir);
+            throw ownSnapshotsError(dir);
         }
         final SnapshotCopy copy = new SnapshotCopy(source.io(), source.snapshots(), io, dir)
             .throttle(options.throttle()).progress(options.progress()).retain(options.retain()).target(this);
@@ -93,7 +93,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     /** Returns the error for an attempt to back up into a node's own snapshot directory. */
-    public static EngineException ownSnapshots(final Path dir) {
+    public static EngineException ownSnapshotsError(final Path dir) {
         return new EngineException(dir + ": here a node keeps its own snapshots; name a directory outside of it");
     }
 
@@ -109,24 +109,24 @@ public final class BackupWriter implements SnapshotCopy.Target {
     @Override
     public void prepare(final List<SnapshotManifest> incoming) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
-        if (top.index() < source.leastIndex()) {
+        if (top.index() < source.indexMin()) {
             throw new EngineException("the newest readable snapshot of the source ends at entry " + top.index() + ", before entry " +
-                source.leastIndex() + "; check the source with 'cairn snapshot verify' and back up again");
+                source.indexMin() + "; check the source with 'cairn snapshot verify' and back up again");
         }
-        before = options.catalog();
+        existing = options.catalog();
         final LogPoint snapshot = LogPoint.of(top);
         final SegmentLogSource.Tail tail =
             source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, options.throttle());
-        previous = admit(incoming);
-        if (tail != null && tail.end().isBefore(previous.index(), previous.term())) {
-            throw new EngineException(dir + " already reaches entry " + previous.index() + ", and the source's log is older: it ends at entry " +
+        previousInfo = checkHistory(incoming);
+        if (tail != null && tail.end().isBefore(previousInfo.index(), previousInfo.term())) {
+            throw new EngineException(dir + " already reaches entry " + previousInfo.index() + ", and the source's log is older: it ends at entry " +
                 tail.end().index() + "; back up a current node, or name another directory");
         }
-        if (!previous.equals(BackupInfo.read(io, dir))) {
-            previous.write(io, dir);
+        if (!previousInfo.equals(BackupInfo.read(io, dir))) {
+            previousInfo.write(io, dir);
         }
-        for (final Path damaged : before.log().verify(options.includesLog() ? 0 : top.index())) {
-            before.log().setAside(damaged);
+        for (final Path damaged : existing.log().verify(options.includesLog() ? 0 : top.index())) {
+            existing.log().quarantine(damaged);
             onDamaged(dir.relativize(damaged).toString());
         }
         if (options.includesLog()) {
@@ -136,18 +136,18 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (needsTail && !copyLog(snapshot, tail.end())) {
             throw new UnreadableTailException("the log was compacted or truncated while it was read");
         }
-        before.log().sync();
+        existing.log().sync();
     }
 
     /**
      * Rejects a source whose history differs from the backup's, unless it was restored from the backup's last entry. Returns the backup record to
      * continue from.
      */
-    private BackupInfo admit(final List<SnapshotManifest> incoming) {
+    private BackupInfo checkHistory(final List<SnapshotManifest> incoming) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
         final long historyId = source.directory() == null ? History.of(top) : source.directory().historyId(top);
-        final BackupInfo info = before.info();
-        if (info == null || info.index() == 0 && before.snapshots().isEmpty()) {
+        final BackupInfo info = existing.info();
+        if (info == null || info.index() == 0 && existing.snapshots().isEmpty()) {
             // The check is skipped for the same history: an interrupted first run may have left only old chain files that the source has since
             // cleaned away.
             if (info == null || info.historyId() != historyId) {
@@ -159,9 +159,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
             checkNotForked(top);
             return info;
         }
-        final LogPoint end = before.snapshots().isEmpty() ? null : before.end();
+        final LogPoint end = existing.snapshots().isEmpty() ? null : existing.end();
         final boolean hasLastEntry = end != null && end.index() >= info.index();
-        final boolean isRestoredFromEnd = hasLastEntry && (incoming.stream().map(LogPoint::of).anyMatch(end::equals) || isContinued(end));
+        final boolean isRestoredFromEnd = hasLastEntry && (incoming.stream().map(LogPoint::of).anyMatch(end::equals) || doesSourceContinue(end));
         if (!isRestoredFromEnd) {
             throw new EngineException(dir + " holds backups of history " + History.name(info.historyId()) + ", and the source has history " +
                 History.name(historyId) + " (another cluster or node, or a restored one); name another directory");
@@ -185,17 +185,17 @@ public final class BackupWriter implements SnapshotCopy.Target {
      * history id, but its later entries differ.
      */
     private void checkNotForked(final SnapshotManifest top) {
-        final Long index = before.snapshots().lowerKey(top.index());
-        if (index != null && index.equals(before.snapshots().lastKey())) {
+        final Long index = existing.snapshots().lowerKey(top.index());
+        if (index != null && index.equals(existing.snapshots().lastKey())) {
             final DirectBuffer next = source.log().read(index + 1, index + 1);
-            if (next.capacity() > 0 && !new EntryCursor(LogPoint.of(before.snapshots().get(index))).wrap(next).next()) {
+            if (next.capacity() > 0 && !new EntryCursor(LogPoint.of(existing.snapshots().get(index))).wrap(next).next()) {
                 throw new EngineException(dir + " holds backups of another history: the source's log differs at entry " + index +
                     "; name another directory");
             }
         }
     }
 
-    private boolean isContinued(final LogPoint point) {
+    private boolean doesSourceContinue(final LogPoint point) {
         return new EntryCursor(point).wrap(source.log().read(point.index() + 1, point.index() + 1)).next();
     }
 
@@ -204,15 +204,15 @@ public final class BackupWriter implements SnapshotCopy.Target {
      * not justify a new log file.
      */
     private boolean hasNewWrites(final LogPoint snapshot, final SegmentLogSource.Tail tail) {
-        final LogPoint held = before.log().reach(snapshot, Long.MAX_VALUE);
+        final LogPoint held = existing.log().lastContiguous(snapshot, Long.MAX_VALUE);
         if (held.index() < tail.lastWriteIndex()) {
             return true;
         }
-        return held.index() > snapshot.index() && !held.equals(tail.end()) && !isContinued(held);
+        return held.index() > snapshot.index() && !held.equals(tail.end()) && !doesSourceContinue(held);
     }
 
     private void copyLogBetweenSnapshots(final List<SnapshotManifest> incoming) {
-        final NavigableMap<Long, SnapshotManifest> all = new TreeMap<>(before.snapshots());
+        final NavigableMap<Long, SnapshotManifest> all = new TreeMap<>(existing.snapshots());
         incoming.forEach(manifest -> all.put(manifest.index(), manifest));
         final Set<String> names = new HashSet<>(new SnapshotVerifier(io).names(dir));
         incoming.forEach(manifest -> names.add(manifest.name()));
@@ -220,7 +220,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         for (final SnapshotManifest from : all.headMap(all.lastKey()).values()) {
             // A restore cannot start from a snapshot whose chain is incomplete, so the log after it is useful only if the log before it was copied
             // too.
-            final boolean isPart = !before.snapshots().containsKey(from.index()) && from.oldest() != null && !names.contains(from.oldest());
+            final boolean isPart = !existing.snapshots().containsKey(from.index()) && from.oldest() != null && !names.contains(from.oldest());
             isReached = (isReached || !isPart) && copyLog(LogPoint.of(from), LogPoint.of(all.higherEntry(from.index()).getValue()));
         }
     }
@@ -230,27 +230,27 @@ public final class BackupWriter implements SnapshotCopy.Target {
      * archive now covers the whole range.
      */
     private boolean copyLog(final LogPoint from, final LogPoint to) {
-        final LogArchive log = before.log();
-        if (!leads(from, to)) {
+        final LogArchive log = existing.log();
+        if (!isLogContiguous(from, to)) {
             final Deque<LogPoint> starts = new ArrayDeque<>(List.of(from));
-            log.following(from, to.index()).forEach(file -> starts.addFirst(file.last()));
+            log.filesAfter(from, to.index()).forEach(file -> starts.addFirst(file.last()));
             for (final LogPoint start : starts) {
                 if (start.index() < to.index() && log.copy(source.log(), start, to.index(), options.progress())) {
                     break;
                 }
             }
         }
-        return leads(from, to);
+        return isLogContiguous(from, to);
     }
 
-    private boolean leads(final LogPoint from, final LogPoint to) {
-        final LogPoint reached = before.log().reach(from, to.index());
+    private boolean isLogContiguous(final LogPoint from, final LogPoint to) {
+        final LogPoint reached = existing.log().lastContiguous(from, to.index());
         return reached.index() == to.index() && reached.chain() == to.chain();
     }
 
     @Override
     public boolean isProtected(final SnapshotManifest manifest) {
-        return History.of(manifest) != previous.historyId();
+        return History.of(manifest) != previousInfo.historyId();
     }
 
     @Override
@@ -265,21 +265,22 @@ public final class BackupWriter implements SnapshotCopy.Target {
         final long currentAtMs = isTailSkipped ? 0 : source.currentAtMs();
         // Log time has reached the last entry, so an older offset that puts it further back is outdated.
         final long leastMs = wallClock == null ? Long.MIN_VALUE : end.timestampMs() - wallClock.time();
-        final long offsetMs = source.clockOffsetMsOr(BackupSource.raised(previous.clockOffsetMs(), leastMs));
-        new BackupInfo(previous.historyId(), previous.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs).write(io, dir);
+        final long offsetMs = source.clockOffsetMsOr(BackupSource.raised(previousInfo.clockOffsetMs(), leastMs));
+        new BackupInfo(previousInfo.historyId(), previousInfo.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs).write(io, dir);
         if (options.retain() > 0) {
             deleteUnneededLog(after);
         }
         return new Outcome(
-            new SnapshotCopy.Result(result.manifest(), result.copiedBytes() + before.log().writtenBytes()), end.index(), end.timestampMs(),
-            currentAtMs != 0, options.includesLog() && previous.index() > 0 ? gaps(after.spans()) : List.of(), List.copyOf(warnings));
+            new SnapshotCopy.Result(result.manifest(), result.copiedBytes() + existing.log().writtenBytes()), end.index(), end.timestampMs(),
+            currentAtMs != 0, options.includesLog() && previousInfo.index() > 0 ? gaps(after.spans()) : List.of(), List.copyOf(warnings));
     }
 
     private void deleteUnneededLog(final BackupCatalog catalog) {
         final List<SnapshotManifest> own = catalog.snapshots().values().stream().filter(manifest -> !isProtected(manifest)).toList();
         if (own.size() >= options.retain()) {
             try (GradualRemoval removal = new GradualRemoval(io, dir)) {
-                catalog.log().delete(previous.inheritedIndex(), own.get(0).index(), options.throttle().isLimited() ? removal::delete : io::delete);
+                catalog.log().delete(
+                    previousInfo.inheritedIndex(), own.get(0).index(), options.throttle().isLimited() ? removal::delete : io::delete);
                 removal.finish();
             }
         }
@@ -288,7 +289,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     /** Returns the gaps in the backup's log since the previous run, or all gaps if damage was found. */
     private List<Gap> gaps(final List<BackupCatalog.Span> spans) {
         final List<Gap> gaps = new ArrayList<>();
-        long covered = wasDamaged ? Math.min(previous.index(), spans.get(0).lastIndex()) : previous.index();
+        long covered = wasDamaged ? Math.min(previousInfo.index(), spans.get(0).lastIndex()) : previousInfo.index();
         for (final BackupCatalog.Span span : spans) {
             if (span.firstIndex() > covered + 1) {
                 gaps.add(new Gap(covered + 1, span.firstIndex() - 1));

@@ -5,7 +5,7 @@ import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.DivergedMarker;
 import io.cairn.engine.storage.History;
-import io.cairn.engine.storage.LogPlace;
+import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
@@ -29,7 +29,7 @@ public final class DirectorySource implements AutoCloseable {
         new DivergedMarker(io, dir).check();
         this.io = io;
         this.dir = dir;
-        logDirectory = LogPlace.find(io, dir);
+        logDirectory = LogLocation.find(io, dir);
         log = new SegmentLogSource(io, logDirectory);
     }
 

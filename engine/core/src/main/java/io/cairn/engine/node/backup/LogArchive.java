@@ -84,14 +84,14 @@ final class LogArchive {
         return file.last().equals(file.scan(io, Long.MAX_VALUE, pace, entry -> true));
     }
 
-    void setAside(final Path path) {
+    void quarantine(final Path path) {
         io.rename(path, path.resolveSibling(path.getFileName() + DAMAGED));
         io.forceDirectory(dir);
         damaged.remove(path);
     }
 
     /** Returns the sequence of files that continues the log after {@code from}, until it reaches {@code toIndex} or a gap. */
-    List<LogFile> following(final LogPoint from, final long toIndex) {
+    List<LogFile> filesAfter(final LogPoint from, final long toIndex) {
         final List<LogFile> found = new ArrayList<>();
         for (LogPoint at = from; at.index() < toIndex; ) {
             final LogPoint previous = at;
@@ -114,8 +114,8 @@ final class LogArchive {
     }
 
     /** Returns the last entry up to {@code toIndex} that can be reached from {@code from} without a gap. */
-    LogPoint reach(final LogPoint from, final long toIndex) {
-        final List<LogFile> found = following(from, toIndex);
+    LogPoint lastContiguous(final LogPoint from, final long toIndex) {
+        final List<LogFile> found = filesAfter(from, toIndex);
         if (found.isEmpty()) {
             return from;
         }
@@ -124,13 +124,13 @@ final class LogArchive {
     }
 
     /** Returns the last entry up to {@code toIndex} and at or before {@code timestampMs} that can be reached from {@code from} without a gap. */
-    LogPoint reachTime(final LogPoint from, final long toIndex, final long timestampMs) {
-        for (final LogFile file : following(from, toIndex)) {
+    LogPoint lastContiguousUntil(final LogPoint from, final long toIndex, final long timestampMs) {
+        for (final LogFile file : filesAfter(from, toIndex)) {
             if (file.last().timestampMs() > timestampMs) {
                 return scan(file, toIndex, entry -> entry.timestampMs() <= timestampMs);
             }
         }
-        return reach(from, toIndex);
+        return lastContiguous(from, toIndex);
     }
 
     /** Scans a file like {@link LogFile#scan}, but throws if the file is damaged. */
@@ -169,7 +169,7 @@ final class LogArchive {
                     synced = position;
                 }
                 pace.onRead(length);
-                report(progress, position, cursor.index() - from.index(), toIndex - from.index());
+                reportProgress(progress, position, cursor.index() - from.index(), toIndex - from.index());
                 batch = (cursor.index() < toIndex ? source : LogSource.NONE).read(cursor.index() + 1, toIndex);
             }
             file.write(0, new LogFile(temporary, from, cursor.point()).header(), 0, LogFile.HEADER_LENGTH);
@@ -181,7 +181,7 @@ final class LogArchive {
     }
 
     /** Reports progress, extrapolating the total size from the entries copied so far. */
-    static void report(final SnapshotCopy.Progress progress, final long bytes, final long entries, final long allEntries) {
+    static void reportProgress(final SnapshotCopy.Progress progress, final long bytes, final long entries, final long allEntries) {
         progress.onCopied(DIRECTORY, bytes, Math.round((double)bytes * allEntries / entries));
     }
 

@@ -42,13 +42,13 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
      *
      * @param pause called repeatedly while waiting.
      */
-    public String take(final Runnable pause) {
-        Version.Answer answer = ask(SnapshotFiles.TAKE, 0, 0, ROOT);
+    public String takeSnapshot(final Runnable pause) {
+        Version.Answer answer = request(SnapshotFiles.TAKE, 0, 0, ROOT);
         while (answer.status() == SnapshotFiles.PENDING) {
             for (int i = 0; i < PAUSES_PER_POLL; i++) {
                 pause.run();
             }
-            answer = ask(SnapshotFiles.TAKE, 0, 0, ROOT);
+            answer = request(SnapshotFiles.TAKE, 0, 0, ROOT);
         }
         return SnapshotFiles.text(answer.body());
     }
@@ -67,17 +67,17 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     /** Reads a batch of entries from the member's log, with the contract of {@link LogSource#read}. */
     public DirectBuffer readLog(final long fromIndex, final long toIndex) {
         final int count = (int)Math.min(Integer.MAX_VALUE, toIndex - fromIndex + 1);
-        final long size = ask(BackupSession.LOAD_LOG, fromIndex, count, ROOT).body().getLong(0, ByteOrder.LITTLE_ENDIAN);
+        final long size = request(BackupSession.LOAD_LOG, fromIndex, count, ROOT).body().getLong(0, ByteOrder.LITTLE_ENDIAN);
         int length = 0;
         while (length < size) {
-            final DirectBuffer piece = ask(BackupSession.READ_LOG, length, 0, ROOT).body();
+            final DirectBuffer piece = request(BackupSession.READ_LOG, length, 0, ROOT).body();
             batch.putBytes(length, piece, 0, piece.capacity());
             length += piece.capacity();
         }
         return new UnsafeBuffer(batch.byteArray(), 0, length);
     }
 
-    private Version.Answer ask(final byte operation, final long position, final int length, final Path path) {
+    private Version.Answer request(final byte operation, final long position, final int length, final Path path) {
         // Always send forward slashes, because the member may run on another operating system.
         final String name = ROOT.relativize(path).toString().replace(File.separatorChar, '/');
         final Version.Answer answer = member.query(SnapshotFiles.encode(operation, position, length, name));
@@ -89,12 +89,12 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
     @Override
     public boolean exists(final Path path) {
-        return ask(SnapshotFiles.EXISTS, 0, 0, path).status() == SnapshotFiles.OK;
+        return request(SnapshotFiles.EXISTS, 0, 0, path).status() == SnapshotFiles.OK;
     }
 
     @Override
     public List<String> list(final Path dir) {
-        final Version.Answer answer = ask(SnapshotFiles.LIST, 0, 0, dir);
+        final Version.Answer answer = request(SnapshotFiles.LIST, 0, 0, dir);
         final String names = answer.status() == SnapshotFiles.OK ? SnapshotFiles.text(answer.body()) : "";
         return names.isEmpty() ? List.of() : List.of(names.split("\n"));
     }
@@ -104,7 +104,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         if (mode != OpenMode.READ) {
             throw readOnly();
         }
-        final Version.Answer answer = ask(SnapshotFiles.OPEN, 0, 0, path);
+        final Version.Answer answer = request(SnapshotFiles.OPEN, 0, 0, path);
         if (answer.status() == SnapshotFiles.NOT_FOUND) {
             throw new StorageException(StorageException.Kind.NOT_FOUND, path, "the member has no such file");
         }
@@ -187,7 +187,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
         @Override
         public int read(final long position, final MutableDirectBuffer dst, final int offset, final int length) {
-            final DirectBuffer bytes = ask(SnapshotFiles.READ, position, length, path).body();
+            final DirectBuffer bytes = request(SnapshotFiles.READ, position, length, path).body();
             dst.putBytes(offset, bytes, 0, bytes.capacity());
             return bytes.capacity() == 0 && length > 0 ? -1 : bytes.capacity();
         }

@@ -61,12 +61,12 @@ public final class RestoreWriter {
         io.overwriteInPlace(dir);
         final DirectoryLock lock = io.lock(dir);
         try (lock) {
-            final List<Path> elsewhere = Stream.of(snapshots, wal).filter(place -> !isDefaultPlace(place) && !place.equals(dir)).toList();
+            final List<Path> elsewhere = Stream.of(snapshots, wal).filter(location -> !isDefaultLocation(location) && !location.equals(dir)).toList();
             checkEmpty();
             RestoreMarker.create(io, dir);
-            for (final Path place : elsewhere) {
-                io.createDirectories(place);
-                RestoreMarker.create(io, place);
+            for (final Path location : elsewhere) {
+                io.createDirectories(location);
+                RestoreMarker.create(io, location);
             }
             clear(snapshots);
             clear(wal);
@@ -76,7 +76,7 @@ public final class RestoreWriter {
             new ClockFile(io, dir).write(catalog.info().clockOffsetMs());
             History.begin(io, dir, historyId);
             RestoreMarker.remove(io, dir);
-            elsewhere.forEach(place -> RestoreMarker.remove(io, place));
+            elsewhere.forEach(location -> RestoreMarker.remove(io, location));
         }
     }
 
@@ -85,30 +85,30 @@ public final class RestoreWriter {
         new SnapshotCopy(options.io(), options.directory(), io, snapshots).throttle(options.throttle()).progress(options.progress()).restore(name);
     }
 
-    private boolean isDefaultPlace(final Path place) {
-        return place.equals(dir.resolve(NodeStorage.WAL_DIRECTORY)) || place.equals(dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
+    private boolean isDefaultLocation(final Path location) {
+        return location.equals(dir.resolve(NodeStorage.WAL_DIRECTORY)) || location.equals(dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
     }
 
     private void checkEmpty() {
         final boolean isRepeated = RestoreMarker.exists(io, dir);
-        for (final Path place : List.of(dir, snapshots, wal)) {
-            final boolean isOwn = isRepeated && (isDefaultPlace(place) || RestoreMarker.exists(io, place));
+        for (final Path location : List.of(dir, snapshots, wal)) {
+            final boolean isOwn = isRepeated && (isDefaultLocation(location) || RestoreMarker.exists(io, location));
             // The snapshot and log directories may already exist inside the data directory as mount points.
-            if (!isOwn && contents(place).stream().anyMatch(path -> !path.equals(snapshots) && !path.equals(wal))) {
-                throw new EngineException(place + ": there is something in this directory; restore into a new one");
+            if (!isOwn && contents(location).stream().anyMatch(path -> !path.equals(snapshots) && !path.equals(wal))) {
+                throw new EngineException(location + ": there is something in this directory; restore into a new one");
             }
         }
     }
 
-    private List<Path> contents(final Path place) {
+    private List<Path> contents(final Path location) {
         final Set<String> ignored = Set.of(MappedStorageIo.LOCK_FILE_NAME, RestoreMarker.FILE_NAME, "lost+found");
-        return io.list(place).stream().filter(name -> !ignored.contains(name)).map(place::resolve).toList();
+        return io.list(location).stream().filter(name -> !ignored.contains(name)).map(location::resolve).toList();
     }
 
-    private void clear(final Path place) {
-        if (io.exists(place)) {
-            contents(place).forEach(this::delete);
-            io.forceDirectory(place);
+    private void clear(final Path location) {
+        if (io.exists(location)) {
+            contents(location).forEach(this::delete);
+            io.forceDirectory(location);
         }
     }
 
@@ -130,7 +130,7 @@ public final class RestoreWriter {
         try (WriteAheadLog log = new WriteAheadLog(context.conclude())) {
             log.reset(snapshot.index(), snapshot.term(), snapshot.walChain());
             appendedIndex = snapshot.index();
-            for (final LogFile file : catalog.log().following(LogPoint.of(snapshot), plan.index())) {
+            for (final LogFile file : catalog.log().filesAfter(LogPoint.of(snapshot), plan.index())) {
                 catalog.log().scan(file, plan.index(), entry -> {
                     if (entry.index() > appendedIndex) {
                         append(log, entry, plan);
@@ -163,7 +163,8 @@ public final class RestoreWriter {
             log.publish();
             log.force();
             syncedBytes = appendedBytes;
-            LogArchive.report(options.progress(), appendedBytes, appendedIndex - plan.snapshot().index(), plan.index() - plan.snapshot().index());
+            LogArchive.reportProgress(
+                options.progress(), appendedBytes, appendedIndex - plan.snapshot().index(), plan.index() - plan.snapshot().index());
         }
     }
 }

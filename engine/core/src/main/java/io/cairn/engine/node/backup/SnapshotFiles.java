@@ -62,7 +62,7 @@ public final class SnapshotFiles implements Version {
     private final Supplier<CompletableFuture<SnapshotManifest>> snapshots;
     private final Map<String, StorageFile> open = new HashMap<>();
     private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH_MAX]);
-    private CompletableFuture<SnapshotManifest> taking;
+    private CompletableFuture<SnapshotManifest> pendingSnapshot;
     private String openManifest;
 
     public SnapshotFiles(final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots) {
@@ -93,7 +93,7 @@ public final class SnapshotFiles implements Version {
                 case EXISTS -> text(io.exists(directory.resolve(path)) ? OK : NOT_FOUND, "");
                 case OPEN -> openFile(path);
                 case READ -> read(path, request.getLong(1, ByteOrder.LITTLE_ENDIAN), request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
-                case TAKE -> take();
+                case TAKE -> takeSnapshot();
                 default -> failed("this member does not know the request: it may be of an older version");
             };
         } catch (final StorageException ex) {
@@ -131,15 +131,15 @@ public final class SnapshotFiles implements Version {
         return new Answer(OK, new UnsafeBuffer(buffer, 0, Math.max(0, count)));
     }
 
-    private Answer take() {
-        if (taking == null) {
-            taking = snapshots.get();
+    private Answer takeSnapshot() {
+        if (pendingSnapshot == null) {
+            pendingSnapshot = snapshots.get();
         }
-        if (!taking.isDone()) {
+        if (!pendingSnapshot.isDone()) {
             return text(PENDING, "");
         }
-        final CompletableFuture<SnapshotManifest> taken = taking;
-        taking = null;
+        final CompletableFuture<SnapshotManifest> taken = pendingSnapshot;
+        pendingSnapshot = null;
         return taken.handle((manifest, failure) -> failure == null ? text(OK, manifest.name()) : failed(String.valueOf(failure.getMessage()))).join();
     }
 

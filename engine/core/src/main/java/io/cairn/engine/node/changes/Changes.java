@@ -11,37 +11,37 @@ public interface Changes extends AutoCloseable {
 
     /** The callback that receives the commands of a poll. */
     @FunctionalInterface
-    interface Taker {
+    interface Handler {
         /** Receives one committed command. The buffer is valid only during the call. */
-        void take(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
+        void onCommand(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
 
-        /** Returns true if {@link #pollEffects} should call {@link #takeDetails}. */
+        /** Returns true if {@link #pollEffects} should call {@link #onDetails}. */
         default boolean wantsDetails() {
             return false;
         }
 
         /**
-         * Receives the {@link io.cairn.fsm.ChangeDetails} of an entry that has any. If the entry has a command that took effect, {@link #take} is
-         * called next. The buffer is valid until the stream moves past the entry.
+         * Receives the {@link io.cairn.fsm.ChangeDetails} of an entry that has any. If the entry has a command that took effect, {@link #onCommand}
+         * is called next. The buffer is valid until the stream moves past the entry.
          */
-        default void takeDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
+        default void onDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
         }
     }
 
     /**
-     * Passes the commands in up to {@code limit} committed entries to {@code taker}, which may close this stream. If the taker throws, the poll ends
-     * and the same entry is delivered again by the next one.
+     * Passes the commands in up to {@code limit} committed entries to {@code handler}, which may close this stream. If the taker throws, the poll
+     * ends and the same entry is delivered again by the next one.
      *
      * @return the number of entries consumed (0 if no more are committed), {@link #COMPACTED} or {@link #CLOSED}.
      */
-    int poll(Taker taker, int limit);
+    int poll(Handler handler, int limit);
 
     /**
      * Like {@link #poll}, but skips commands that changed nothing, and narrows range deletes to the keys that they removed. A remote member always
      * sends commands in this form.
      */
-    default int pollEffects(final Taker taker, final int limit) {
-        return poll(taker, limit);
+    default int pollEffects(final Handler handler, final int limit) {
+        return poll(handler, limit);
     }
 
     /**
@@ -61,12 +61,12 @@ public interface Changes extends AutoCloseable {
 
     /**
      * Returns the id of the client session that sent the current command, or 0 if it was sent without a session. Valid only during {@link
-     * Taker#take}.
+     * Handler#onCommand}.
      */
     long sessionId();
 
-    /** Returns the current command's sequence number in its session, or 0 if it has no session. Valid only during {@link Taker#take}. */
-    long serial();
+    /** Returns the current command's sequence number in its session, or 0 if it has no session. Valid only during {@link Handler#onCommand}. */
+    long sequenceNumber();
 
     @Override
     void close();

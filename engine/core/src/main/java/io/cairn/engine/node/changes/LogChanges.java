@@ -27,7 +27,7 @@ public final class LogChanges implements Changes {
     private long nextIndex;
     /** The session id of the last delivered command. It is copied because the command's segment may be unmapped by the time a caller asks. */
     private long sessionId;
-    private long serial;
+    private long sequenceNumber;
     private boolean isPositioned;
     private boolean isClosed;
 
@@ -47,17 +47,17 @@ public final class LogChanges implements Changes {
      * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
     @Override
-    public int poll(final Taker taker, final int limit) {
-        return poll(taker, limit, false);
+    public int poll(final Handler handler, final int limit) {
+        return poll(handler, limit, false);
     }
 
     /** Delivers only applied entries, because a command's effect is not known until it has been applied. */
     @Override
-    public int pollEffects(final Taker taker, final int limit) {
-        return poll(taker, limit, true);
+    public int pollEffects(final Handler handler, final int limit) {
+        return poll(handler, limit, true);
     }
 
-    private int poll(final Taker taker, final int limit, final boolean isForEffects) {
+    private int poll(final Handler handler, final int limit, final boolean isForEffects) {
         if (isClosed) {
             return CLOSED;
         }
@@ -85,16 +85,16 @@ public final class LogChanges implements Changes {
                 // Damage to its type would otherwise make a command vanish from the stream.
                 verify();
             }
-            if (isForEffects && (isCommand || taker.wantsDetails())) {
+            if (isForEffects && (isCommand || handler.wantsDetails())) {
                 if (!outcomes.moveTo(nextIndex)) {
                     return count == 0 ? COMPACTED : count;
                 }
-                if (!deliverEffects(taker, isCommand && outcomes.tookEffect())) {
+                if (!deliverEffects(handler, isCommand && outcomes.tookEffect())) {
                     return count == 0 ? CLOSED : count;
                 }
             } else if (isCommand) {
                 readCommand();
-                deliver(taker);
+                deliver(handler);
             }
             nextIndex++;
             count++;
@@ -124,25 +124,25 @@ public final class LogChanges implements Changes {
      * @param hasCommand true if the entry is a command that changed the state.
      * @return false if the command was not delivered, because the handler closed this stream when it received the details.
      */
-    private boolean deliverEffects(final Taker taker, final boolean hasCommand) {
+    private boolean deliverEffects(final Handler handler, final boolean hasCommand) {
         final Bytes details = outcomes.details();
         if (hasCommand) {
             readCommand();
             rewriter.narrowRange(command, details);
             rewriter.resolveExpiries(command, cursor.timestampMs());
         }
-        if (!details.isEmpty() && taker.wantsDetails()) {
-            taker.takeDetails(nextIndex, cursor.timestampMs(), details.buffer(), details.offset(), details.length());
+        if (!details.isEmpty() && handler.wantsDetails()) {
+            handler.onDetails(nextIndex, cursor.timestampMs(), details.buffer(), details.offset(), details.length());
         }
         if (hasCommand && !isClosed) {
-            deliver(taker);
+            deliver(handler);
             return true;
         }
         return !hasCommand;
     }
 
-    private void deliver(final Taker taker) {
-        taker.take(cursor.index(), cursor.term(), cursor.timestampMs(), command.buffer(), command.offset(), command.length());
+    private void deliver(final Handler handler) {
+        handler.onCommand(cursor.index(), cursor.term(), cursor.timestampMs(), command.buffer(), command.offset(), command.length());
     }
 
     private void verify() {
@@ -156,7 +156,7 @@ public final class LogChanges implements Changes {
         verify();
         final int header = EntryDescriptor.commandOffset(cursor.flags());
         sessionId = header == 0 ? 0 : EntryDescriptor.sessionId(cursor.buffer(), cursor.payloadOffset());
-        serial = header == 0 ? 0 : EntryDescriptor.serial(cursor.buffer(), cursor.payloadOffset());
+        sequenceNumber = header == 0 ? 0 : EntryDescriptor.sequenceNumber(cursor.buffer(), cursor.payloadOffset());
         command.wrap(cursor.buffer(), cursor.payloadOffset() + header, cursor.payloadLength() - header);
     }
 
@@ -188,8 +188,8 @@ public final class LogChanges implements Changes {
     }
 
     @Override
-    public long serial() {
-        return serial;
+    public long sequenceNumber() {
+        return sequenceNumber;
     }
 
     @Override

@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Logs problems that are found on an application's thread, which may block. Thread-safe. */
 public final class ApiEvents {
-    private static final int PLACES_MAX = 1024;
-    private static final Set<String> REPORTED_PLACES = ConcurrentHashMap.newKeySet();
+    private static final int CALL_SITES_MAX = 1024;
+    private static final Set<String> REPORTED_CALL_SITES = ConcurrentHashMap.newKeySet();
 
     private ApiEvents() {
     }
@@ -20,10 +20,10 @@ public final class ApiEvents {
 
     /** Logs a write that bypassed its transaction, once for each place in the application's code. */
     public static void onWriteOutsideTransaction(final String write) {
-        if (REPORTED_PLACES.size() >= PLACES_MAX) {
-            REPORTED_PLACES.clear();
+        if (REPORTED_CALL_SITES.size() >= CALL_SITES_MAX) {
+            REPORTED_CALL_SITES.clear();
         }
-        if (REPORTED_PLACES.add(write)) {
+        if (REPORTED_CALL_SITES.add(write)) {
             LoggerFactory.getLogger(EventTopic.WARNING.loggerName()).warn(
                 "{} wrote past the transaction whose body it is in, so it is not atomic with it, and a conflict cannot be retried: " +
                     "write through table.in(tx) or tx.table(table)", write);

@@ -19,8 +19,8 @@ final class ElectionWatch {
     private final int selfId;
     private long seenTerm = -1;
     private int seenLeader = RaftCore.NONE;
-    private long toldTerm = -1;
-    private int toldLeader = RaftCore.NONE;
+    private long loggedTerm = -1;
+    private int loggedLeader = RaftCore.NONE;
     /** The term of the last known leader, which the message about the next leader mentions. */
     private long lastTerm;
     private int lastLeader = RaftCore.NONE;
@@ -39,24 +39,25 @@ final class ElectionWatch {
             seenLeader = leader;
             return;
         }
-        if (term == toldTerm && leader == toldLeader) {
+        if (term == loggedTerm && leader == loggedLeader) {
             return;
         }
         if (leader != RaftCore.NONE) {
-            log.tell(EventTopic.ELECTION, Level.INFO, (leader == selfId ? "leads" : "follows member " + leader) + " in term " + term + before());
+            log.emit(EventTopic.ELECTION, Level.INFO, (
+                leader == selfId ? "leads" : "follows member " + leader) + " in term " + term + describeLastLeader());
             lastTerm = term;
             lastLeader = leader;
-        } else if (toldLeader != RaftCore.NONE) {
-            log.tell(EventTopic.ELECTION, Level.INFO,
-                (toldLeader == selfId ? "" : "member " + toldLeader + " ") + "is no longer the leader: no leader is known in term " + term);
-        } else if (toldTerm >= 0) {
-            log.tell(EventTopic.ELECTION, Level.DEBUG, "no leader is known in term " + term);
+        } else if (loggedLeader != RaftCore.NONE) {
+            log.emit(EventTopic.ELECTION, Level.INFO,
+                (loggedLeader == selfId ? "" : "member " + loggedLeader + " ") + "is no longer the leader: no leader is known in term " + term);
+        } else if (loggedTerm >= 0) {
+            log.emit(EventTopic.ELECTION, Level.DEBUG, "no leader is known in term " + term);
         }
-        toldTerm = term;
-        toldLeader = leader;
+        loggedTerm = term;
+        loggedLeader = leader;
     }
 
-    private String before() {
+    private String describeLastLeader() {
         return lastLeader == RaftCore.NONE ? "" : "; the last leader was member " + lastLeader + " in term " + lastTerm;
     }
 }

@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ErrorWatch {
     private static final int ERRORS_MAX = 64;
-    private static final long AGAIN_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long REPEAT_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
     private final EventLog log;
     private final ManyToOneConcurrentArrayQueue<Throwable> errors = new ManyToOneConcurrentArrayQueue<>(ERRORS_MAX);
-    private final Map<String, Long> toldNs = new LinkedHashMap<>();
+    private final Map<String, Long> loggedNs = new LinkedHashMap<>();
 
     public ErrorWatch(final EventLog log) {
         this.log = log;
@@ -32,17 +32,17 @@ public final class ErrorWatch {
     /** Logs the queued errors. Called by the monitor thread. */
     public void tick(final long nowNs) {
         if (!errors.isEmpty()) {
-            toldNs.values().removeIf(told -> nowNs - told >= AGAIN_NS);
-            errors.drain(error -> tell(error, nowNs), ERRORS_MAX);
+            loggedNs.values().removeIf(atNs -> nowNs - atNs >= REPEAT_INTERVAL_NS);
+            errors.drain(error -> logOnce(error, nowNs), ERRORS_MAX);
         }
     }
 
-    private void tell(final Throwable error, final long nowNs) {
-        final String text = EventText.of(error);
-        if (toldNs.size() < ERRORS_MAX && toldNs.putIfAbsent(text, nowNs) == null) {
+    private void logOnce(final Throwable error, final long nowNs) {
+        final String text = EventText.describe(error);
+        if (loggedNs.size() < ERRORS_MAX && loggedNs.putIfAbsent(text, nowNs) == null) {
             // Aeron's warnings are routine network events, so they are logged at DEBUG.
             final boolean isDaily = error instanceof AeronException aeron && aeron.category() == AeronException.Category.WARN;
-            log.tell(EventTopic.WARNING, isDaily ? Level.DEBUG : Level.WARN, text, error);
+            log.emit(EventTopic.WARNING, isDaily ? Level.DEBUG : Level.WARN, text, error);
         }
     }
 }

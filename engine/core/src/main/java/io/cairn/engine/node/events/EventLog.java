@@ -21,13 +21,13 @@ public final class EventLog implements AutoCloseable {
     public static final int NO_MEMBER = -1;
 
     private static final int QUEUE_MAX = 1024;
-    private static final long PATIENCE_MS = 1000;
+    private static final long CLOSE_TIMEOUT_MS = 1000;
     private static final long FULL_HEAP_PAUSE_NS = 10_000_000;
     private static final Event END = new Event(EventTopic.NODE, Level.DEBUG, "", null);
 
     private final String prefix;
     private final BlockingQueue<Event> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
-    private final AtomicLong dropped = new AtomicLong();
+    private final AtomicLong droppedCount = new AtomicLong();
     /** The logging thread, or null if this log is silent. */
     private final Thread thread;
     private volatile boolean isClosed;
@@ -61,21 +61,21 @@ public final class EventLog implements AutoCloseable {
      *
      * @param text one short sentence: what happened, where, and the remedy.
      */
-    public void tell(final EventTopic topic, final Level level, final String text) {
-        tell(topic, level, text, null);
+    public void emit(final EventTopic topic, final Level level, final String text) {
+        emit(topic, level, text, null);
     }
 
     /** Queues an event with an optional cause, whose stack trace is shown only if the logger is at DEBUG level. */
-    public void tell(final EventTopic topic, final Level level, final String text, final Throwable cause) {
+    public void emit(final EventTopic topic, final Level level, final String text, final Throwable cause) {
         if (!isClosed && !queue.offer(new Event(topic, level, prefix + EventText.oneLine(text), cause))) {
-            dropped.incrementAndGet();
+            droppedCount.incrementAndGet();
         }
     }
 
     private void run() {
         while (true) {
             try {
-                passOn();
+                drain();
                 return;
             } catch (final OutOfMemoryError ex) {
                 // Pause and retry when the heap is full, because even waiting on the queue allocates.
@@ -84,14 +84,14 @@ public final class EventLog implements AutoCloseable {
         }
     }
 
-    private void passOn() {
-        if (isUnheard()) {
+    private void drain() {
+        if (hasNoLogger()) {
             isClosed = true;
             queue.clear();
             return;
         }
         for (Event event = next(); event != null && event != END; event = next()) {
-            final long lost = dropped.getAndSet(0);
+            final long lost = droppedCount.getAndSet(0);
             if (lost > 0) {
                 log(new Event(EventTopic.WARNING, Level.WARN, prefix + lost + " events were dropped: the logger was too slow", null));
             }
@@ -99,7 +99,7 @@ public final class EventLog implements AutoCloseable {
         }
     }
 
-    private static boolean isUnheard() {
+    private static boolean hasNoLogger() {
         try {
             return LoggerFactory.getILoggerFactory() instanceof NOPLoggerFactory;
         } catch (final RuntimeException | LinkageError ex) {
@@ -144,7 +144,7 @@ public final class EventLog implements AutoCloseable {
         queue.offer(END);
         if (thread != Thread.currentThread()) {
             try {
-                thread.join(PATIENCE_MS);
+                thread.join(CLOSE_TIMEOUT_MS);
             } catch (final InterruptedException ex) {
                 Thread.currentThread().interrupt();
             }

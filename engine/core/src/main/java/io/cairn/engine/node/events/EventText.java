@@ -44,7 +44,7 @@ final class EventText {
     }
 
     /** Formats an error. Messages of Cairn and Aeron exceptions stand alone; others are prefixed with the exception's class name. */
-    static String of(final Throwable error) {
+    static String describe(final Throwable error) {
         final String message = error.getMessage();
         if (message == null) {
             return error.getClass().getSimpleName();

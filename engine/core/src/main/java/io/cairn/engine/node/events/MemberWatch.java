@@ -23,10 +23,10 @@ final class MemberWatch {
     private final NodeStorage storage;
     private final int selfId;
     private final long[] silentSinceNs = new long[Membership.MEMBERS_MAX];
-    private long silent;
-    private long toldSilent;
+    private long silentMembers;
+    private long loggedSilent;
     private long configurationIndex;
-    private ClusterConfiguration known;
+    private ClusterConfiguration knownConfiguration;
 
     MemberWatch(final EventLog log, final Pipeline pipeline, final NodeStorage storage, final int selfId) {
         this.log = log;
@@ -36,16 +36,17 @@ final class MemberWatch {
     }
 
     void tick(final long nowNs) {
-        lookWhoBelongs();
-        lookWhoIsHeard(nowNs);
+        checkMembership();
+        checkReachability(nowNs);
     }
 
     /** Returns true if the committed configuration lists this member with its current incarnation. */
-    boolean isTakenUp() {
-        return known != null && known.membership().isMember(selfId) && known.membership().incarnation(selfId) == storage.log().incarnation();
+    boolean isSelfListed() {
+        return knownConfiguration != null && knownConfiguration.membership().isMember(selfId) && knownConfiguration.membership().incarnation(
+            selfId) == storage.log().incarnation();
     }
 
-    private void lookWhoBelongs() {
+    private void checkMembership() {
         final long found = storage.log().configurationAtOrBelow(pipeline.committedIndex());
         if (found > configurationIndex) {
             // A damaged configuration entry reads as null, and is tried again on each poll until it is repaired.
@@ -54,7 +55,7 @@ final class MemberWatch {
         }
         final SnapshotManifest restored = storage.state().manifest();
         final boolean isSnapshotNewer = restored != null && restored.index() > configurationIndex;
-        if (isSnapshotNewer && (known == null || found < 0)) {
+        if (isSnapshotNewer && (knownConfiguration == null || found < 0)) {
             adopt(restored.index(), ConfigurationCodec.decode(restored.configuration()));
         }
     }
@@ -75,22 +76,22 @@ final class MemberWatch {
             // This configuration dates from when the directory belonged to a single node.
             return;
         }
-        if (known == null) {
-            log.tell(EventTopic.MEMBERS, Level.INFO,
+        if (knownConfiguration == null) {
+            log.emit(EventTopic.MEMBERS, Level.INFO,
                 "belongs to cluster " + Long.toHexString(configuration.clusterId()) + ": " + configuration.membership());
         } else {
-            compare(configuration);
+            logChanges(configuration);
         }
-        known = configuration;
+        knownConfiguration = configuration;
     }
 
-    private void compare(final ClusterConfiguration next) {
-        final Membership before = known.membership();
+    private void logChanges(final ClusterConfiguration next) {
+        final Membership before = knownConfiguration.membership();
         final Membership after = next.membership();
         for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
             final String change;
             if (!before.isMember(id) && after.isMember(id)) {
-                change = place(next, id) + " was added" + (after.isVoter(id) ? "" : " as a learner");
+                change = describeEndpoint(next, id) + " was added" + (after.isVoter(id) ? "" : " as a learner");
             } else if (before.isMember(id) && !after.isMember(id)) {
                 change = " was removed";
             } else if (before.isVoter(id) != after.isVoter(id)) {
@@ -99,39 +100,40 @@ final class MemberWatch {
                 change = null;
             }
             if (change != null) {
-                log.tell(EventTopic.MEMBERS, Level.INFO, "member " + id + change);
+                log.emit(EventTopic.MEMBERS, Level.INFO, "member " + id + change);
             }
         }
     }
 
-    private static String place(final ClusterConfiguration configuration, final int id) {
+    private static String describeEndpoint(final ClusterConfiguration configuration, final int id) {
         return configuration == null || configuration.endpoint(id) == null ? "" : " at " + configuration.endpoint(id);
     }
 
     /**
      * Logs the members that have become unreachable or reachable again. A node that stops leading forgets them, because the next leader reports them.
      */
-    private void lookWhoIsHeard(final long nowNs) {
-        final long unheard = pipeline.unheard();
-        for (long rest = unheard & ~silent; rest != 0; rest &= rest - 1) {
+    private void checkReachability(final long nowNs) {
+        final long unheard = pipeline.unreachableMembers();
+        for (long rest = unheard & ~silentMembers; rest != 0; rest &= rest - 1) {
             silentSinceNs[Long.numberOfTrailingZeros(rest)] = nowNs;
         }
-        for (long rest = unheard & silent & ~toldSilent; rest != 0; rest &= rest - 1) {
+        for (long rest = unheard & silentMembers & ~loggedSilent; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (nowNs - silentSinceNs[id] >= SILENCE_NS) {
-                toldSilent |= 1L << id;
-                log.tell(EventTopic.MEMBERS, Level.WARN,
-                    "member " + id + place(known, id) + " is unreachable: check that it is running and that the network reaches it");
+                loggedSilent |= 1L << id;
+                log.emit(EventTopic.MEMBERS, Level.WARN,
+                    "member " + id + describeEndpoint(
+                    knownConfiguration, id) + " is unreachable: check that it is running and that the network reaches it");
             }
         }
-        final long heard = pipeline.isLeader() ? toldSilent & ~unheard : 0;
+        final long heard = pipeline.isLeader() ? loggedSilent & ~unheard : 0;
         for (long rest = heard; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (known != null && known.membership().isMember(id)) {
-                log.tell(EventTopic.MEMBERS, Level.INFO, "member " + id + " is reachable again");
+            if (knownConfiguration != null && knownConfiguration.membership().isMember(id)) {
+                log.emit(EventTopic.MEMBERS, Level.INFO, "member " + id + " is reachable again");
             }
         }
-        silent = unheard;
-        toldSilent &= unheard;
+        silentMembers = unheard;
+        loggedSilent &= unheard;
     }
 }

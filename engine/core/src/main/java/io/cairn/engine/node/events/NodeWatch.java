@@ -13,12 +13,12 @@ import io.cairn.engine.storage.NodeStorage;
  */
 public final class NodeWatch {
     private final Pipeline pipeline;
-    private final MachineWatch machine;
+    private final HostWatch host;
     private final NoticeWatch notice;
     /** Null on a single node, as is {@code members}. */
     private final ElectionWatch elections;
     private final MemberWatch members;
-    private final LifeEvents recovery;
+    private final LifecycleEvents recovery;
     private final long replayFrom;
     private final long replayTo;
     private final long startNs;
@@ -32,11 +32,11 @@ public final class NodeWatch {
     public NodeWatch(final EventLog log, final Pipeline pipeline, final NodeStorage storage, final int memberId, final long nowNs) {
         final boolean isMember = memberId != EventLog.NO_MEMBER;
         this.pipeline = pipeline;
-        machine = new MachineWatch(log, storage.log(), pipeline.counts(), isMember);
+        host = new HostWatch(log, storage.log(), pipeline.counts(), isMember);
         notice = new NoticeWatch(log, pipeline, nowNs);
         elections = isMember ? new ElectionWatch(log, pipeline.counts(), memberId) : null;
         members = isMember ? new MemberWatch(log, pipeline, storage, memberId) : null;
-        recovery = new LifeEvents(log);
+        recovery = new LifecycleEvents(log);
         replayFrom = pipeline.appliedIndex() + 1;
         replayTo = storage.log().recovery().lastIndex();
         startNs = nowNs;
@@ -48,17 +48,17 @@ public final class NodeWatch {
             isReplayed = true;
             recovery.onReplayed(replayFrom, replayTo, nowNs - startNs);
         }
-        machine.tick();
+        host.tick();
         if (elections != null) {
             elections.tick();
             members.tick(nowNs);
         }
         // These conditions make a leader transfer leadership, so they are logged immediately, even if they pass soon.
         final MemberCondition condition = pipeline.control().condition();
-        notice.tick(nowNs, isInDoubt(), condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY && pipeline.isLeader());
+        notice.tick(nowNs, mayHaveProblem(), condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY && pipeline.isLeader());
     }
 
-    private boolean isInDoubt() {
+    private boolean mayHaveProblem() {
         final PipelineCounts counts = pipeline.counts();
         if (ClockNotice.isFar(counts.clockOffsetMs.get())) {
             return true;
@@ -66,6 +66,7 @@ public final class NodeWatch {
         if (members == null) {
             return false;
         }
-        return counts.leader.get() == RaftCore.NONE || counts.unrepairableEntry.get() != 0 || pipeline.unheard() != 0 || !members.isTakenUp();
+        return counts.leader.get() == RaftCore.NONE || counts.unrepairableEntry.get() != 0 || pipeline.unreachableMembers() != 0 ||
+            !members.isSelfListed();
     }
 }

@@ -17,8 +17,8 @@ final class NoticeWatch {
 
     private final EventLog log;
     private final Pipeline pipeline;
-    private CompletableFuture<String> asked;
-    private String told = "";
+    private CompletableFuture<String> pendingNotice;
+    private String loggedNotice = "";
     private long nextNs;
 
     NoticeWatch(final EventLog log, final Pipeline pipeline, final long nowNs) {
@@ -28,37 +28,37 @@ final class NoticeWatch {
     }
 
     /**
-     * @param isInDoubt true if there are signs of trouble. The Sequencer is asked once they have lasted for {@link #INTERVAL_NS}.
+     * @param mayHaveProblem true if there are signs of trouble. The Sequencer is asked once they have lasted for {@link #INTERVAL_NS}.
      * @param isUrgent true to ask the Sequencer immediately.
      */
-    void tick(final long nowNs, final boolean isInDoubt, final boolean isUrgent) {
-        if (asked != null) {
-            if (asked.isDone()) {
-                tell(asked.join());
-                asked = null;
+    void tick(final long nowNs, final boolean mayHaveProblem, final boolean isUrgent) {
+        if (pendingNotice != null) {
+            if (pendingNotice.isDone()) {
+                logNotice(pendingNotice.join());
+                pendingNotice = null;
             }
-        } else if (!isInDoubt && !isUrgent && told.isEmpty()) {
+        } else if (!mayHaveProblem && !isUrgent && loggedNotice.isEmpty()) {
             // Keep postponing the request while the node is healthy, so that brief problems are not logged.
             nextNs = nowNs + INTERVAL_NS;
-        } else if (nowNs - nextNs >= 0 || isUrgent && told.isEmpty()) {
+        } else if (nowNs - nextNs >= 0 || isUrgent && loggedNotice.isEmpty()) {
             nextNs = nowNs + INTERVAL_NS;
             final CompletableFuture<String> answer = new CompletableFuture<>();
             pipeline.control().submit(() -> answer.complete(pipeline.control().notice()));
             pipeline.signalIngress();
-            asked = answer;
+            pendingNotice = answer;
         }
     }
 
-    private void tell(final String notice) {
+    private void logNotice(final String notice) {
         // A closed pipeline only answers that it has stopped, which is not worth a warning.
-        if (notice.equals(told) || !pipeline.isOpen()) {
+        if (notice.equals(loggedNotice) || !pipeline.isOpen()) {
             return;
         }
         if (notice.isEmpty()) {
-            log.tell(EventTopic.WARNING, Level.INFO, "the condition reported earlier has cleared");
+            log.emit(EventTopic.WARNING, Level.INFO, "the condition reported earlier has cleared");
         } else {
-            log.tell(EventTopic.WARNING, Level.WARN, notice);
+            log.emit(EventTopic.WARNING, Level.WARN, notice);
         }
-        told = notice;
+        loggedNotice = notice;
     }
 }

@@ -17,7 +17,7 @@ public final class SecurityEvents {
 
     /** Logs a security event at WARN level, or at INFO level if it is routine. */
     public void log(final boolean isWarning, final String line) {
-        log.tell(EventTopic.SECURITY, isWarning ? Level.WARN : Level.INFO, line);
+        log.emit(EventTopic.SECURITY, isWarning ? Level.WARN : Level.INFO, line);
     }
 
     /** Logs a security event for a remote client, which has no event thread. May block for up to a second. */

@@ -26,7 +26,7 @@ public final class SnapshotEvents {
      */
     public void onTaken(final long durationNs, final SnapshotManifest manifest, final Reason reason, final long copiedBytes, final long nowNs) {
         final double compression = (double)manifest.liveBytes() / Math.max(1, manifest.liveStoredBytes());
-        log.tell(EventTopic.SNAPSHOT, level(reason, nowNs), "took " + (manifest.isIncremental() ? "an incremental" : "a") + " snapshot at entry " +
+        log.emit(EventTopic.SNAPSHOT, level(reason, nowNs), "took " + (manifest.isIncremental() ? "an incremental" : "a") + " snapshot at entry " +
             manifest.index() + ": " + EventText.bytes(manifest.lengthBytes()) + " in " + EventText.duration(durationNs) + " (" +
             EventText.bytes(copiedBytes) + " copied from older files, compression " + EventText.ratio(compression) + "), because " + reason.text());
     }
@@ -49,44 +49,44 @@ public final class SnapshotEvents {
     /** Logs the start of an automatic compaction that is expected to free {@code wasteBytes}. */
     public void onCompactionBegun(final Reason reason, final long wasteBytes) {
         // If disk space is low, a compaction may follow every snapshot, whose message already gives that reason.
-        log.tell(EventTopic.SNAPSHOT, reason == Reason.SPACE ? Level.DEBUG : Level.INFO,
+        log.emit(EventTopic.SNAPSHOT, reason == Reason.SPACE ? Level.DEBUG : Level.INFO,
             "compacting to free about " + EventText.bytes(wasteBytes) + ", because " + reason.text());
     }
 
     /** Logs that the fallback snapshot was dropped for lack of disk space, or is being kept again. */
     public void onFallback(final boolean isDropped, final long freeBytes) {
         if (isDropped) {
-            log.tell(EventTopic.WARNING, Level.WARN, "gave up the fallback snapshot, because the volume has only " + EventText.bytes(freeBytes) +
+            log.emit(EventTopic.WARNING, Level.WARN, "gave up the fallback snapshot, because the volume has only " + EventText.bytes(freeBytes) +
                 " free: damage to the newest snapshot now needs a backup or another member; delete data or free space");
         } else {
-            log.tell(EventTopic.WARNING, Level.INFO, "keeping a fallback snapshot again: the volume has " + EventText.bytes(freeBytes) + " free");
+            log.emit(EventTopic.WARNING, Level.INFO, "keeping a fallback snapshot again: the volume has " + EventText.bytes(freeBytes) + " free");
         }
     }
 
     /** Logs that a snapshot could not be taken, sent or installed. */
     public void onFailed(final Throwable cause) {
-        log.tell(EventTopic.SNAPSHOT, Level.WARN, EventText.of(cause) + "; the log is kept, and the snapshot is tried again", cause);
+        log.emit(EventTopic.SNAPSHOT, Level.WARN, EventText.describe(cause) + "; the log is kept, and the snapshot is tried again", cause);
     }
 
     /** Logs that a peer has installed the snapshot up to entry {@code index} that this member sent. */
     public void onSent(final int peer, final long index, final long bytes, final boolean isIncremental) {
-        log.tell(EventTopic.SNAPSHOT, Level.INFO,
+        log.emit(EventTopic.SNAPSHOT, Level.INFO,
             "sent member " + peer + (isIncremental ? " an incremental snapshot" : " a snapshot") +
                 " up to entry " + index + ": " + EventText.bytes(bytes));
     }
 
     /** Logs that sending a snapshot to a peer failed or was aborted. */
     public void onNotSent(final int peer, final String why) {
-        log.tell(EventTopic.SNAPSHOT, Level.DEBUG, "a snapshot did not reach member " + peer + ", and is sent again if it still needs one: " + why);
+        log.emit(EventTopic.SNAPSHOT, Level.DEBUG, "a snapshot did not reach member " + peer + ", and is sent again if it still needs one: " + why);
     }
 
     /** Logs that this member has installed a peer's snapshot up to entry {@code index}. */
     public void onInstalled(final long index) {
-        log.tell(EventTopic.SNAPSHOT, Level.INFO, "installed a snapshot of another member, up to entry " + index);
+        log.emit(EventTopic.SNAPSHOT, Level.INFO, "installed a snapshot of another member, up to entry " + index);
     }
 
     /** Logs corruption found on disk. The exception's message gives the location and the remedy. */
     public void onDamage(final Throwable finding) {
-        log.tell(EventTopic.WARNING, Level.WARN, EventText.of(finding), finding);
+        log.emit(EventTopic.WARNING, Level.WARN, EventText.describe(finding), finding);
     }
 }

@@ -56,10 +56,10 @@ public final class StallWatch {
         final String text = "writes were held back for " + EventText.duration(totalNs) + " of the last " + EventText.duration(windowNs) +
             (byReasonNs[main.ordinal()] == totalNs ? " because " : ", mostly because ") + main.text();
         switch (main) {
-            case SPACE -> log.tell(EventTopic.WARNING, Level.WARN, text + "; delete data or free space");
-            case REPLAY -> log.tell(EventTopic.SNAPSHOT, Level.INFO, text + "; raise it to trade restart time for throughput");
-            case DIRTY -> log.tell(EventTopic.SNAPSHOT, Level.INFO, text + "; a larger state.cache.size or a faster disk takes more");
-            default -> log.tell(EventTopic.SNAPSHOT, Level.INFO, text);
+            case SPACE -> log.emit(EventTopic.WARNING, Level.WARN, text + "; delete data or free space");
+            case REPLAY -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text + "; raise it to trade restart time for throughput");
+            case DIRTY -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text + "; a larger state.cache.size or a faster disk takes more");
+            default -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text);
         }
     }
 }

@@ -46,13 +46,13 @@ public final class StateWatch {
             warn("the state is nearly full: " + usage(usedBytes, limitBytes));
         } else if (isWarned && usedBytes < RECOVERED * limitBytes) {
             isWarned = false;
-            log.tell(EventTopic.WARNING, Level.INFO, "the state has room again: " + usage(usedBytes, limitBytes));
+            log.emit(EventTopic.WARNING, Level.INFO, "the state has room again: " + usage(usedBytes, limitBytes));
         }
     }
 
     private void warn(final String text) {
         isWarned = true;
-        log.tell(EventTopic.WARNING, Level.WARN, text + REMEDY);
+        log.emit(EventTopic.WARNING, Level.WARN, text + REMEDY);
     }
 
     private static String usage(final long usedBytes, final long limitBytes) {

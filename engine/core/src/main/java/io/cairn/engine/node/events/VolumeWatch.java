@@ -48,7 +48,7 @@ public final class VolumeWatch {
         final boolean isUnexplained = refusalCount != seenRefusalCount && !isFull && !isReportedFull && fullCount == reportedCount;
         seenRefusalCount = refusalCount;
         if (isUnexplained && (!hasReportedRefusal || nowNs - refusalReportedNs >= INTERVAL_NS)) {
-            log.tell(EventTopic.WARNING, Level.WARN, "a write was refused with NO_SPACE: " + ledger.explainRefusal());
+            log.emit(EventTopic.WARNING, Level.WARN, "a write was refused with NO_SPACE: " + ledger.explainRefusal());
             hasReportedRefusal = true;
             refusalReportedNs = nowNs;
         }
@@ -56,7 +56,7 @@ public final class VolumeWatch {
         final long count = fullCount;
         final boolean hasBecomeFull = !isReportedFull && count != reportedCount;
         if (hasBecomeFull && (reportedCount == 0 || nowNs - reportedNs >= INTERVAL_NS)) {
-            log.tell(EventTopic.WARNING, Level.WARN, "the volume is full, and writes that add data are refused with NO_SPACE: " +
+            log.emit(EventTopic.WARNING, Level.WARN, "the volume is full, and writes that add data are refused with NO_SPACE: " +
                 EventText.bytes(freeWhenFullBytes) + " are free, " + EventText.bytes(reservedWhenFullBytes) + " are reserved for snapshots and " +
                 "deletes, and at least " + EventText.bytes(Math.max(1, reservedWhenFullBytes - freeWhenFullBytes)) +
                 " more are needed; delete data or free space");
@@ -66,7 +66,7 @@ public final class VolumeWatch {
         if (isReportedFull) {
             reportedCount = count;
             if (!isFull) {
-                log.tell(EventTopic.WARNING, Level.INFO, "the volume has room again (" + EventText.bytes(freeBytes) + " free): writes are accepted");
+                log.emit(EventTopic.WARNING, Level.INFO, "the volume has room again (" + EventText.bytes(freeBytes) + " free): writes are accepted");
                 isReportedFull = false;
             }
         }

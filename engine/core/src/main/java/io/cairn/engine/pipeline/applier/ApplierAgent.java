@@ -65,7 +65,7 @@ public final class ApplierAgent implements Agent {
     private static final int TICK_BURST_MAX = 16;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
-    private static final Outlined<ApplierAgent> TIDY = (applier, unused) -> applier.flush() + applier.tidy();
+    private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, unused) -> applier.flush() + applier.freePages();
     /**
      * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
      * need disk reads.
@@ -94,8 +94,8 @@ public final class ApplierAgent implements Agent {
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final SnapshotHandover handover;
-    private final SnapshotHandover incrementHandover;
-    private final EpochHistory history = new EpochHistory();
+    private final SnapshotHandover incrementalHandover;
+    private final EpochHistory epochs = new EpochHistory();
     private ReadViews views;
     private final ViewMailbox viewMailbox;
     private final StateAdmission admission;
@@ -112,7 +112,7 @@ public final class ApplierAgent implements Agent {
     /** The last entry in the current state. It is committed, and decreases only when a damaged state is replaced. */
     private long applied;
     /** The highest index ever applied and answered. It never decreases, and exceeds {@link #applied} only while a rebuilt state catches up. */
-    private long answered;
+    private long appliedMax;
     /** True from the replacement of the state until it is published as having caught up. */
     private boolean isRebuilding;
     /** The size in the log of the entries applied since startup, without those that a rebuild applies again. */
@@ -129,11 +129,11 @@ public final class ApplierAgent implements Agent {
     /** When the state was last frozen for a read view. */
     private long lastViewNs;
     private final MarkedDigests digests;
-    private final long replayedIndex;
+    private final long startupLastIndex;
     /** The time of the next expiry, as last published in {@link #positions}. */
     private long nextTimerMs = PipelinePositions.NO_TIMER;
     /** True if entries are missing between the state and the log, so that nothing can be applied until a snapshot is installed. */
-    private boolean isBlocked;
+    private boolean hasLogGap;
     /** False if {@link #cursor} must seek the entry after {@link #applied} before it reads on. */
     private boolean isPositioned = true;
     private long appliedCount;
@@ -156,7 +156,7 @@ public final class ApplierAgent implements Agent {
         this.configuration = configuration;
         isMember = settings.member();
         appliesOnlySynced = !isMember && settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
-        isBlocked = storage.needsSnapshot();
+        hasLogGap = storage.needsSnapshot();
         final NodeState state = storage.state();
         positions = path.positions();
         divergence = new DivergenceCheck(settings, positions.hashes);
@@ -172,10 +172,10 @@ public final class ApplierAgent implements Agent {
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
         applied = positions.applied.get();
-        answered = applied;
-        replayedIndex = positions.appended.get();
+        appliedMax = applied;
+        startupLastIndex = positions.appended.get();
         handover = requests.snapshot();
-        incrementHandover = requests.increment();
+        incrementalHandover = requests.incremental();
         installs = requests.install();
         rebuild = requests.rebuild();
         viewMailbox = requests.views();
@@ -189,9 +189,9 @@ public final class ApplierAgent implements Agent {
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
         queries = new QueryServer(path, replies, reports, divergence, reply, body);
-        use(state);
+        useState(state);
         try {
-            shareIfCurrent();
+            enableLocalReads();
             publishTimers();
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
@@ -236,10 +236,10 @@ public final class ApplierAgent implements Agent {
 
     /** When a node with a custom state machine closes, no entry may be applied after its last snapshot. */
     private boolean mayApply() {
-        if (isBlocked || memory.isDamaged()) {
+        if (hasLogGap || memory.isDamaged()) {
             return false;
         }
-        return isCatchingUp() || !handover.isLastExpected();
+        return isCatchingUp() || !handover.isFinalExpected();
     }
 
     /**
@@ -251,7 +251,7 @@ public final class ApplierAgent implements Agent {
         final PageMemory used = memory;
         used.beginBatch();
         try {
-            return used.isDamaged() ? awaitOtherState() : serve(isIdle);
+            return used.isDamaged() ? awaitReplacement() : serve(isIdle);
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
             return 1;
@@ -261,7 +261,7 @@ public final class ApplierAgent implements Agent {
     }
 
     private boolean isCatchingUp() {
-        return applied < answered;
+        return applied < appliedMax;
     }
 
     private void rethrowUnlessDamaged(final RuntimeException ex) {
@@ -271,27 +271,27 @@ public final class ApplierAgent implements Agent {
     }
 
     /** Waits for a replacement of the damaged state. That state may hold a partly applied entry, so it must not be updated, read or frozen. */
-    private int awaitOtherState() {
-        positions.applied.set(answered);
+    private int awaitReplacement() {
+        positions.applied.set(appliedMax);
         failIfRequested(handover, "a page of the state is damaged");
-        failIfRequested(incrementHandover, "a page of the state is damaged");
+        failIfRequested(incrementalHandover, "a page of the state is damaged");
         if (swapIfOffered() > 0) {
             return 1;
         }
         if (rebuild.state() != RebuildHandover.OFFERED) {
             return 0;
         }
-        isBlocked = !rebuild.isLogContinued();
+        hasLogGap = !rebuild.isLogContinued();
         rebuild.swapped(replaceState(rebuild.offered()));
         onStateReplaced();
         return 1;
     }
 
     private int serve(final boolean isIdle) {
-        int work = space.countIfWanted();
+        int work = space.takeCensusIfWanted();
         if (isIdle && (!views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
-            work += (int)Outlined.call(TIDY, this, 0);
+            work += (int)Outlined.call(FREE_WHEN_IDLE, this, 0);
         }
         if (isCatchingUp()) {
             return work + serveWhileCatchingUp();
@@ -302,12 +302,12 @@ public final class ApplierAgent implements Agent {
             work += queries.serve(applied, timestampMs);
         }
         work += captureIfRequested();
-        if (incrementHandover.isRequested()) {
-            captureIncrement();
+        if (incrementalHandover.isRequested()) {
+            captureIncremental();
             work++;
         }
         work += swapIfOffered();
-        final long ticket = viewMailbox.due();
+        final long ticket = viewMailbox.dueTicket();
         if (ticket != 0) {
             work += serveView(ticket);
         }
@@ -327,7 +327,7 @@ public final class ApplierAgent implements Agent {
         return 1;
     }
 
-    private int tidy() {
+    private int freePages() {
         final int work = tables.arena().tidy();
         if (work > 0) {
             counts.livePages.set(tables.arena().livePages());
@@ -337,7 +337,7 @@ public final class ApplierAgent implements Agent {
 
     /** Serves requests while a rebuilt state catches up. Full snapshots continue, in order to bound the dirty pages. */
     private int serveWhileCatchingUp() {
-        failIfRequested(incrementHandover, "the state is being rebuilt");
+        failIfRequested(incrementalHandover, "the state is being rebuilt");
         return swapIfOffered() > 0 ? 1 : captureIfRequested();
     }
 
@@ -357,28 +357,28 @@ public final class ApplierAgent implements Agent {
         return 1;
     }
 
-    private void use(final NodeState state) {
+    private void useState(final NodeState state) {
         machine = state.machine();
         sessions = state.sessions();
         tables = state.tables();
         memory = tables.arena().memory();
         // A state that is rebuilt from an empty one is not snapshotted, so throttling it until the next snapshot would be pointless.
-        throttle.use(isRebuilding && state.manifest() == null ? null : storage.cache());
-        space.use(state);
+        throttle.useCache(isRebuilding && state.manifest() == null ? null : storage.cache());
+        space.useState(state);
         views = state.views();
-        application.use(machine, sessions, tables.arena());
-        divergence.use(state);
-        queries.use(state);
-        publishRules();
-        history.clear();
+        application.useState(machine, sessions, tables.arena());
+        divergence.useState(state);
+        queries.useState(state);
+        publishVersions();
+        epochs.clear();
         if (tables.newest() != null) {
             // Snapshots preserve page epochs, so an incremental snapshot can be based on this index.
-            history.add(state.index(), tables.newest().epoch());
+            epochs.add(state.index(), tables.newest().epoch());
         }
     }
 
     /** Lets other threads read the live state, once it includes every entry that was ever answered. */
-    private void shareIfCurrent() {
+    private void enableLocalReads() {
         if (!isCatchingUp() && views.live() == null && machine instanceof KeyValueStateMachine keyValues) {
             views.share(applied, timestampMs, keyValues, admission.headroomPages());
         }
@@ -394,13 +394,13 @@ public final class ApplierAgent implements Agent {
             installs.unneeded();
             return 1;
         }
-        final long before = answered;
+        final long before = appliedMax;
         final NodeState previous = replaceState(next);
-        isBlocked = false;
+        hasLogGap = false;
         if (applied > before) {
-            positions.outcomes.begin(applied);
+            positions.outcomes.skipTo(applied);
         }
-        positions.applied.set(answered);
+        positions.applied.set(appliedMax);
         installs.swapped(previous, before);
         onStateReplaced();
         return 1;
@@ -408,15 +408,15 @@ public final class ApplierAgent implements Agent {
 
     /** Switches to another state and returns the previous one. It reads no page, so it cannot fail on a damaged one. */
     private NodeState replaceState(final NodeState next) {
-        isRebuilding = answered > 0;
+        isRebuilding = appliedMax > 0;
         final NodeState previous = storage.adopt(next);
-        use(next);
+        useState(next);
         admission.arena(tables.arena());
         cursor.release();
         isPositioned = false;
         frozenIndex = -1;
         applied = next.index();
-        answered = Math.max(applied, answered);
+        appliedMax = Math.max(applied, appliedMax);
         appliedTerm = next.term();
         timestampMs = next.timestampMs();
         chain = next.chain();
@@ -426,7 +426,7 @@ public final class ApplierAgent implements Agent {
     }
 
     private void onStateReplaced() {
-        shareIfCurrent();
+        enableLocalReads();
         publishApplied();
         publishCounts(0);
     }
@@ -443,13 +443,13 @@ public final class ApplierAgent implements Agent {
         }
         final long first = applied;
         timer.beginBatch(limit - first);
-        long lookedAt = first;
+        long prefetchedTo = first;
         while (applied < limit) {
-            if (applied == lookedAt) {
+            if (applied == prefetchedTo) {
                 final long left = limit - applied;
                 // Even one entry may be a batch of many keys, whose disk reads can overlap.
-                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.isMissing() && limit != ownIndex;
-                lookedAt += isWorthIt && machine.isLookingAhead() ? lookAhead.look(machine, left) : left;
+                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.hasCacheMisses() && limit != ownIndex;
+                prefetchedTo += isWorthIt && machine.isLookingAhead() ? lookAhead.prefetch(machine, left) : left;
             }
             if (!isReadable(ownIndex) || cursor.index() != ownIndex && !hasSpace()) {
                 break;
@@ -491,7 +491,7 @@ public final class ApplierAgent implements Agent {
     /** Returns true if the disk has room for what the cursor's entry can cost. Otherwise moves the cursor back before that entry. */
     private boolean hasSpace() {
         final boolean isTimerDue = nextTimerMs <= cursor.timestampMs();
-        if (space.fitsEasily(cursor, isTimerDue) || !throttle.isSnapshotted()) {
+        if (space.fitsWithMargin(cursor, isTimerDue) || !throttle.maySnapshot()) {
             return true;
         }
         flush();
@@ -537,7 +537,7 @@ public final class ApplierAgent implements Agent {
         timestampMs = cursor.timestampMs();
         appliedTerm = cursor.term();
         chain = cursor.chain();
-        divergence.erase(reply);
+        divergence.eraseReply(reply);
         reply.wrap(body, 0, body.capacity());
         sessions.expire(timestampMs);
         final int type = cursor.type();
@@ -559,14 +559,14 @@ public final class ApplierAgent implements Agent {
         }
         divergence.afterEntry(cursor, reply);
         if (type == RecordDescriptor.CONFIGURATION) {
-            keepConfiguration();
+            copyConfiguration();
         }
         if (type != RecordDescriptor.COMMAND) {
-            publishRules();
+            publishVersions();
         }
-        if (index <= answered) {
+        if (index <= appliedMax) {
             applied = index;
-            shareIfCurrent();
+            enableLocalReads();
             return;
         }
         final ChangeDetails details = application.details();
@@ -574,11 +574,11 @@ public final class ApplierAgent implements Agent {
         final boolean isMark = type == RecordDescriptor.TICK && (cursor.flags() & EntryDescriptor.FLAG_DIGEST) != 0;
         views.publish(index, timestampMs);
         applied = index;
-        answered = index;
+        appliedMax = index;
         // Nobody waits for the digest of a mark that is replayed at startup.
-        if (isMark && index > replayedIndex && digests.takes()) {
+        if (isMark && index > startupLastIndex && digests.canQueue()) {
             freeze();
-            digests.take(views, machine, applied);
+            digests.queueDigest(views, machine, applied);
         }
         appliedBytes += BitUtil.align(RecordDescriptor.HEADER_LENGTH + cursor.payloadLength(), RecordDescriptor.ALIGNMENT);
         final int clientId = pending.clientId(index, appliedTerm);
@@ -589,18 +589,18 @@ public final class ApplierAgent implements Agent {
         if (clientId < 0) {
             localWrites.onApplied(index, reply);
         } else {
-            replies.outcome(
+            replies.sendCommandResult(
                 clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length());
         }
     }
 
     /** Keeps a configuration entry for the next snapshot. Such entries are rare, so allocating a copy is acceptable. */
-    private void keepConfiguration() {
+    private void copyConfiguration() {
         configuration = new byte[cursor.payloadLength()];
         cursor.buffer().getBytes(cursor.payloadOffset(), configuration);
     }
 
-    private void publishRules() {
+    private void publishVersions() {
         positions.stateFeatureLevel.set(sessions.featureLevel());
         positions.machineVersion.set(sessions.machineVersion());
     }
@@ -609,12 +609,12 @@ public final class ApplierAgent implements Agent {
     private void publishApplied() {
         publishTimers();
         space.publish();
-        positions.applied.set(answered);
+        positions.applied.set(appliedMax);
         if (isRebuilding) {
             positions.rebuiltIndex.set(isCatchingUp() ? applied : -1);
             if (!isCatchingUp()) {
                 isRebuilding = false;
-                throttle.use(storage.cache());
+                throttle.useCache(storage.cache());
             }
         }
         positions.outcomes.signal();
@@ -638,7 +638,7 @@ public final class ApplierAgent implements Agent {
     /** Freezes the state for a snapshot, between two entries. A failure of the state machine's snapshot fails only this request. */
     private void captureSnapshot(final SnapshotHandover to) {
         // The bootstrap configuration holds until an entry replaces it. It was stored before this member first voted, so it is visible here.
-        configuration = configuration == null ? syncerRequests.founding() : configuration;
+        configuration = configuration == null ? syncerRequests.firstConfiguration() : configuration;
         if (configuration == null) {
             to.fail(new EngineException("entry " + applied + " is applied, and no entry up to it says who the members of the cluster are"));
             return;
@@ -651,7 +651,7 @@ public final class ApplierAgent implements Agent {
             if (!pin.acquire()) {
                 throw new EngineException("the state that was just frozen cannot be pinned");
             }
-            to.current(!isCatchingUp());
+            to.setCurrent(!isCatchingUp());
             to.capture(pin, digests.observe(machine.snapshot()), applied, appliedTerm, timestampMs, chain, appliedBytes, configuration);
         } catch (final RuntimeException ex) {
             pin.release();
@@ -660,14 +660,14 @@ public final class ApplierAgent implements Agent {
     }
 
     /** Freezes the state for an incremental snapshot, or fails the request if the changes since its base index are unknown. */
-    private void captureIncrement() {
-        final long since = incrementHandover.baseIndex();
-        if (history.indexAt(since) < 0) {
-            incrementHandover.fail(new EngineException("this member does not know what has changed after entry " + since));
+    private void captureIncremental() {
+        final long since = incrementalHandover.baseIndex();
+        if (epochs.indexAt(since) < 0) {
+            incrementalHandover.fail(new EngineException("this member does not know what has changed after entry " + since));
             return;
         }
-        incrementHandover.base(history.indexAt(since), history.epochAt(since));
-        captureSnapshot(incrementHandover);
+        incrementalHandover.setBase(epochs.indexAt(since), epochs.epochAt(since));
+        captureSnapshot(incrementalHandover);
     }
 
     private int serveView(final long ticket) {
@@ -684,7 +684,7 @@ public final class ApplierAgent implements Agent {
     }
 
     private void freeze() {
-        history.add(applied, views.freeze(applied, timestampMs).epoch());
+        epochs.add(applied, views.freeze(applied, timestampMs).epoch());
         frozenIndex = applied;
     }
 

@@ -22,8 +22,8 @@ final class DivergenceCheck {
     private final OwnHashes hashes;
     private final EffectHash effects;
     private final DivergedMarker marker;
-    private final RangeHash majority = new RangeHash();
-    /** True if the current state is checked. It changes only in {@link #use}. */
+    private final RangeHash majorityHash = new RangeHash();
+    /** True if the current state is checked. It changes only in {@link #useState}. */
     private boolean isActive;
 
     DivergenceCheck(final NodeSettings settings, final OwnHashes hashes) {
@@ -34,7 +34,7 @@ final class DivergenceCheck {
     }
 
     /** Restarts the check on a new state. */
-    void use(final NodeState state) {
+    void useState(final NodeState state) {
         // Exclude the key-value machine even if it is registered as a custom one: it flushes buffered puts at different times on each member.
         isActive = isCustomMember && !(state.machine() instanceof KeyValueStateMachine);
         if (isActive) {
@@ -47,7 +47,7 @@ final class DivergenceCheck {
      * Zeroes the previous reply before its buffer is reused. A state machine may leave gaps such as padding in a reply, and stale bytes there would
      * differ between members.
      */
-    void erase(final Reply reply) {
+    void eraseReply(final Reply reply) {
         if (isActive && reply.length() > 0) {
             reply.buffer().setMemory(reply.offset(), reply.length(), (byte)0);
         }
@@ -77,8 +77,8 @@ final class DivergenceCheck {
             effects.mark(entry.index(), entry.term());
         } else if (type == RecordDescriptor.TICK && (entry.flags() & EntryDescriptor.FLAG_MAJORITY) != 0 &&
             entry.payloadLength() == RangeHash.LENGTH) {
-            majority.decode(entry.buffer(), entry.payloadOffset());
-            final String range = hashes.compare(majority);
+            majorityHash.decode(entry.buffer(), entry.payloadOffset());
+            final String range = hashes.compare(majorityHash);
             if (range != null) {
                 throw marker.create(range);
             }

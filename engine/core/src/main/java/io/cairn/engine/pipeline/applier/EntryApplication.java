@@ -26,7 +26,7 @@ import org.agrona.DirectBuffer;
 public final class EntryApplication {
     private final LogEntry entry = new LogEntry();
     private final Bytes sessionName = new Bytes();
-    /** With {@link #sessions} and {@link #arena}, the parts of one state; null until {@link #use}. */
+    /** With {@link #sessions} and {@link #arena}, the parts of one state; null until {@link #useState}. */
     private StateMachine machine;
     private SessionTable sessions;
     private PageArena arena;
@@ -37,7 +37,7 @@ public final class EntryApplication {
     private boolean tookEffect;
 
     /** Sets the state to which later entries are applied. */
-    public void use(final StateMachine appliedMachine, final SessionTable appliedSessions, final PageArena appliedArena) {
+    public void useState(final StateMachine appliedMachine, final SessionTable appliedSessions, final PageArena appliedArena) {
         arena = appliedArena;
         machine = appliedMachine;
         sessions = appliedSessions;
@@ -80,11 +80,11 @@ public final class EntryApplication {
     private void applyTick(final int flags, final DirectBuffer payload, final int offset, final int length) {
         machine.tick(entry);
         if ((flags & EntryDescriptor.FLAG_RULES) != 0 && length == EntryDescriptor.RULES_LENGTH) {
-            raiseRules(EntryDescriptor.featureLevel(payload, offset), EntryDescriptor.machineVersion(payload, offset));
+            raiseVersions(EntryDescriptor.featureLevel(payload, offset), EntryDescriptor.machineVersion(payload, offset));
         }
     }
 
-    private void raiseRules(final int featureLevel, final int machineVersion) {
+    private void raiseVersions(final int featureLevel, final int machineVersion) {
         if (featureLevel > FeatureLevel.CURRENT) {
             throw new MachineVersions.TooOldException(
                 "entry " + entry.index() + " has feature level " + featureLevel + ", this program knows " + FeatureLevel.CURRENT +
@@ -108,7 +108,7 @@ public final class EntryApplication {
             sessions.enterHistory(configuration.clusterId(), entry.index(), (flags & ConfigurationCodec.FLAG_NEW_HISTORY) != 0);
         }
         if (configuration.featureLevel() >= FeatureLevel.RULES) {
-            raiseRules(configuration.featureLevel(), 0);
+            raiseVersions(configuration.featureLevel(), 0);
         }
     }
 
@@ -119,8 +119,8 @@ public final class EntryApplication {
             return;
         }
         final long sessionId = EntryDescriptor.sessionId(payload, offset);
-        final long serial = EntryDescriptor.serial(payload, offset);
-        final long acknowledged = EntryDescriptor.acknowledgedSerial(payload, offset);
+        final long serial = EntryDescriptor.sequenceNumber(payload, offset);
+        final long acknowledged = EntryDescriptor.acknowledgedSequenceNumber(payload, offset);
         final int verdict = sessions.check(sessionId, serial, acknowledged, reply);
         if (verdict == SessionTable.NEW) {
             execute(payload, offset + EntryDescriptor.SESSION_HEADER_LENGTH, length - EntryDescriptor.SESSION_HEADER_LENGTH, reply);

@@ -28,7 +28,7 @@ final class LookAhead {
      * @param entries the number of entries about to be applied.
      * @return the number of entries to apply before the next call; at least 1.
      */
-    int look(final StateMachine machine, final long entries) {
+    int prefetch(final StateMachine machine, final long entries) {
         final int window = (int) Math.min(entries, WINDOW);
         int seen = 0;
         int offset = 0;

@@ -30,12 +30,12 @@ final class MarkedDigests {
         return snapshot;
     }
 
-    boolean takes() {
-        return mailbox.takes();
+    boolean canQueue() {
+        return mailbox.canQueue();
     }
 
     /** Queues the digest of the state, which must already be frozen at the index. */
-    void take(final ReadViews views, final StateMachine machine, final long index) {
+    void queueDigest(final ReadViews views, final StateMachine machine, final long index) {
         try {
             // Probe only before the first snapshot, because a state machine need not support two open snapshots.
             if (!hasSeenSnapshot) {
@@ -52,7 +52,7 @@ final class MarkedDigests {
         }
         final ReadView view = views.open();
         if (view != null) {
-            mailbox.take(view, pinned -> storage.digest(pinned, false));
+            mailbox.enqueue(view, pinned -> storage.digest(pinned, false));
         }
     }
 }

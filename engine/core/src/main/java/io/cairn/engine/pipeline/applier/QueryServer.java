@@ -26,7 +26,7 @@ import org.agrona.concurrent.ringbuffer.RecordDescriptor;
 
 /** Answers queries in arrival order, each once its read index is applied and a quorum has confirmed its ticket. Owner: the Applier. */
 final class QueryServer implements ControlledMessageHandler {
-    private static final int QUERIES_MIN = 3;
+    private static final int PREFETCH_QUERIES_MIN = 3;
     private static final int QUERY_LIMIT = 64;
     private static final int HEADERS_LENGTH = RecordDescriptor.HEADER_LENGTH + QueryDescriptor.HEADER_LENGTH;
 
@@ -48,7 +48,7 @@ final class QueryServer implements ControlledMessageHandler {
     private long readIndexMin;
     private long queryCount;
     /** The queued queries, from the last one served on, that {@link #prefetch} has already examined. */
-    private int seenCount;
+    private int prefetchedCount;
 
     /** The reply and its body buffer are shared with the application of entries. */
     QueryServer(
@@ -64,7 +64,7 @@ final class QueryServer implements ControlledMessageHandler {
         ring = queries.buffer();
     }
 
-    void use(final NodeState state) {
+    void useState(final NodeState state) {
         machine = state.machine();
         memory = state.tables().arena().memory();
     }
@@ -94,7 +94,7 @@ final class QueryServer implements ControlledMessageHandler {
             return Action.CONTINUE;
         }
         checkAnswerable(QueryDescriptor.readIndex(buffer, offset), ticket);
-        divergence.erase(reply);
+        divergence.eraseReply(reply);
         reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
         try {
             prefetch(offset);
@@ -113,7 +113,7 @@ final class QueryServer implements ControlledMessageHandler {
         if (memory.isDamaged()) {
             return Action.ABORT;
         }
-        replies.answer(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length());
+        replies.sendQueryResult(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length());
         reports.counts().queries.set(++queryCount);
         return Action.CONTINUE;
     }
@@ -136,25 +136,25 @@ final class QueryServer implements ControlledMessageHandler {
      * ring's records from the current message without consuming them.
      */
     private void prefetch(final int messageOffset) {
-        if (--seenCount > 0) {
+        if (--prefetchedCount > 0) {
             return;
         }
-        seenCount = 0;
+        prefetchedCount = 0;
         if (machine instanceof KeyValueStateMachine keyValues && machine.isLookingAhead()) {
             int record = messageOffset - RecordDescriptor.HEADER_LENGTH;
-            seenCount = count(record);
-            if (seenCount >= QUERIES_MIN) {
-                for (int i = 0; i < seenCount; i++, record = next(record)) {
-                    keyValues.expectQuery(ring, record + HEADERS_LENGTH, length(record) - HEADERS_LENGTH);
+            prefetchedCount = countQueries(record);
+            if (prefetchedCount >= PREFETCH_QUERIES_MIN) {
+                for (int i = 0; i < prefetchedCount; i++, record = nextRecord(record)) {
+                    keyValues.expectQuery(ring, record + HEADERS_LENGTH, recordLength(record) - HEADERS_LENGTH);
                 }
                 keyValues.prepare();
             }
         }
     }
 
-    private int count(final int first) {
+    private int countQueries(final int first) {
         int count = 0;
-        for (int record = first; count < LookupBatch.CAPACITY && isQuery(record); record = next(record)) {
+        for (int record = first; count < LookupBatch.CAPACITY && isQuery(record); record = nextRecord(record)) {
             count++;
         }
         return count;
@@ -162,14 +162,14 @@ final class QueryServer implements ControlledMessageHandler {
 
     /** False for a record that is not committed, and for the padding at the end of the ring. */
     private boolean isQuery(final int record) {
-        return record < queries.capacity() && length(record) > 0 && ring.getInt(RecordDescriptor.typeOffset(record)) == IngressDescriptor.QUERY;
+        return record < queries.capacity() && recordLength(record) > 0 && ring.getInt(RecordDescriptor.typeOffset(record)) == IngressDescriptor.QUERY;
     }
 
-    private int length(final int record) {
+    private int recordLength(final int record) {
         return ring.getIntVolatile(RecordDescriptor.lengthOffset(record));
     }
 
-    private int next(final int record) {
-        return record + BitUtil.align(length(record), RecordDescriptor.ALIGNMENT);
+    private int nextRecord(final int record) {
+        return record + BitUtil.align(recordLength(record), RecordDescriptor.ALIGNMENT);
     }
 }

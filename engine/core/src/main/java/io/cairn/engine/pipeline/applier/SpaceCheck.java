@@ -48,7 +48,7 @@ final class SpaceCheck {
         cost = new EntryCost(ledger, state);
     }
 
-    void use(final NodeState state) {
+    void useState(final NodeState state) {
         tables = state.tables();
         arena = tables.arena();
         changedBytes = cache.changedBytes(arena);
@@ -58,7 +58,7 @@ final class SpaceCheck {
     }
 
     /** Returns true if the cursor's entry fits with room to spare. Otherwise flush the write buffer and ask {@link #fitsOrPause}. */
-    boolean fitsEasily(final LogCursor entry, final boolean isTimerDue) {
+    boolean fitsWithMargin(final LogCursor entry, final boolean isTimerDue) {
         final boolean changesPages = isTimerDue || entry.type() == RecordDescriptor.COMMAND || entry.type() == RecordDescriptor.SESSION;
         return !changesPages || fits(costOf(entry, isTimerDue) + (long)BUFFERED_PAGES_MAX * arena.pageSize());
     }
@@ -67,11 +67,11 @@ final class SpaceCheck {
     boolean fitsOrPause(final LogCursor entry, final boolean isTimerDue) {
         publish();
         if (!fits(costOf(entry, isTimerDue))) {
-            count();
+            takeCensus();
             final long costBytes = costOf(entry, isTimerDue);
             if (!fits(costBytes)) {
                 awaitedBytes = costBytes;
-                ledger.entry.post(costBytes, false);
+                ledger.entryRequest.post(costBytes, false);
                 return false;
             }
         }
@@ -84,7 +84,7 @@ final class SpaceCheck {
 
     private boolean fits(final long costBytes) {
         chargePages();
-        return chargedBytes + costBytes <= ledger.applyLimit || writeLimit.isLifted;
+        return chargedBytes + costBytes <= ledger.applyLimit || writeLimit.isDisabled;
     }
 
     private long costOf(final LogCursor entry, final boolean isTimerDue) {
@@ -93,18 +93,18 @@ final class SpaceCheck {
         final int length = entry.payloadLength() - skipped;
         final int reservedPages = pending.reservedPages(entry.index(), entry.term());
         final int pagesBound = reservedPages == 0 ? EntryCost.defaultPagesBound(length) : reservedPages;
-        return cost.of(entry.type(), entry.buffer(), entry.payloadOffset() + skipped, length, pagesBound, isTimerDue);
+        return cost.boundBytes(entry.type(), entry.buffer(), entry.payloadOffset() + skipped, length, pagesBound, isTimerDue);
     }
 
     void onApplied(final int payloadLength) {
-        chargedBytes += EntryCost.ofRecord(payloadLength);
+        chargedBytes += EntryCost.recordBytes(payloadLength);
         endPause();
     }
 
     private void endPause() {
         if (awaitedBytes != 0) {
             awaitedBytes = 0;
-            ledger.entry.withdraw();
+            ledger.entryRequest.withdraw();
         }
     }
 
@@ -140,16 +140,16 @@ final class SpaceCheck {
     }
 
     /** Returns the amount of work done. */
-    int countIfWanted() {
+    int takeCensusIfWanted() {
         if (!ledger.isCensusWanted) {
             return 0;
         }
         ledger.isCensusWanted = false;
-        count();
+        takeCensus();
         return 1;
     }
 
-    private void count() {
+    private void takeCensus() {
         if (!ledger.isCensusCurrent) {
             ledger.census = tables.census();
             ledger.isCensusCurrent = true;

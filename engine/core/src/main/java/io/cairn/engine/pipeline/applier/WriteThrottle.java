@@ -24,7 +24,7 @@ final class WriteThrottle {
     private static final long HORIZON_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(1);
     /** While throttled, one batch may use at most the remaining space divided by this number. */
-    private static final int BATCHES_PER_ROOM = 64;
+    private static final int BATCH_SHARE_DIVISOR = 64;
     /** The most cache misses in one batch. The Sequencer may share this thread and must send heartbeats on time. */
     private static final int MISSES_PER_BATCH = 32;
     private static final long READ_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -34,7 +34,7 @@ final class WriteThrottle {
 
     private final PipelinePositions positions;
     private final NanoClock clock;
-    private final Span stall = new Span(Operation.WRITE_STALL);
+    private final Span stallSpan = new Span(Operation.WRITE_STALL);
     /** Null while the state is rebuilt from an empty one, which no snapshot can relieve. */
     private PageCache cache;
     /** The cache's dirty bytes when the current batch began. */
@@ -45,19 +45,19 @@ final class WriteThrottle {
     /** True if, at the last check, so little of the cache was left for dirty pages that a pause follows each batch. */
     private boolean isPacing;
     /** True if the cache had a miss between the starts of the last two batches. */
-    private boolean isMissing;
-    /** Set together with {@link #isMissing}, at {@link #missedNs}, and cleared by the first check that comes {@link #READ_NS} later. */
+    private boolean hasCacheMisses;
+    /** Set together with {@link #hasCacheMisses}, at {@link #lastMissNs}, and cleared by the first check that comes {@link #READ_NS} later. */
     private boolean hasMissedLately;
-    private long missedNs;
+    private long lastMissNs;
     /** The bytes that the last batch dirtied, and when it ended. The bytes are 0 unless it was paced. */
     private long lastBatchBytes;
     private long lastBatchNs;
     /** The applied log bytes when the current batch began, and the value beyond which it ends. */
     private long logBytesBefore;
     private long logBytesMax;
-    /** The bytes applied in excess of the write limit's rate, as of {@link #paidAtNs}. Never negative. */
+    /** The bytes applied in excess of the write limit's rate, as of {@link #debtUpdatedNs}. Never negative. */
     private double debtBytes;
-    private long paidAtNs;
+    private long debtUpdatedNs;
     /** When the last batch under the write limit began. The debt is dropped {@link #PAUSE_MAX_NS} later, which bounds a pause. */
     private long appliedAtNs;
     /** True if the applied log bytes were beyond the start of the write limit at the last check. */
@@ -71,7 +71,7 @@ final class WriteThrottle {
         this.clock = clock;
     }
 
-    void use(final PageCache value) {
+    void useCache(final PageCache value) {
         cache = value;
         isPacing = false;
     }
@@ -92,9 +92,9 @@ final class WriteThrottle {
             stalledAtNs = nowNs;
             isStalled = reason != null;
             if (isStalled) {
-                stall.beginUnlessOpen();
-            } else if (stall.end()) {
-                stall.commit(limit.stallReason.text());
+                stallSpan.beginUnlessOpen();
+            } else if (stallSpan.end()) {
+                stallSpan.commit(limit.stallReason.text());
             }
         }
         return reason == null;
@@ -102,31 +102,31 @@ final class WriteThrottle {
 
     /** Returns why the next batch must wait, or null if it may begin. */
     private Reason throttleReason(final WriteLimit limit, final long logBytes) {
-        if (!isWithin(limit, logBytes)) {
+        if (!isWithinLimit(limit, logBytes)) {
             return Reason.REPLAY;
         }
-        return hasDirtyRoom() ? null : Reason.DIRTY;
+        return mayDirtyPages() ? null : Reason.DIRTY;
     }
 
-    private boolean isWithin(final WriteLimit limit, final long logBytes) {
+    private boolean isWithinLimit(final WriteLimit limit, final long logBytes) {
         logBytesBefore = logBytes;
-        logBytesMax = limit.isLifted ? Long.MAX_VALUE : limit.fromBytes;
+        logBytesMax = limit.isDisabled ? Long.MAX_VALUE : limit.fromBytes;
         if (logBytes < logBytesMax) {
             isLimited = false;
             return true;
         }
         final long nowNs = clock.nanoTime();
-        final long roomBytes = Math.max(limit.roomBytesMin, limit.untilBytes - logBytes);
+        final long roomBytes = Math.max(limit.allowanceBytesMin, limit.untilBytes - logBytes);
         final double bytesPerNs = (double)roomBytes / Math.max(1, limit.horizonNs);
-        final boolean isForgiven = !isLimited || nowNs - appliedAtNs >= PAUSE_MAX_NS;
-        debtBytes = isForgiven ? 0 : Math.max(0, debtBytes - (nowNs - paidAtNs) * bytesPerNs);
-        paidAtNs = nowNs;
+        final boolean isDebtDropped = !isLimited || nowNs - appliedAtNs >= PAUSE_MAX_NS;
+        debtBytes = isDebtDropped ? 0 : Math.max(0, debtBytes - (nowNs - debtUpdatedNs) * bytesPerNs);
+        debtUpdatedNs = nowNs;
         isLimited = true;
-        logBytesMax = logBytes + roomBytes / BATCHES_PER_ROOM;
+        logBytesMax = logBytes + roomBytes / BATCH_SHARE_DIVISOR;
         return debtBytes <= DEBT_MAX_NS * bytesPerNs;
     }
 
-    private boolean hasDirtyRoom() {
+    private boolean mayDirtyPages() {
         if (cache == null) {
             return true;
         }
@@ -140,30 +140,30 @@ final class WriteThrottle {
             }
         }
         dirtyBytesBefore = cache.dirtyBytes();
-        dirtyBytesMax = dirtyBytesBefore + roomBytes / (isPacing ? BATCHES_PER_ROOM : 2);
+        dirtyBytesMax = dirtyBytesBefore + roomBytes / (isPacing ? BATCH_SHARE_DIVISOR : 2);
         final long nextMax = cache.missCount() + MISSES_PER_BATCH;
-        isMissing = nextMax != missesMax;
+        hasCacheMisses = nextMax != missesMax;
         missesMax = nextMax;
-        if (isMissing) {
+        if (hasCacheMisses) {
             hasMissedLately = true;
-            missedNs = clock.nanoTime();
+            lastMissNs = clock.nanoTime();
         }
         return true;
     }
 
     /** Returns true if pages were read from disk during or since the last batch. */
-    boolean isMissing() {
-        return isMissing;
+    boolean hasCacheMisses() {
+        return hasCacheMisses;
     }
 
     /** Returns true if the last cache miss is so recent that the leaves of buffered puts may still be loading. */
     boolean hasMissedLately() {
-        hasMissedLately = hasMissedLately && clock.nanoTime() - missedNs < READ_NS;
+        hasMissedLately = hasMissedLately && clock.nanoTime() - lastMissNs < READ_NS;
         return hasMissedLately;
     }
 
     /** Returns false while waiting for a snapshot would be pointless. */
-    boolean isSnapshotted() {
+    boolean maySnapshot() {
         return cache != null;
     }
 
@@ -182,7 +182,7 @@ final class WriteThrottle {
     void endBatch(final long logBytes) {
         if (isLimited) {
             debtBytes += logBytes - logBytesBefore;
-            appliedAtNs = paidAtNs;
+            appliedAtNs = debtUpdatedNs;
         }
         lastBatchBytes = isPacing ? cache.dirtyBytes() - dirtyBytesBefore : 0;
         if (isPacing) {

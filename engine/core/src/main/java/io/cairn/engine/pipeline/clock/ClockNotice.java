@@ -24,7 +24,7 @@ public final class ClockNotice {
      * Returns a one-line warning for the offset (log time minus wall-clock time), or an empty string if it is small. The offset is rounded, so that
      * the text rarely changes.
      */
-    public static String of(final long offsetMs) {
+    public static String describe(final long offsetMs) {
         if (!isFar(offsetMs)) {
             return "";
         }

@@ -30,14 +30,14 @@ public final class LogClock {
     private static final long AGREEMENT_MS = 500;
     private static final long CONFIRMATION_NS = 2_000 * NS_PER_MS;
 
-    private final long keptOffsetMs;
+    private final long storedOffsetMs;
     private final boolean isWallTrusted;
     /** The current log time. It goes back only when {@link #onEntry} adopts an entry's timestamp. */
     private long timestampMs;
-    /** The timestamp of the newest entry known at startup or received since; 0 after {@link #forget}. */
+    /** The timestamp of the newest entry known at startup or received since; 0 after {@link #markUnknown}. */
     private long lastEntryMs;
     /** The fraction of the current millisecond that has elapsed. */
-    private long partNs;
+    private long fractionNs;
     /** The wall-clock time and the monotonic time of the last {@link #update}. Valid once {@link #isStarted} is true. */
     private long wallMs;
     private long lastNs;
@@ -54,20 +54,20 @@ public final class LogClock {
      * Creates the clock of a starting node.
      *
      * @param timestampMs the log time of the last entry; 0 for an empty log.
-     * @param keptOffsetMs the stored offset (log time minus wall-clock time), or {@link ClockFile#UNKNOWN}.
+     * @param storedOffsetMs the stored offset (log time minus wall-clock time), or {@link ClockFile#UNKNOWN}.
      * @param isMember true in a cluster, where a leader may set the time.
      */
-    public LogClock(final long timestampMs, final long keptOffsetMs, final boolean isMember) {
+    public LogClock(final long timestampMs, final long storedOffsetMs, final boolean isMember) {
         this.timestampMs = timestampMs;
         lastEntryMs = timestampMs;
-        this.keptOffsetMs = keptOffsetMs == ClockFile.UNKNOWN ? 0 : keptOffsetMs;
-        isKnown = !isMember || keptOffsetMs != ClockFile.UNKNOWN;
+        this.storedOffsetMs = storedOffsetMs == ClockFile.UNKNOWN ? 0 : storedOffsetMs;
+        isKnown = !isMember || storedOffsetMs != ClockFile.UNKNOWN;
         isConfirmed = !isMember;
         isWallTrusted = isKnown || timestampMs == 0;
     }
 
     /** Marks log time as unknown, because the entries that established it are gone. The local clocks advance it until the next entry arrives. */
-    public void forget() {
+    public void markUnknown() {
         lastEntryMs = 0;
         isKnown = false;
     }
@@ -84,7 +84,7 @@ public final class LogClock {
             advance(epochMs, Math.max(0, nowNs - lastNs));
         } else {
             isStarted = true;
-            timestampMs = isWallTrusted ? Math.max(timestampMs, epochMs + keptOffsetMs) : timestampMs;
+            timestampMs = isWallTrusted ? Math.max(timestampMs, epochMs + storedOffsetMs) : timestampMs;
         }
         isKnown |= isLeading;
         isConfirmed |= isLeading;
@@ -94,13 +94,13 @@ public final class LogClock {
     }
 
     private void advance(final long epochMs, final long elapsedNs) {
-        final long passedNs = partNs + elapsedNs;
+        final long passedNs = fractionNs + elapsedNs;
         final long missingMs = epochMs - timestampMs - passedNs / NS_PER_MS;
         final long correctionNs = elapsedNs / CORRECTION;
         final boolean isFar = Math.abs(missingMs) > correctionNs / NS_PER_MS;
         final long correctedNs = passedNs + (isFar ? Long.signum(missingMs) * correctionNs : missingMs * NS_PER_MS);
         timestampMs += correctedNs / NS_PER_MS;
-        partNs = correctedNs % NS_PER_MS;
+        fractionNs = correctedNs % NS_PER_MS;
     }
 
     /**
@@ -115,9 +115,9 @@ public final class LogClock {
         }
         if (isNew || !isKnown) {
             timestampMs = entryMs;
-            partNs = 0;
+            fractionNs = 0;
         } else {
-            atLeast(entryMs);
+            advanceTo(entryMs);
         }
         isKnown |= isNew;
     }
@@ -143,12 +143,12 @@ public final class LogClock {
      *
      * @param stateMs the log time of the snapshot's last entry.
      */
-    public void onState(final long stateMs) {
+    public void onSnapshotInstalled(final long stateMs) {
         onEntry(Math.max(lastEntryMs, stateMs), false);
     }
 
     /** Raises log time to an entry's timestamp, if that is later. */
-    public void atLeast(final long entryMs) {
+    public void advanceTo(final long entryMs) {
         timestampMs = Math.max(timestampMs, entryMs);
     }
 

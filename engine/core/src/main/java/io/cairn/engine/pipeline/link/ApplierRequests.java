@@ -4,7 +4,7 @@ package io.cairn.engine.pipeline.link;
  * The requests that the Applier serves between two entries. After making a request, the requester signals {@link #wakeup()}.
  *
  * @param snapshot freezes the state so that the Snapshotter can write a snapshot.
- * @param increment freezes the state so that the Snapshotter can send an incremental snapshot to another member.
+ * @param incremental freezes the state so that the Snapshotter can send an incremental snapshot to another member.
  * @param install replaces the state with a snapshot received from another member.
  * @param rebuild replaces a damaged state with an older one.
  * @param views freezes the state for a read view; any thread may ask.
@@ -12,7 +12,7 @@ package io.cairn.engine.pipeline.link;
  */
 public record ApplierRequests(
     SnapshotHandover snapshot,
-    SnapshotHandover increment,
+    SnapshotHandover incremental,
     InstallHandover install,
     RebuildHandover rebuild,
     ViewMailbox views,

@@ -19,18 +19,18 @@ public final class Backoff {
     private static final long PARK_NS = TimeUnit.MICROSECONDS.toNanos(50);
     private static final long TIME_SLICE_NS = TimeUnit.MICROSECONDS.toNanos(1_500);
     /** One lost time slice outweighs this many quick yields. */
-    private static final int LOSS = 8;
-    private static final int DEBT_MAX = 3 * LOSS;
+    private static final int LOST_SLICE_PENALTY = 8;
+    private static final int PENALTY_MAX = 3 * LOST_SLICE_PENALTY;
     /** The work count that indicates a bulk load. A media driver in invoker mode reports bytes as its work count. */
     private static final int BULK_WORK = 16 << 10;
 
     /**
-     * From 0 to {@link #DEBT_MAX}. A yield that loses a time slice adds {@link #LOSS}, and a quick one subtracts 1. The maximum suspends
-     * yielding.
+     * From 0 to {@link #PENALTY_MAX}. A yield that loses a time slice adds {@link #LOST_SLICE_PENALTY}, and a quick one subtracts 1. The maximum
+     * suspends yielding.
      */
-    private int debt;
+    private int penalty;
     /** Yielding is suspended for {@link #suspensionNs} from this time on. A duration of 0 means no suspension. */
-    private long lostNs;
+    private long suspendedAtNs;
     private long suspensionNs;
 
     /**
@@ -53,7 +53,7 @@ public final class Backoff {
     /** Yields, unless yielding is suspended. Returns false if the thread should park instead. */
     public boolean tryYield() {
         final long startNs = System.nanoTime();
-        if (!allows(startNs)) {
+        if (!mayYield(startNs)) {
             return false;
         }
         Thread.yield();
@@ -61,28 +61,28 @@ public final class Backoff {
         return true;
     }
 
-    boolean allows(final long nowNs) {
-        return suspensionNs == 0 || nowNs - lostNs >= suspensionNs;
+    boolean mayYield(final long nowNs) {
+        return suspensionNs == 0 || nowNs - suspendedAtNs >= suspensionNs;
     }
 
     /** Resumes yielding under a bulk load. A lost time slice then only enlarges the next batch, whereas parking would lower the throughput. */
     void onWork(final int workCount) {
         if (workCount >= BULK_WORK) {
-            debt = 0;
+            penalty = 0;
             suspensionNs = 0;
         }
     }
 
     void onYielded(final long startNs, final long endNs) {
         if (endNs - startNs < TIME_SLICE_NS) {
-            if (debt > 0 && --debt <= LOSS) {
+            if (penalty > 0 && --penalty <= LOST_SLICE_PENALTY) {
                 suspensionNs = 0;
             }
             return;
         }
-        debt = Math.min(DEBT_MAX, debt + LOSS);
-        if (debt == DEBT_MAX) {
-            lostNs = endNs;
+        penalty = Math.min(PENALTY_MAX, penalty + LOST_SLICE_PENALTY);
+        if (penalty == PENALTY_MAX) {
+            suspendedAtNs = endNs;
             suspensionNs = Math.min(SUSPENSION_MAX_NS, Math.max(SUSPENSION_MIN_NS, 2 * suspensionNs));
         }
     }

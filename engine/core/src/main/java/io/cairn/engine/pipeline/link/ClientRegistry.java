@@ -23,30 +23,30 @@ public final class ClientRegistry {
 
     private final AtomicReferenceArray<ClientChannel> channels;
     private final int replyRingBytes;
-    private final boolean isOneWriter;
+    private final boolean isSingleProducer;
     /** The channels that have a listener. The array is replaced under the monitor and never modified, so readers need no lock. */
-    private volatile ClientChannel[] listening = new ClientChannel[0];
+    private volatile ClientChannel[] listeningChannels = new ClientChannel[0];
     /** Set once, before any client registers; null in a registry without an engine. */
     private SpaceLedger space;
     /** The generation in the last client id. It wraps at 21 bits, so that ids are never negative. Guarded by the monitor. */
     private int generation;
     /** The back-pressured requests of the clients that have unregistered. Guarded by the monitor. */
-    private long backPressuredBefore;
+    private long formerBackPressured;
 
     /**
      * Creates an empty registry.
      *
      * @param clientsMax the most clients connected at once, up to 1,024.
      * @param replyRingBytes the size of each reply ring, a power of two.
-     * @param isOneWriter true if the Sequencer and the Applier share a thread, which allows cheaper single-producer rings.
+     * @param isSingleProducer true if the Sequencer and the Applier share a thread, which allows cheaper single-producer rings.
      */
-    public ClientRegistry(final int clientsMax, final int replyRingBytes, final boolean isOneWriter) {
+    public ClientRegistry(final int clientsMax, final int replyRingBytes, final boolean isSingleProducer) {
         if (clientsMax < 1 || clientsMax > 1 << SLOT_BITS) {
             throw new IllegalArgumentException("clients must be 1 to " + (1 << SLOT_BITS) + ": " + clientsMax);
         }
         this.channels = new AtomicReferenceArray<>(clientsMax);
         this.replyRingBytes = replyRingBytes;
-        this.isOneWriter = isOneWriter;
+        this.isSingleProducer = isSingleProducer;
     }
 
     /** Sets the ledger that explains {@code NO_SPACE} to the clients in this process. Called before any client registers. */
@@ -67,11 +67,11 @@ public final class ClientRegistry {
      * Registers a client and allocates its reply ring.
      *
      * @param inFlightMax the most requests that the client keeps in flight; the ring reserves a small reply for each.
-     * @param carriedBytesMax the longest reply body that the transport can deliver to the client.
+     * @param transportBytesMax the longest reply body that the transport can deliver to the client.
      * @throws EngineException if the table is full.
      * @throws IllegalArgumentException if the reply ring is too small for {@code inFlightMax}.
      */
-    public synchronized ClientChannel register(final int inFlightMax, final int carriedBytesMax) {
+    public synchronized ClientChannel register(final int inFlightMax, final int transportBytesMax) {
         final long reserved = (long)inFlightMax * SMALL_SLOT_BYTES;
         if (reserved > replyRingBytes / 2) {
             throw new IllegalArgumentException(
@@ -83,8 +83,8 @@ public final class ClientRegistry {
                 generation = (generation + 1) & 0x1FFFFF;
                 final UnsafeBuffer buffer = RingMemory.allocate(
                     replyRingBytes + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
-                final RingBuffer replies = isOneWriter ? new OneToOneRingBuffer(buffer) : new ManyToOneRingBuffer(buffer);
-                final ClientChannel channel = new ClientChannel(generation << SLOT_BITS | slot, replies, (int)reserved, carriedBytesMax);
+                final RingBuffer replies = isSingleProducer ? new OneToOneRingBuffer(buffer) : new ManyToOneRingBuffer(buffer);
+                final ClientChannel channel = new ClientChannel(generation << SLOT_BITS | slot, replies, (int)reserved, transportBytesMax);
                 channel.registry(this);
                 channels.setRelease(slot, channel);
                 return channel;
@@ -97,10 +97,10 @@ public final class ClientRegistry {
     public synchronized void unregister(final ClientChannel channel) {
         final int slot = channel.id() & SLOT_MASK;
         if (channels.get(slot) == channel) {
-            backPressuredBefore += channel.backPressuredCount();
+            formerBackPressured += channel.backPressuredCount();
             channels.setRelease(slot, null);
-            if (listening.length > 0) {
-                listening = Arrays.stream(listening).filter(other -> other != channel).toArray(ClientChannel[]::new);
+            if (listeningChannels.length > 0) {
+                listeningChannels = Arrays.stream(listeningChannels).filter(other -> other != channel).toArray(ClientChannel[]::new);
             }
             channel.release();
         }
@@ -127,7 +127,7 @@ public final class ClientRegistry {
 
     /** Returns how many requests of current and former clients were back-pressured. Any thread may call this. */
     public synchronized long backPressuredCount() {
-        long count = backPressuredBefore;
+        long count = formerBackPressured;
         for (int slot = 0; slot < channels.length(); slot++) {
             final ClientChannel channel = channels.getAcquire(slot);
             count += channel == null ? 0 : channel.backPressuredCount();
@@ -141,15 +141,15 @@ public final class ClientRegistry {
     }
 
     synchronized void addListening(final ClientChannel channel) {
-        final ClientChannel[] more = Arrays.copyOf(listening, listening.length + 1);
-        more[listening.length] = channel;
-        listening = more;
+        final ClientChannel[] more = Arrays.copyOf(listeningChannels, listeningChannels.length + 1);
+        more[listeningChannels.length] = channel;
+        listeningChannels = more;
     }
 
     /** Returns the number of threads inside a blocking command, over all clients. Any thread may call this. */
     public int blockedCallerCount() {
         int count = 0;
-        for (final ClientChannel channel : listening) {
+        for (final ClientChannel channel : listeningChannels) {
             count += channel.blockedCallers() == null ? 0 : channel.blockedCallers().count();
         }
         return count;
@@ -157,7 +157,7 @@ public final class ClientRegistry {
 
     /** Notifies the listeners of clients with unread replies. Called after a duty cycle, on any thread. */
     public void signalReplies() {
-        for (final ClientChannel channel : listening) {
+        for (final ClientChannel channel : listeningChannels) {
             if (channel.replies().size() > 0) {
                 channel.signal();
             }
@@ -166,7 +166,7 @@ public final class ClientRegistry {
 
     /** Notifies every listener that the engine has stopped or failed. Any thread may call this. */
     public void signalEnd() {
-        for (final ClientChannel channel : listening) {
+        for (final ClientChannel channel : listeningChannels) {
             channel.signal();
         }
     }

@@ -29,73 +29,73 @@ public final class CombinerLock {
     @SuppressWarnings("unused")
     private volatile Thread driver;
     /** Set by any thread that signals the engine's thread. Only that thread clears it, once it holds the lock. */
-    private volatile boolean isWanted;
+    private volatile boolean isEngineSignalled;
     /** The number of duty cycles run by callers. Written under the lock; other threads read it without synchronization. */
-    private long lentCount;
-    /** The value of {@link #lentCount} that the engine's thread last saw. */
-    private long seenCount;
+    private long callerCycleCount;
+    /** The value of {@link #callerCycleCount} that the engine's thread last saw. */
+    private long seenCycleCount;
 
     /** Tries to take the lock. Returns false if any thread holds it, including this one, or if the engine is closed. */
-    public boolean take() {
+    public boolean tryLock() {
         return driver == null && DRIVER.compareAndSet(this, (Thread)null, Thread.currentThread());
     }
 
     /** Releases the lock after a duty cycle. */
-    public void leave() {
+    public void unlock() {
         DRIVER.setRelease(this, (Thread)null);
     }
 
-    /** Like {@link #take()}, but also counts the duty cycle as one run by a caller. */
-    public boolean borrow() {
-        if (!take()) {
+    /** Like {@link #tryLock()}, but also counts the duty cycle as one run by a caller. */
+    public boolean tryLockForCaller() {
+        if (!tryLock()) {
             return false;
         }
-        lentCount++;
+        callerCycleCount++;
         return true;
     }
 
     /** Releases the lock after a caller's duty cycle. Returns true if the engine's thread was signalled and is still waiting for the lock. */
-    public boolean giveBack() {
+    public boolean unlockForCaller() {
         DRIVER.setRelease(this, (Thread)null);
         VarHandle.fullFence();
-        return isWanted;
+        return isEngineSignalled;
     }
 
     /** Records that the engine's thread has been signalled and needs the lock. */
-    void want() {
-        if (!isWanted) {
-            isWanted = true;
+    void onEngineSignalled() {
+        if (!isEngineSignalled) {
+            isEngineSignalled = true;
         }
     }
 
     /** Returns true if the engine's thread was signalled and has not run a duty cycle since. */
-    public boolean isWanted() {
-        return isWanted;
+    public boolean isEngineSignalled() {
+        return isEngineSignalled;
     }
 
     /** Tries to take the lock for the engine's thread. Returns false if a caller holds it; that caller signals again if work remains. */
-    public boolean takeBack() {
+    public boolean tryLockForEngine() {
         // The flag is read and cleared before the duty cycle, so that a signal during the cycle sets it again.
-        final boolean wasWanted = isWanted;
-        if (!take()) {
+        final boolean wasWanted = isEngineSignalled;
+        if (!tryLock()) {
             return false;
         }
         if (wasWanted) {
-            isWanted = false;
+            isEngineSignalled = false;
         }
         return true;
     }
 
     /** Returns true if a caller has run the engine since the last call of this method. Only the engine's thread calls this. */
-    public boolean wasLent() {
-        final boolean wasLent = lentCount != seenCount;
-        seenCount = lentCount;
-        return wasLent;
+    public boolean haveCallersRun() {
+        final boolean hasChanged = callerCycleCount != seenCycleCount;
+        seenCycleCount = callerCycleCount;
+        return hasChanged;
     }
 
     /** Returns the number of duty cycles run by callers. The value may be stale. */
-    public long lentCount() {
-        return lentCount;
+    public long callerCycleCount() {
+        return callerCycleCount;
     }
 
     boolean isHeldByOtherThan(final Thread thread) {
@@ -108,13 +108,13 @@ public final class CombinerLock {
     }
 
     /** Returns true if the current thread holds the lock. */
-    public boolean isMine() {
+    public boolean isHeldByCurrentThread() {
         return Thread.currentThread() == driver;
     }
 
     /** Waits for the current duty cycle to end, then takes the lock permanently. */
-    public void keep() {
-        while (!isMine() && !take()) {
+    public void lockPermanently() {
+        while (!isHeldByCurrentThread() && !tryLock()) {
             LockSupport.parkNanos(this, WAIT_NS);
         }
     }

@@ -28,8 +28,8 @@ public record CommandPath(
     }
 
     /** True if the Sequencer has processed the whole ingress ring, and the Applier has answered all queries and local writes. */
-    public boolean isEveryRequestTaken() {
-        return localWrites.unfinishedCount() == 0 && positions.taken.get() == ingress.producerPosition() && queries.size() == 0;
+    public boolean areRequestsDrained() {
+        return localWrites.unfinishedCount() == 0 && positions.ingressConsumed.get() == ingress.producerPosition() && queries.size() == 0;
     }
 
     public boolean isEverythingApplied() {

@@ -17,15 +17,15 @@ import java.util.function.ToLongFunction;
  * <p>Thread safe. Used only for marks and digest requests, so it may lock and allocate.
  */
 public final class DigestMailbox {
-    private static final int KEPT = 16;
+    private static final int RESULTS_MAX = 16;
     private static final int VIEWS_MAX = 2;
 
-    private final Deque<Result> known = new ArrayDeque<>();
-    private final Deque<Due> due = new ArrayDeque<>();
+    private final Deque<Result> results = new ArrayDeque<>();
+    private final Deque<QueuedDigest> queued = new ArrayDeque<>();
     private final List<Waiting> waiting = new ArrayList<>();
-    /** True from starting the background thread until it finds {@link #due} empty. So at most one thread computes. */
+    /** True from starting the background thread until it finds {@link #queued} empty. So at most one thread computes. */
     private boolean isRunning;
-    /** Never cleared. Once it is set, {@link #due} stays empty. */
+    /** Never cleared. Once it is set, {@link #queued} stays empty. */
     private boolean isClosed;
 
     /**
@@ -36,7 +36,7 @@ public final class DigestMailbox {
     public record Result(long index, long value, String refusal) {
     }
 
-    private record Due(ReadView view, ToLongFunction<ReadView> digest) {
+    private record QueuedDigest(ReadView view, ToLongFunction<ReadView> digest) {
     }
 
     /** A request for a digest that has not been computed yet. */
@@ -44,17 +44,17 @@ public final class DigestMailbox {
     }
 
     /** Returns true if another digest can be queued. Called by the Applier. */
-    public synchronized boolean takes() {
-        return !isClosed && due.size() < VIEWS_MAX;
+    public synchronized boolean canQueue() {
+        return !isClosed && queued.size() < VIEWS_MAX;
     }
 
     /** Queues the digest of a pinned state, and takes ownership of the view. Called by the Applier. */
-    public synchronized void take(final ReadView view, final ToLongFunction<ReadView> digest) {
+    public synchronized void enqueue(final ReadView view, final ToLongFunction<ReadView> digest) {
         if (isClosed) {
             view.close();
             return;
         }
-        due.add(new Due(view, digest));
+        queued.add(new QueuedDigest(view, digest));
         if (!isRunning) {
             final Thread thread = new Thread(this::compute, "cairn-digest");
             thread.setDaemon(true);
@@ -70,7 +70,7 @@ public final class DigestMailbox {
     }
 
     private void compute() {
-        for (Due next = next(); next != null; next = next()) {
+        for (QueuedDigest next = pollQueued(); next != null; next = pollQueued()) {
             try {
                 final long value;
                 try (ReadView view = next.view()) {
@@ -89,18 +89,18 @@ public final class DigestMailbox {
     private void publish(final Result result) {
         final List<Waiting> answered;
         synchronized (this) {
-            if (known.size() == KEPT) {
-                known.remove();
+            if (results.size() == RESULTS_MAX) {
+                results.remove();
             }
-            known.add(result);
+            results.add(result);
             answered = waiting.stream().filter(one -> one.index() == result.index()).toList();
             waiting.removeAll(answered);
         }
         answered.forEach(one -> one.answer().accept(result));
     }
 
-    private synchronized Due next() {
-        final Due next = due.poll();
+    private synchronized QueuedDigest pollQueued() {
+        final QueuedDigest next = queued.poll();
         isRunning = next != null;
         return next;
     }
@@ -110,14 +110,14 @@ public final class DigestMailbox {
      *
      * @param answer called once, on any thread, when the result is known; never called if this member skips the digest.
      */
-    public synchronized void ask(final long index, final Consumer<Result> answer) {
-        for (final Result one : known) {
+    public synchronized void request(final long index, final Consumer<Result> answer) {
+        for (final Result one : results) {
             if (one.index() == index) {
                 answer.accept(one);
                 return;
             }
         }
-        if (waiting.size() == KEPT) {
+        if (waiting.size() == RESULTS_MAX) {
             waiting.remove(0);
         }
         waiting.add(new Waiting(index, answer));
@@ -126,7 +126,7 @@ public final class DigestMailbox {
     /** Stops accepting digests and closes the queued views. */
     public synchronized void close() {
         isClosed = true;
-        due.forEach(one -> one.view().close());
-        due.clear();
+        queued.forEach(one -> one.view().close());
+        queued.clear();
     }
 }

@@ -4,10 +4,10 @@ import java.util.function.Consumer;
 
 /** Records the node's first fatal error. Later errors are ignored. Thread safe. */
 public final class EngineFailure {
-    private final HeapWait heap = new HeapWait();
+    private final HeapWait heapWait = new HeapWait();
     private final Consumer<Throwable> handler;
     /** Null until the first report, and constant afterwards. */
-    private volatile Throwable first;
+    private volatile Throwable firstError;
 
     /** @param handler called once with the first error, on the thread that reported it. Anything it throws is added as a suppressed exception. */
     public EngineFailure(final Consumer<Throwable> handler) {
@@ -30,10 +30,10 @@ public final class EngineFailure {
 
     /** Uses a monitor because the JVM allocates when it first links a compare-and-set, and the error may be a full heap. */
     private synchronized boolean record(final Throwable cause) {
-        if (first != null) {
+        if (firstError != null) {
             return false;
         }
-        first = cause;
+        firstError = cause;
         return true;
     }
 
@@ -49,15 +49,15 @@ public final class EngineFailure {
 
     /** If the engine ran out of memory, waits a limited time for free heap. Call it before cleaning up. */
     public void awaitHeap() {
-        heap.awaitAfter(first);
+        heapWait.awaitAfter(firstError);
     }
 
     /** Returns the first reported error, or null if there is none. */
     public Throwable cause() {
-        return first;
+        return firstError;
     }
 
     public boolean isFailed() {
-        return first != null;
+        return firstError != null;
     }
 }

@@ -10,7 +10,7 @@ import io.cairn.snapshot.plan.Reason;
  */
 public interface EngineStatistics {
     /** The Syncer has fsynced a group of entries. */
-    void onForce(long durationNs, int entries);
+    void onSync(long durationNs, int entries);
 
     /** The Snapshotter has decided to take a snapshot. */
     void onSnapshotBegun(Reason reason);
@@ -43,10 +43,10 @@ public interface EngineStatistics {
      *
      * @param index the last entry included in the snapshot.
      * @param sentBytes the bytes sent; 0 if the member already had them.
-     * @param isIncrement true for an incremental snapshot, false for a full one.
+     * @param isIncremental true for an incremental snapshot, false for a full one.
      * @param failure why the transfer failed; null if the member installed the snapshot.
      */
-    default void onTransferEnded(final int peer, final long index, final long sentBytes, final boolean isIncrement, final String failure) {
+    default void onTransferEnded(final int peer, final long index, final long sentBytes, final boolean isIncremental, final String failure) {
     }
 
     /** The Snapshotter has installed another member's snapshot, which ends at this index. */

@@ -17,7 +17,7 @@ public final class EntryCost {
     private final DirtyPageBound bound;
     private final int pageSize;
     private final boolean isKeyValue;
-    private boolean isLoose;
+    private boolean isOverestimate;
 
     public EntryCost(final SpaceLedger ledger, final NodeState state) {
         this.ledger = ledger;
@@ -27,7 +27,7 @@ public final class EntryCost {
     }
 
     /** Returns what is charged for a record, whatever it does to the pages. */
-    public static long ofRecord(final int payloadLength) {
+    public static long recordBytes(final int payloadLength) {
         return (1L + Planner.STORED_PER_LOG_BYTE_MAX) * RecordDescriptor.alignedLength(payloadLength);
     }
 
@@ -38,25 +38,26 @@ public final class EntryCost {
      * @param pagesBound for a command of a custom machine, its {@code pagesBound}.
      * @param isTimerDue true if keys or sessions may expire at the entry's time.
      */
-    public long of(final int type, final DirectBuffer buffer, final int offset, final int length, final int pagesBound, final boolean isTimerDue) {
-        isLoose = !ledger.isCensusCurrent;
-        bound.of(isLoose ? TreeCensus.UNKNOWN : ledger.census, ledger.livePages, ledger.timerPages);
+    public long boundBytes(
+        final int type, final DirectBuffer buffer, final int offset, final int length, final int pagesBound, final boolean isTimerDue) {
+        isOverestimate = !ledger.isCensusCurrent;
+        bound.forState(isOverestimate ? TreeCensus.UNKNOWN : ledger.census, ledger.livePages, ledger.timerPages);
         final long expiryPages = isTimerDue ? bound.expiry() : 0;
         if (type != RecordDescriptor.COMMAND) {
-            return ofRecord(length) + (expiryPages + (type == RecordDescriptor.SESSION ? bound.session() : 0)) * pageSize;
+            return recordBytes(length) + (expiryPages + (type == RecordDescriptor.SESSION ? bound.session() : 0)) * pageSize;
         }
         if (isKeyValue) {
-            return ofRecord(length) + (expiryPages + bound.command(buffer, offset, length)) * pageSize;
+            return recordBytes(length) + (expiryPages + bound.command(buffer, offset, length)) * pageSize;
         }
         final long pages = Math.min(Math.abs((long)pagesBound), ledger.livePages + defaultPagesBound(length));
-        final long bytes = ofRecord(length) + (expiryPages + pages) * pageSize;
+        final long bytes = recordBytes(length) + (expiryPages + pages) * pageSize;
         // A negative bound marks a delete. Its cost is capped at the reserve, or an overestimate could get it refused forever on a full volume.
         return pagesBound < 0 ? Math.min(bytes, ledger.deleteReserveBytes) : bytes;
     }
 
     /** Returns true if the last cost was computed without a current census, which might lower it. */
-    public boolean isLoose() {
-        return isLoose;
+    public boolean isOverestimate() {
+        return isOverestimate;
     }
 
     /** Returns the default of {@code StateMachine.pagesBound}, which only the Sequencer may call. */
@@ -65,9 +66,9 @@ public final class EntryCost {
     }
 
     /** Returns the cost of the pages that a batch of this many deletes can change, by the last census. */
-    public long ofDeletes(final long keys) {
+    public long deletesBytes(final long keys) {
         final TreeCensus census = ledger.census;
-        return bound.of(census == null ? TreeCensus.UNKNOWN : census, ledger.livePages, ledger.timerPages)
+        return bound.forState(census == null ? TreeCensus.UNKNOWN : census, ledger.livePages, ledger.timerPages)
             .deletes(keys) * pageSize;
     }
 }

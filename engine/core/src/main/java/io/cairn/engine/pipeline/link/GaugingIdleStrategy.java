@@ -22,7 +22,7 @@ public final class GaugingIdleStrategy implements IdleStrategy {
     /** True from the first duty cycle without work until the next one with work. The three fields below describe that wait. */
     private boolean isWaiting;
     /** The duration above which the wait counts as long. */
-    private long longNs;
+    private long longWaitNs;
     private long startNs;
     private long endNs;
 
@@ -44,7 +44,7 @@ public final class GaugingIdleStrategy implements IdleStrategy {
         if (isWaiting) {
             isWaiting = false;
             // Members that share cores run each other's work while they yield, so on a member only a wait that included a park counts as long.
-            gauge.onWait(startNs, endNs, endNs - startNs > longNs && (!isMember || delegate.hasParked()));
+            gauge.onWait(startNs, endNs, endNs - startNs > longWaitNs && (!isMember || delegate.hasParked()));
         }
         delegate.idle(workCount);
     }
@@ -54,7 +54,7 @@ public final class GaugingIdleStrategy implements IdleStrategy {
         if (!isWaiting) {
             isWaiting = true;
             startNs = clock.nanoTime();
-            longNs = isMember ? MEMBER_LONG_NS : positions.committed.get() < positions.appended.get() ? FSYNC_LONG_NS : LONG_NS;
+            longWaitNs = isMember ? MEMBER_LONG_NS : positions.committed.get() < positions.appended.get() ? FSYNC_LONG_NS : LONG_NS;
         }
         delegate.idle();
         // Read the clock here, so that the wait excludes the duty cycle that finds work.

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
  * failed. Create the instance in advance, because this class cannot be loaded while the heap is full. Thread safe.
  */
 public final class HeapWait {
-    private static final int ROOM_BYTES = 256 << 10;
+    private static final int PROBE_BYTES = 256 << 10;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -18,7 +18,7 @@ public final class HeapWait {
     /** Returns once the heap has room, or after five seconds. */
     public void await() {
         final long startNs = System.nanoTime();
-        while (!hasRoom() && System.nanoTime() - startNs < TIMEOUT_NS) {
+        while (!hasFreeHeap() && System.nanoTime() - startNs < TIMEOUT_NS) {
             LockSupport.parkNanos(PAUSE_NS);
         }
     }
@@ -30,9 +30,9 @@ public final class HeapWait {
         }
     }
 
-    private boolean hasRoom() {
+    private boolean hasFreeHeap() {
         try {
-            probe = new byte[ROOM_BYTES];
+            probe = new byte[PROBE_BYTES];
             probe = null;
             return true;
         } catch (final OutOfMemoryError ex) {

@@ -23,7 +23,7 @@ public final class InstallHandover {
     private final Position state = new Position(IDLE);
     /** The restored state. It is null exactly while the handover is idle. */
     private NodeState next;
-    /** The replaced state, and the last index answered before the swap. Valid from {@link #SWAPPED} until {@link #done}. */
+    /** The replaced state, and the last index answered before the swap. Valid from {@link #SWAPPED} until {@link #finish}. */
     private NodeState previous;
     private long appliedBefore;
 
@@ -37,7 +37,7 @@ public final class InstallHandover {
         state.set(OFFERED);
     }
 
-    public void swap() {
+    public void requestSwap() {
         state.set(SWAPPING);
     }
 
@@ -61,7 +61,7 @@ public final class InstallHandover {
         state.set(DECLINED);
     }
 
-    public void done() {
+    public void finish() {
         next = null;
         previous = null;
         state.set(IDLE);

@@ -15,10 +15,10 @@ import java.util.concurrent.TimeUnit;
 public final class LoadGauge {
     /** Time in long waits weighs three times as much as other time, so the two balance when long waits take a quarter of the total. */
     private static final int WAIT_WEIGHT = 3;
-    private static final long LIGHT_NS = TimeUnit.MILLISECONDS.toNanos(16);
-    private static final long BALANCE_MAX_NS = 2 * LIGHT_NS;
+    private static final long LIGHT_THRESHOLD_NS = TimeUnit.MILLISECONDS.toNanos(16);
+    private static final long BALANCE_MAX_NS = 2 * LIGHT_THRESHOLD_NS;
     /** Caps the effect of one wait, so that a single pause, such as a garbage collection, cannot make the load count as light. */
-    private static final long STEP_MAX_NS = LIGHT_NS / 2;
+    private static final long STEP_MAX_NS = LIGHT_THRESHOLD_NS / 2;
     private static final long TRIAL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long TRIAL_MARGIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -27,7 +27,7 @@ public final class LoadGauge {
     /** When the last wait ended, and when the last one ended that left the load heavy. */
     private long lastEndNs;
     private long lastHeavyNs;
-    /** True exactly if the last wait left {@link #balanceNs} above {@link #LIGHT_NS}. */
+    /** True exactly if the last wait left {@link #balanceNs} above {@link #LIGHT_THRESHOLD_NS}. */
     private volatile boolean isLight;
 
     /** Returns true if threads should park as soon as they have no work. Initially false. */
@@ -45,10 +45,10 @@ public final class LoadGauge {
         final long otherNs = Math.max(0, endNs - lastEndNs - longNs);
         lastEndNs = endNs;
         balanceNs = Math.min(BALANCE_MAX_NS, Math.max(0, balanceNs - otherNs) + Math.min(STEP_MAX_NS, WAIT_WEIGHT * longNs));
-        if (balanceNs > LIGHT_NS && longNs < TRIAL_MARGIN_NS && endNs - lastHeavyNs >= TRIAL_INTERVAL_NS) {
-            balanceNs = LIGHT_NS - TRIAL_MARGIN_NS;
+        if (balanceNs > LIGHT_THRESHOLD_NS && longNs < TRIAL_MARGIN_NS && endNs - lastHeavyNs >= TRIAL_INTERVAL_NS) {
+            balanceNs = LIGHT_THRESHOLD_NS - TRIAL_MARGIN_NS;
         }
-        final boolean isLightNow = balanceNs > LIGHT_NS;
+        final boolean isLightNow = balanceNs > LIGHT_THRESHOLD_NS;
         if (!isLightNow) {
             lastHeavyNs = endNs;
         }

@@ -36,7 +36,7 @@ public final class LocalWrite {
     volatile boolean isDone;
 
     private final UnsafeBuffer buffer;
-    private final ClientChannel readers;
+    private final ClientChannel readerChannel;
     private int crc;
 
     /** Creates a reusable blocking write, whose commands are encoded in this buffer from offset 0. */
@@ -47,12 +47,12 @@ public final class LocalWrite {
     /**
      * Creates an asynchronous write.
      *
-     * @param readers the client whose later queries must see this write.
+     * @param readerChannel the client whose later queries must see this write.
      * @param listener receives the result, possibly under the {@link WriterLock}. It must not throw, block or run application code.
      */
-    public LocalWrite(final UnsafeBuffer buffer, final ClientChannel readers, final Consumer<LocalWrite> listener) {
+    public LocalWrite(final UnsafeBuffer buffer, final ClientChannel readerChannel, final Consumer<LocalWrite> listener) {
         this.buffer = buffer;
-        this.readers = readers;
+        this.readerChannel = readerChannel;
         this.listener = listener;
     }
 
@@ -80,8 +80,8 @@ public final class LocalWrite {
     }
 
     /** Returns the client whose later queries must see this write, or null. */
-    public ClientChannel readers() {
-        return readers;
+    public ClientChannel readerChannel() {
+        return readerChannel;
     }
 
     /** Returns true if the engine has accepted the write, and will therefore finish it. */

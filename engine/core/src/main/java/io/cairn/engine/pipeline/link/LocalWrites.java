@@ -78,7 +78,7 @@ public final class LocalWrites {
     }
 
     /** Moves the writes that have arrived to the end of the queue. */
-    public void collect() {
+    public void queueArrived() {
         if (arrived == null) {
             return;
         }
@@ -167,7 +167,7 @@ public final class LocalWrites {
     public void unlock() {
         final LocalWrite blocking;
         try {
-            blocking = takeFinished();
+            blocking = notifyFinished();
         } finally {
             lock.unlock();
         }
@@ -175,12 +175,12 @@ public final class LocalWrites {
     }
 
     /** Delivers the results of the finished writes, in an engine without threads. */
-    public void deliver() {
-        wake(takeFinished());
+    public void deliverResults() {
+        wake(notifyFinished());
     }
 
     /** Notifies the listeners, still under the lock so that futures complete in order. Returns the blocking writes, as a linked list. */
-    private LocalWrite takeFinished() {
+    private LocalWrite notifyFinished() {
         LocalWrite firstBlocking = null;
         LocalWrite lastBlocking = null;
         int count = 0;
@@ -230,14 +230,14 @@ public final class LocalWrites {
      * Finishes every write, because the engine has stopped: as {@code UNKNOWN} if it is in the log, and otherwise as {@code CLOSED}. Any thread that
      * does not hold the lock may call this, and a thread that {@linkplain #offer offers} a write after the end must.
      */
-    public void end() {
-        lock.lockFirst();
+    public void finishAll() {
+        lock.lockForCycle();
         try {
             hasEnded = true;
             while (logged.first != null) {
                 finish(logged.poll(), ReplyStatus.UNKNOWN, 0);
             }
-            collect();
+            queueArrived();
             while (queued.first != null) {
                 refuse(queued.first, ReplyStatus.CLOSED);
             }

@@ -65,18 +65,18 @@ public final class OutcomeCursor {
         }
         final int end = block.length;
         records.putBytes(length, block.records, length, end - length);
-        filled(end, last);
+        onFilled(end, last);
     }
 
     /** Empties the cursor and returns its buffer for refilling. */
     ExpandableArrayBuffer clear() {
         blockIndex = NO_BLOCK;
         offset = 0;
-        filled(0, 0);
+        onFilled(0, 0);
         return records;
     }
 
-    void filled(final int recordsLength, final long last) {
+    void onFilled(final int recordsLength, final long last) {
         length = recordsLength;
         lastIndex = last;
     }

@@ -37,18 +37,18 @@ final class OutcomeFiles implements AutoCloseable {
 
     private final StorageIo io;
     private final Path dir;
-    private final Path temporary;
+    private final Path temporaryPath;
     private final Object lock;
     /** The index ranges of the completed files, in ascending order. Adjacent ranges may overlap. */
-    private final Deque<Range> finished = new ArrayDeque<>();
+    private final Deque<Range> finishedRanges = new ArrayDeque<>();
     private final UnsafeBuffer writeHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     private final UnsafeBuffer readHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     /** The temporary file and its length; null and 0 if none is open. */
-    private StorageFile open;
-    private long openBytes;
-    /** The entries that the temporary file covers; {@link #openLast} is 0 if there are none. Written under the {@link #lock}. */
-    private long openFirst;
-    private long openLast;
+    private StorageFile temporaryFile;
+    private long temporaryBytes;
+    /** The entries that the temporary file covers; {@link #temporaryLastIndex} is 0 if there are none. Written under the {@link #lock}. */
+    private long temporaryFirstIndex;
+    private long temporaryLastIndex;
 
     private record Range(long first, long last) {
     }
@@ -57,7 +57,7 @@ final class OutcomeFiles implements AutoCloseable {
         this.io = io;
         this.dir = dir;
         this.lock = lock;
-        temporary = dir.resolve("current.tmp");
+        temporaryPath = dir.resolve("current.tmp");
     }
 
     /** Lists the files, and durably discards every outcome after the snapshot that the node starts from. */
@@ -70,24 +70,24 @@ final class OutcomeFiles implements AutoCloseable {
             .sorted(Comparator.comparingLong(Range::last)).toList();
         for (final Range range : ranges) {
             if (range.last <= snapshotIndex) {
-                finished.add(range);
-            } else if (range.first > snapshotIndex || !finished.isEmpty() && finished.getLast().last == snapshotIndex) {
+                finishedRanges.add(range);
+            } else if (range.first > snapshotIndex || !finishedRanges.isEmpty() && finishedRanges.getLast().last == snapshotIndex) {
                 io.delete(path(range));
             } else {
-                finished.add(new Range(range.first, snapshotIndex));
-                io.rename(path(range), path(finished.getLast()));
+                finishedRanges.add(new Range(range.first, snapshotIndex));
+                io.rename(path(range), path(finishedRanges.getLast()));
             }
         }
-        deleteIfExists(temporary);
+        deleteIfExists(temporaryPath);
         io.forceDirectory(dir);
     }
 
     /** Appends a block's outcomes up to the index {@code last}. Returns the new length of the temporary file. */
     long append(final OutcomeBlock block, final long last) {
-        if (open == null) {
+        if (temporaryFile == null) {
             io.createDirectories(dir);
-            deleteIfExists(temporary);
-            open = io.open(temporary, OpenMode.CREATE_NEW);
+            deleteIfExists(temporaryPath);
+            temporaryFile = io.open(temporaryPath, OpenMode.CREATE_NEW);
         }
         final int length = block.length;
         writeHeader.putInt(VERSION_OFFSET, VERSION, LITTLE_ENDIAN);
@@ -95,31 +95,31 @@ final class OutcomeFiles implements AutoCloseable {
         writeHeader.putLong(LAST_OFFSET, last, LITTLE_ENDIAN);
         writeHeader.putInt(LENGTH_OFFSET, length, LITTLE_ENDIAN);
         writeHeader.putInt(0, checksum(writeHeader, block.records, length), LITTLE_ENDIAN);
-        open.write(openBytes, writeHeader, 0, HEADER_LENGTH);
+        temporaryFile.write(temporaryBytes, writeHeader, 0, HEADER_LENGTH);
         if (length > 0) {
-            open.write(openBytes + HEADER_LENGTH, block.records, 0, length);
+            temporaryFile.write(temporaryBytes + HEADER_LENGTH, block.records, 0, length);
         }
         synchronized (lock) {
-            openFirst = openBytes == 0 ? block.firstIndex : openFirst;
-            openLast = last;
+            temporaryFirstIndex = temporaryBytes == 0 ? block.firstIndex : temporaryFirstIndex;
+            temporaryLastIndex = last;
         }
-        openBytes += HEADER_LENGTH + length;
-        return openBytes;
+        temporaryBytes += HEADER_LENGTH + length;
+        return temporaryBytes;
     }
 
     /** Fsyncs and renames the temporary file. Deletes the previous file if the new one covers its range. */
     void finish() {
-        if (open == null) {
+        if (temporaryFile == null) {
             return;
         }
-        final Range range = new Range(openFirst, openLast);
+        final Range range = new Range(temporaryFirstIndex, temporaryLastIndex);
         final Range superseded;
-        open.force();
+        temporaryFile.force();
         synchronized (lock) {
             close();
-            io.rename(temporary, path(range));
-            superseded = !finished.isEmpty() && finished.getLast().first >= range.first ? finished.removeLast() : null;
-            finished.add(range);
+            io.rename(temporaryPath, path(range));
+            superseded = !finishedRanges.isEmpty() && finishedRanges.getLast().first >= range.first ? finishedRanges.removeLast() : null;
+            finishedRanges.add(range);
         }
         io.forceDirectory(dir);
         if (superseded != null && !superseded.equals(range)) {
@@ -129,12 +129,12 @@ final class OutcomeFiles implements AutoCloseable {
 
     /** Deletes the oldest file if all its entries precede the index. Returns true if a file was deleted. */
     boolean deleteOneBelow(final long index) {
-        if (finished.isEmpty() || finished.getFirst().last >= index) {
+        if (finishedRanges.isEmpty() || finishedRanges.getFirst().last >= index) {
             return false;
         }
         final Range range;
         synchronized (lock) {
-            range = finished.removeFirst();
+            range = finishedRanges.removeFirst();
         }
         deleteIfExists(path(range));
         return true;
@@ -142,12 +142,12 @@ final class OutcomeFiles implements AutoCloseable {
 
     /** Loads the block that covers an entry into the cursor. Returns false if there is no intact block. */
     boolean load(final long index, final OutcomeCursor cursor) {
-        for (final Range range : finished) {
+        for (final Range range : finishedRanges) {
             if (range.first <= index && index <= range.last && search(path(range), range.last, index, cursor)) {
                 return true;
             }
         }
-        return openFirst <= index && index <= openLast && search(temporary, openLast, index, cursor);
+        return temporaryFirstIndex <= index && index <= temporaryLastIndex && search(temporaryPath, temporaryLastIndex, index, cursor);
     }
 
     private boolean search(final Path path, final long fileLast, final long index, final OutcomeCursor cursor) {
@@ -165,7 +165,7 @@ final class OutcomeFiles implements AutoCloseable {
                     return false;
                 }
                 if (readHeader.getLong(FIRST_OFFSET, LITTLE_ENDIAN) <= index && index <= last && read(file, position, length, cursor.clear())) {
-                    cursor.filled(length, last);
+                    cursor.onFilled(length, last);
                     return true;
                 }
                 position += length;
@@ -198,10 +198,10 @@ final class OutcomeFiles implements AutoCloseable {
     @Override
     public void close() {
         synchronized (lock) {
-            openLast = 0;
+            temporaryLastIndex = 0;
         }
-        CloseHelper.quietClose(open);
-        open = null;
-        openBytes = 0;
+        CloseHelper.quietClose(temporaryFile);
+        temporaryFile = null;
+        temporaryBytes = 0;
     }
 }

@@ -28,7 +28,7 @@ public final class OutcomeWriter implements AutoCloseable {
     private final OutcomeFiles files;
     private final Consumer<Throwable> errors;
     /** The oldest block in memory; never null. All earlier blocks have been written, or lost in a failed write. */
-    private OutcomeBlock oldest;
+    private OutcomeBlock oldestBlock;
     /** True from a failed write until the next successful {@link #sync}. */
     private boolean isFailing;
 
@@ -43,14 +43,14 @@ public final class OutcomeWriter implements AutoCloseable {
         files = new OutcomeFiles(io, dataDirectory.resolve(DIRECTORY), outcomes);
         files.recover(outcomes.lastIndex());
         outcomes.attach(files);
-        oldest = outcomes.oldest();
+        oldestBlock = outcomes.oldest();
     }
 
     /** Writes completed blocks, and deletes at most one file whose entries all precede the log's first index. */
     public int doWork(final long firstLogIndex) {
         try {
             final int deleted = files.deleteOneBelow(firstLogIndex) ? 1 : 0;
-            return deleted + (oldest.next == null ? 0 : writeBlocksBefore(outcomes.lastIndex() + 1));
+            return deleted + (oldestBlock.next == null ? 0 : writeBlocksBefore(outcomes.lastIndex() + 1));
         } catch (final StorageException ex) {
             onFailure(ex);
             return 1;
@@ -62,7 +62,7 @@ public final class OutcomeWriter implements AutoCloseable {
         final long last = outcomes.lastIndex();
         try {
             writeBlocksBefore(last + 1);
-            write(Math.min(last, oldest.lastIndex));
+            write(Math.min(last, oldestBlock.lastIndex));
             files.finish();
             isFailing = false;
         } catch (final StorageException ex) {
@@ -72,11 +72,11 @@ public final class OutcomeWriter implements AutoCloseable {
 
     private int writeBlocksBefore(final long index) {
         int count = 0;
-        while (oldest.next != null && oldest.lastIndex < index) {
+        while (oldestBlock.next != null && oldestBlock.lastIndex < index) {
             try {
-                write(oldest.lastIndex);
+                write(oldestBlock.lastIndex);
             } finally {
-                oldest = oldest.next;
+                oldestBlock = oldestBlock.next;
                 outcomes.recycleOldest();
             }
             count++;
@@ -85,7 +85,7 @@ public final class OutcomeWriter implements AutoCloseable {
     }
 
     private void write(final long last) {
-        if (last >= oldest.firstIndex && files.append(oldest, last) >= FILE_BYTES) {
+        if (last >= oldestBlock.firstIndex && files.append(oldestBlock, last) >= FILE_BYTES) {
             files.finish();
         }
     }

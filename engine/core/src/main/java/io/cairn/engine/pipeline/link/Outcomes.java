@@ -21,8 +21,8 @@ public final class Outcomes {
     static final int BUFFERED_BYTES_MAX = 32 << 20;
     private static final int FREE_BLOCKS_MAX = 32;
 
-    private final Position latest;
-    private final OneToOneConcurrentArrayQueue<OutcomeBlock> free = new OneToOneConcurrentArrayQueue<>(FREE_BLOCKS_MAX);
+    private final Position recordedIndex;
+    private final OneToOneConcurrentArrayQueue<OutcomeBlock> freeBlocks = new OneToOneConcurrentArrayQueue<>(FREE_BLOCKS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong(OutcomeBlock.CAPACITY);
     private final Queue<Thread> waiters = new ConcurrentLinkedQueue<>();
     /** The block being appended to. Owner: the Applier. */
@@ -33,15 +33,15 @@ public final class Outcomes {
     private OutcomeFiles files;
 
     Outcomes(final long appliedIndex) {
-        latest = new Position(appliedIndex);
+        recordedIndex = new Position(appliedIndex);
         tail = new OutcomeBlock(OutcomeBlock.CAPACITY).begin(appliedIndex + 1);
         head = tail;
     }
 
     /** Continues after an installed snapshot that ends at this index. The skipped entries have unknown outcomes. Called by the Applier. */
-    public void begin(final long appliedIndex) {
+    public void skipTo(final long appliedIndex) {
         roll(appliedIndex + 1, 0);
-        latest.set(appliedIndex);
+        recordedIndex.set(appliedIndex);
     }
 
     /**
@@ -57,18 +57,18 @@ public final class Outcomes {
                 tail.append(index, tookEffect, details, detailsLength);
             }
         }
-        latest.set(index);
+        recordedIndex.set(index);
     }
 
     /** Closes the last block and starts a new one. Returns false if the memory limit allows no new block. */
     private boolean roll(final long firstIndex, final int length) {
         if (!tail.isSealed()) {
-            tail.lastIndex = latest.getPlain();
+            tail.lastIndex = recordedIndex.getPlain();
         }
         if (bufferedBytes.get() >= BUFFERED_BYTES_MAX) {
             return false;
         }
-        final OutcomeBlock recycled = length <= OutcomeBlock.CAPACITY ? free.poll() : null;
+        final OutcomeBlock recycled = length <= OutcomeBlock.CAPACITY ? freeBlocks.poll() : null;
         final OutcomeBlock block = recycled != null ? recycled : new OutcomeBlock(Math.max(length, OutcomeBlock.CAPACITY));
         bufferedBytes.addAndGet(block.records.capacity());
         tail.next = block.begin(firstIndex);
@@ -78,7 +78,7 @@ public final class Outcomes {
 
     /** Returns the last recorded index. No client has received a reply for a later entry. Any thread may call this. */
     public long lastIndex() {
-        return latest.get();
+        return recordedIndex.get();
     }
 
     /** Wakes the threads in {@link #await}. The Applier calls this after each batch. */
@@ -95,7 +95,7 @@ public final class Outcomes {
     public void await(final long index, final long timeoutNs) {
         waiters.add(Thread.currentThread());
         VarHandle.fullFence();
-        if (latest.get() < index) {
+        if (recordedIndex.get() < index) {
             LockSupport.parkNanos(this, timeoutNs);
         }
         waiters.remove(Thread.currentThread());
@@ -115,14 +115,14 @@ public final class Outcomes {
         head = block.next;
         bufferedBytes.addAndGet(-block.records.capacity());
         if (block.records.capacity() == OutcomeBlock.CAPACITY) {
-            free.offer(block);
+            freeBlocks.offer(block);
         }
     }
 
     /** Loads the block that covers an entry into the cursor. Returns false if the entry's outcome is unknown. */
     synchronized boolean load(final long index, final OutcomeCursor cursor) {
         // This acquiring read comes first, so that all records and block boundaries up to that index are visible.
-        final long recorded = latest.get();
+        final long recorded = recordedIndex.get();
         for (OutcomeBlock block = head; block != null && block.firstIndex <= index; block = block.next) {
             final long last = Math.min(recorded, block.lastIndex);
             if (index <= last) {

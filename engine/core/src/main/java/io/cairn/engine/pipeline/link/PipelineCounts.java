@@ -19,9 +19,9 @@ public final class PipelineCounts {
     /** Payload bytes of the client commands appended to the log. Writer: Sequencer. */
     public final Position commandBytes = new Position(0);
     /** Requests refused before they were logged. Writer: Sequencer. */
-    public final Position refused = new Position(0);
+    public final Position refusedRequests = new Position(0);
     /** Appends that found no log segment ready. Writer: Sequencer. */
-    public final Position stalled = new Position(0);
+    public final Position stalledAppends = new Position(0);
     /** Times that sending entries to a follower had to wait for a disk read. Writer: Sequencer. */
     public final Position readWaits = new Position(0);
     /** Messages from other members whose entries were corrupted in transit. Writer: Sequencer. */
@@ -39,13 +39,13 @@ public final class PipelineCounts {
     /** Bytes of full snapshots sent to other members. Writer: Snapshotter. */
     public final Position snapshotBytesSent = new Position(0);
     /** Bytes of incremental snapshots sent to other members. Writer: Snapshotter. */
-    public final Position incrementBytesSent = new Position(0);
+    public final Position incrementalBytesSent = new Position(0);
     /** Bytes of incremental snapshots received from other members. Writer: Snapshotter. */
-    public final Position incrementBytesReceived = new Position(0);
+    public final Position incrementalBytesReceived = new Position(0);
     /** Incremental snapshots that were sent to another member and installed there. Writer: Snapshotter. */
-    public final Position incrementsSent = new Position(0);
+    public final Position incrementalsSent = new Position(0);
     /** Incremental snapshots that were received and installed here. Writer: Snapshotter. */
-    public final Position incrementsInstalled = new Position(0);
+    public final Position incrementalsInstalled = new Position(0);
     /** Bytes of full snapshots received from other members. Writer: Snapshotter. */
     public final Position snapshotBytesReceived = new Position(0);
     /** Full snapshots that were sent to another member and installed there. Writer: Snapshotter. */

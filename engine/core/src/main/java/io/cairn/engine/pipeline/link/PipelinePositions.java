@@ -10,7 +10,7 @@ public final class PipelinePositions {
     /** The last entry published in the log. Writer: Sequencer. */
     public final Position appended;
     /** The ingress ring position up to which requests are processed and the resulting entries are published. Writer: Sequencer. */
-    public final Position taken = new Position(0);
+    public final Position ingressConsumed = new Position(0);
     /** The commit index: the last entry that may be applied. Writer: Sequencer. */
     public final Position committed;
     /** 1 while this member is the leader and has committed an entry in its term. Writer: Sequencer. */
@@ -59,7 +59,7 @@ public final class PipelinePositions {
     /** Whether each applied command took effect, and the details of its changes. Writer: Applier. */
     public final Outcomes outcomes;
     /** 0 until this node first serves as leader; then the index that must be applied to complete the replay of its log. Writer: Sequencer. */
-    public final Position serving = new Position(0);
+    public final Position servingIndex = new Position(0);
     /** The size in the log of all entries applied since startup. Writer: Applier. */
     public final Position appliedBytes = new Position(0);
     /**

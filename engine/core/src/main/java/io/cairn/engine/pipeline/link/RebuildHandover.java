@@ -18,9 +18,9 @@ public final class RebuildHandover {
 
     private final Position state = new Position(IDLE);
     /** The state that is not in use: the restored one until the swap, then the damaged one. */
-    private NodeState spare;
+    private NodeState unusedState;
     /** True if the log holds the entries after the state that was last offered. It stays valid until the next offer. */
-    private boolean isContinued;
+    private boolean isLogContinuous;
 
     public long state() {
         return state.get();
@@ -32,21 +32,21 @@ public final class RebuildHandover {
      * @param isLogContinued true if the log holds the entries that follow the restored state.
      */
     public void offer(final NodeState restored, final boolean isLogContinued) {
-        spare = restored;
-        isContinued = isLogContinued;
+        unusedState = restored;
+        isLogContinuous = isLogContinued;
         state.set(OFFERED);
     }
 
     public NodeState offered() {
-        return spare;
+        return unusedState;
     }
 
     public boolean isLogContinued() {
-        return isContinued;
+        return isLogContinuous;
     }
 
     public void swapped(final NodeState damaged) {
-        spare = damaged;
+        unusedState = damaged;
         state.set(SWAPPED);
     }
 
@@ -55,10 +55,10 @@ public final class RebuildHandover {
     }
 
     /** Closes the state that is not in use. Called by the Snapshotter, or by the closing thread after all agents have stopped. */
-    public void done() {
-        if (spare != null) {
-            spare.close();
-            spare = null;
+    public void finish() {
+        if (unusedState != null) {
+            unusedState.close();
+            unusedState = null;
         }
         state.set(IDLE);
     }

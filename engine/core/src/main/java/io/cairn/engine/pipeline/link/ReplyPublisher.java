@@ -31,7 +31,7 @@ public final class ReplyPublisher {
         send(clientId, correlationId, -1, status, null, 0, 0, status);
     }
 
-    public void outcome(
+    public void sendCommandResult(
         final int clientId,
         final long correlationId,
         final long index,
@@ -42,7 +42,7 @@ public final class ReplyPublisher {
         send(clientId, correlationId, index, status, body, offset, length, ReplyStatus.RESULT_DROPPED);
     }
 
-    public void answer(
+    public void sendQueryResult(
         final int clientId,
         final long correlationId,
         final long index,

@@ -9,21 +9,21 @@ package io.cairn.engine.pipeline.link;
 public final class RequestSlot<Q, R> {
     private final Position submitted = new Position(0);
     private final Position completed = new Position(0);
-    private final Wakeup server;
+    private final Wakeup serverWakeup;
     /** The last request. Only the requester writes it, while no request is waiting. */
     private Q request;
     /** The last result. Only the serving thread writes it, while a request is waiting. */
     private R result;
 
-    RequestSlot(final Wakeup server) {
-        this.server = server;
+    RequestSlot(final Wakeup serverWakeup) {
+        this.serverWakeup = serverWakeup;
     }
 
     /** Submits a request and wakes the serving thread. */
     public void submit(final Q next) {
         request = next;
         submitted.set(submitted.getPlain() + 1);
-        server.signal();
+        serverWakeup.signal();
     }
 
     /** Returns true if the last request has been served. Called by the requester. */

@@ -52,7 +52,7 @@ public interface RequestSource extends AutoCloseable {
     int doWork(Sink sink);
 
     /** Sends the replies written since {@link #doWork}. If the Applier shares this thread, that saves them one duty cycle of delay. */
-    int answer();
+    int sendReplies();
 
     /** Returns a counter that grows with every message other than a heartbeat. */
     long activityCount();

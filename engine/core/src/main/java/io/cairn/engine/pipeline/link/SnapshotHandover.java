@@ -18,7 +18,7 @@ public final class SnapshotHandover {
     private static final long FAILED = 3;
 
     private final Position state = new Position(IDLE);
-    /** This and the fields up to {@link #configuration} describe the frozen state. They are valid from {@link #capture} until {@link #done}. */
+    /** This and the fields up to {@link #configuration} describe the frozen state. They are valid from {@link #capture} until {@link #finish}. */
     private Pin pin;
     private MachineSnapshot machineSnapshot;
     private long index;
@@ -27,7 +27,7 @@ public final class SnapshotHandover {
     private int chain;
     private long logBytes;
     private byte[] configuration;
-    /** Not null from {@link #fail} until {@link #done}. */
+    /** Not null from {@link #fail} until {@link #finish}. */
     private RuntimeException failure;
     /** The requested base of an incremental snapshot, which the Applier may lower, and the page epoch that was frozen there. */
     private long baseIndex;
@@ -35,7 +35,7 @@ public final class SnapshotHandover {
     /** True if the captured state includes every entry that had been answered. */
     private boolean isCurrent;
     /** Set when the engine closes, and never cleared. */
-    private volatile boolean isLast;
+    private volatile boolean isFinal;
 
     /** Asks the Applier to freeze the state, unless a request is in progress. */
     public void request() {
@@ -51,7 +51,7 @@ public final class SnapshotHandover {
     }
 
     /** Sets the base of an incremental snapshot: the requested index or an earlier one, and the page epoch frozen there. Called by the Applier. */
-    public void base(final long index, final long epoch) {
+    public void setBase(final long index, final long epoch) {
         baseIndex = index;
         baseEpoch = epoch;
     }
@@ -69,18 +69,18 @@ public final class SnapshotHandover {
     }
 
     /** Called by the Applier before the capture, with false if the state is being rebuilt and still lacks entries that were applied earlier. */
-    public void current(final boolean value) {
+    public void setCurrent(final boolean value) {
         isCurrent = value;
     }
 
     /** Announces that the engine is closing and that its last snapshot must include every applied entry. Any thread may call this. */
-    public void expectLast() {
-        isLast = true;
+    public void expectFinal() {
+        isFinal = true;
     }
 
     /** Returns true if the Applier must stop applying new entries, because the last snapshot is being taken. */
-    public boolean isLastExpected() {
-        return isLast;
+    public boolean isFinalExpected() {
+        return isFinal;
     }
 
     public boolean isCurrent() {
@@ -127,7 +127,7 @@ public final class SnapshotHandover {
     }
 
     /** Ends the request. The Snapshotter calls this after it has written or abandoned the snapshot. */
-    public void done() {
+    public void finish() {
         pin = null;
         machineSnapshot = null;
         failure = null;

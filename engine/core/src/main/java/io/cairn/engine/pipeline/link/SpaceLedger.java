@@ -17,10 +17,10 @@ public final class SpaceLedger {
     public final Position chargedBytes = new Position(0);
 
     /** The wait of a command that is not logged yet. Posted by the Sequencer. */
-    public final Request command = new Request();
+    public final Request commandRequest = new Request();
 
     /** The wait of a committed entry. Posted by the Applier. */
-    public final Request entry = new Request();
+    public final Request entryRequest = new Request();
 
     /** The limits for logging a command that may add data, for logging any other, and for applying an entry. Writer: Snapshotter. */
     public volatile long growthLimit;
@@ -35,7 +35,7 @@ public final class SpaceLedger {
     /** For messages: the free space, the part of it that growth must leave, and whether views hold dead pages on disk. Writer: Snapshotter. */
     public volatile long freeBytes;
     public volatile long reservedBytes;
-    public volatile boolean isHeldByViews;
+    public volatile boolean isPinnedByViews;
 
     /** The cost of the last refused command, or 0 if this volume was not the cause. Writer: Sequencer. */
     public volatile long refusedBytes;
@@ -83,7 +83,7 @@ public final class SpaceLedger {
         if (neededBytes == 0) {
             return ReplyStatus.explain(ReplyStatus.NO_SPACE);
         }
-        final String remedy = isHeldByViews ? "close the iterators and views that hold deleted data" :
+        final String remedy = isPinnedByViews ? "close the iterators and views that hold deleted data" :
             freeBytes > reservedBytes ? "send smaller batches" : "reads continue";
         return "the disk is full; delete data or free space; " + remedy + " (" + freeBytes + " bytes free, " + reservedBytes +
             " reserved for snapshots and deletes, " + neededBytes + " needed)";

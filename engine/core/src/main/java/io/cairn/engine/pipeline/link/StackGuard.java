@@ -18,7 +18,7 @@ public final class StackGuard {
      *
      * @param call any number that varies between calls.
      */
-    public static boolean isEnough(final long call) {
+    public static boolean hasRoomForCycle(final long call) {
         try {
             StackProbe.require(CYCLE_FRAMES, call);
             return true;
@@ -32,12 +32,12 @@ public final class StackGuard {
      *
      * @param call any number that varies between calls.
      */
-    public static void require(final long call) {
+    public static void requireForRequest(final long call) {
         StackProbe.require(REQUEST_FRAMES, call);
     }
 
-    /** Like {@link #require}, for a thread that also sends the requests and decodes the replies of other threads. */
-    public static void requireForRound(final long call) {
+    /** Like {@link #requireForRequest}, for a thread that also sends the requests and decodes the replies of other threads. */
+    public static void requireForBatch(final long call) {
         StackProbe.require(2 * REQUEST_FRAMES, call);
     }
 }

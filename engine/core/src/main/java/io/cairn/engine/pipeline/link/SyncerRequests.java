@@ -36,26 +36,26 @@ public final class SyncerRequests {
     public final RequestSlot<Long, Boolean> clock;
     public final RequestSlot<Repair, Repaired> repair;
     /** Records that a log that had lost its tail again holds every acknowledged entry. */
-    public final RequestSlot<Void, Void> endFound;
+    public final RequestSlot<Void, Void> endRecovered;
     /** Records that the log still has every entry that was acknowledged before an unclean stop. */
-    public final RequestSlot<Void, Void> verified;
+    public final RequestSlot<Void, Void> logVerified;
 
     /** The index up to which the Snapshotter needs the log fsynced. It never decreases. */
-    private final Position forceUpTo = new Position(0);
+    private final Position snapshotSyncUpTo = new Position(0);
     /** The index up to which the Sequencer needs the log fsynced, or 0. */
-    private final Position syncUpTo = new Position(0);
+    private final Position clientSyncUpTo = new Position(0);
     /** The log may be compacted below this index. It never decreases, and a published snapshot covered those entries when it was set. */
-    private final Position releaseBelow = new Position(0);
-    /** The last value of {@link #releaseBelow} that the Syncer has served. */
-    private final Position releasedBelow = new Position(0);
-    /** Like {@link #releaseBelow}, but used only while the disk is full. */
-    private final Position relieveBelow = new Position(0);
+    private final Position compactBelow = new Position(0);
+    /** The last value of {@link #compactBelow} that the Syncer has served. */
+    private final Position compactedBelow = new Position(0);
+    /** Like {@link #compactBelow}, but used only while the disk is full. */
+    private final Position compactIfFullBelow = new Position(0);
     private final Position followersNeedFrom = new Position(Long.MAX_VALUE);
-    private final Position closeFollowersNeedFrom = new Position(Long.MAX_VALUE);
+    private final Position currentFollowersNeedFrom = new Position(Long.MAX_VALUE);
     private final Wakeup wakeup;
     private final RequestSlot<?, ?>[] slots;
     /** The first configuration of a cluster that this member has bootstrapped since startup, or null. */
-    private byte[] founding;
+    private byte[] firstConfiguration;
 
     public SyncerRequests(final Wakeup wakeup) {
         this.wakeup = wakeup;
@@ -65,9 +65,9 @@ public final class SyncerRequests {
         bootstrap = new RequestSlot<>(wakeup);
         clock = new RequestSlot<>(wakeup);
         repair = new RequestSlot<>(wakeup);
-        endFound = new RequestSlot<>(wakeup);
-        verified = new RequestSlot<>(wakeup);
-        slots = new RequestSlot<?, ?>[] {hardState, truncation, reset, bootstrap, clock, repair, endFound, verified};
+        endRecovered = new RequestSlot<>(wakeup);
+        logVerified = new RequestSlot<>(wakeup);
+        slots = new RequestSlot<?, ?>[] {hardState, truncation, reset, bootstrap, clock, repair, endRecovered, logVerified};
     }
 
     /** Returns true if any slot awaits the Syncer. Called by the Sequencer. */
@@ -95,13 +95,13 @@ public final class SyncerRequests {
     }
 
     /** Submits a cluster's first configuration to {@link #bootstrap}, and keeps it for the Applier. Called by the Sequencer. */
-    public void requestFounding(final byte[] configuration) {
-        founding = configuration;
+    public void requestBootstrap(final byte[] configuration) {
+        firstConfiguration = configuration;
         bootstrap.submit(configuration);
     }
 
-    public byte[] founding() {
-        return founding;
+    public byte[] firstConfiguration() {
+        return firstConfiguration;
     }
 
     /** Serves a waiting {@link #clock} request, and returns true if there was one. Called by the Syncer. */
@@ -119,46 +119,46 @@ public final class SyncerRequests {
     }
 
     /** Requests an fsync up to this index, regardless of the durability level. Called by the Snapshotter. */
-    public void requestForce(final long index) {
-        if (index > forceUpTo.getPlain()) {
-            forceUpTo.set(index);
+    public void requestSnapshotSync(final long index) {
+        if (index > snapshotSyncUpTo.getPlain()) {
+            snapshotSyncUpTo.set(index);
         }
         wakeup.signal();
     }
 
     /** Requests an fsync up to this index for a waiting client; 0 withdraws the request. Called by the Sequencer. */
-    public void requestSync(final long index) {
-        if (index != syncUpTo.getPlain()) {
-            syncUpTo.set(index);
+    public void requestClientSync(final long index) {
+        if (index != clientSyncUpTo.getPlain()) {
+            clientSyncUpTo.set(index);
             wakeup.signal();
         }
     }
 
     /** Returns the highest index for which an fsync has been requested. */
-    public long forceUpTo() {
-        return Math.max(forceUpTo.get(), syncUpTo.get());
+    public long syncRequestedUpTo() {
+        return Math.max(snapshotSyncUpTo.get(), clientSyncUpTo.get());
     }
 
     /** Requests compaction of the log below this index, because snapshots cover those entries. Called by the Snapshotter. */
-    public void requestRelease(final long belowIndex) {
-        if (belowIndex > releaseBelow.getPlain()) {
-            releaseBelow.set(belowIndex);
+    public void requestCompaction(final long belowIndex) {
+        if (belowIndex > compactBelow.getPlain()) {
+            compactBelow.set(belowIndex);
         }
         wakeup.signal();
     }
 
     /** Allows further compaction below this index if the disk is full. A verified snapshot covers those entries. Called by the Snapshotter. */
-    public void requestRelief(final long belowIndex) {
-        relieveBelow.set(belowIndex);
+    public void requestCompactionIfFull(final long belowIndex) {
+        compactIfFullBelow.set(belowIndex);
         wakeup.signal();
     }
 
-    public long relieveBelow() {
-        return relieveBelow.get();
+    public long compactIfFullBelow() {
+        return compactIfFullBelow.get();
     }
 
-    public long releaseBelow() {
-        return releaseBelow.get();
+    public long compactBelow() {
+        return compactBelow.get();
     }
 
     /** Publishes the first index that any follower lacks; {@link Long#MAX_VALUE} if this member leads no followers. Called by the Sequencer. */
@@ -171,20 +171,20 @@ public final class SyncerRequests {
     }
 
     /** Like {@link #followersNeedFrom(long)}, but counts only followers that lag by at most a few seconds. */
-    public void closeFollowersNeedFrom(final long index) {
-        closeFollowersNeedFrom.set(index);
+    public void currentFollowersNeedFrom(final long index) {
+        currentFollowersNeedFrom.set(index);
     }
 
-    public long closeFollowersNeedFrom() {
-        return closeFollowersNeedFrom.get();
+    public long currentFollowersNeedFrom() {
+        return currentFollowersNeedFrom.get();
     }
 
     /** Reports that the Syncer has served the compaction request for this index. */
-    public void released(final long belowIndex) {
-        releasedBelow.set(belowIndex);
+    public void onCompacted(final long belowIndex) {
+        compactedBelow.set(belowIndex);
     }
 
-    public long releasedBelow() {
-        return releasedBelow.get();
+    public long compactedBelow() {
+        return compactedBelow.get();
     }
 }

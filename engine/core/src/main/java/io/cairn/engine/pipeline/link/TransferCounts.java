@@ -7,13 +7,13 @@ package io.cairn.engine.pipeline.link;
 public record TransferCounts(
     long snapshotsSent, long snapshotBytesSent, long incrementsSent, long incrementBytesSent, long snapshotsInstalled, long incrementsInstalled) {
 
-    public static TransferCounts of(final PipelineCounts counts) {
+    public static TransferCounts from(final PipelineCounts counts) {
         return new TransferCounts(
             counts.snapshotsSent.get(),
             counts.snapshotBytesSent.get(),
-            counts.incrementsSent.get(),
-            counts.incrementBytesSent.get(),
+            counts.incrementalsSent.get(),
+            counts.incrementalBytesSent.get(),
             counts.snapshotsInstalled.get(),
-            counts.incrementsInstalled.get());
+            counts.incrementalsInstalled.get());
     }
 }

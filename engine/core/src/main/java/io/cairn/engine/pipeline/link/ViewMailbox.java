@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ViewMailbox {
     private final AtomicLong tickets = new AtomicLong();
-    private final Position served = new Position(0);
+    private final Position servedTicket = new Position(0);
 
     /** Requests a version at least as new as this call, and returns a ticket for it. Any thread may call this. */
     public long request() {
@@ -17,17 +17,17 @@ public final class ViewMailbox {
 
     /** Returns true once the version for this ticket can be pinned. Any thread may call this. */
     public boolean isServed(final long ticket) {
-        return served.get() >= ticket;
+        return servedTicket.get() >= ticket;
     }
 
     /** Returns the highest unserved ticket, or 0 if there is none. Called by the Applier. */
-    public long due() {
+    public long dueTicket() {
         final long ticket = tickets.get();
-        return ticket > served.getPlain() ? ticket : 0;
+        return ticket > servedTicket.getPlain() ? ticket : 0;
     }
 
     /** Marks all tickets up to this one as served. Called by the Applier. */
     public void serve(final long ticket) {
-        served.set(ticket);
+        servedTicket.set(ticket);
     }
 }

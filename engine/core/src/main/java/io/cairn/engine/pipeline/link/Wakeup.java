@@ -89,13 +89,13 @@ public final class Wakeup {
         if (!waiterParks) {
             return;
         }
-        if (combinerLock != null && (writerLock.isMine() || combinerLock.isMine())) {
+        if (combinerLock != null && (writerLock.isHeldByCurrentThread() || combinerLock.isHeldByCurrentThread())) {
             return;
         }
         VarHandle.fullFence();
         if (combinerLock != null) {
             // This must follow the fence: the waiter clears the flag before it checks for work, so it sees either the work or the flag.
-            combinerLock.want();
+            combinerLock.onEngineSignalled();
             if (combinerLock.isHeldByOtherThan(waiter)) {
                 // The waiter would only find the lock taken. The lock's holder signals again when it releases the lock.
                 return;

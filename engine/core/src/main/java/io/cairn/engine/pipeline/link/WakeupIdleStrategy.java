@@ -28,26 +28,26 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     private final Backoff backoff = new Backoff();
     /** Null if the load does not affect the strategy. */
     private LoadGauge gauge;
-    /** The idle steps since the last work. It selects spinning, yielding or parking; {@link #rest} sets it to the end of the yields. */
+    /** The idle steps since the last work. It selects spinning, yielding or parking; {@link #skipToPark} sets it to the end of the yields. */
     private int idleCount;
     private boolean hasParked;
     /** True from announcing a park until that park has ended or is cancelled. */
-    private boolean announced;
+    private boolean hasAnnouncedPark;
     /** True if the last park was that of an idle member, so that the next wait parks at once. */
-    private boolean isQuiet;
+    private boolean isMemberIdle;
 
     /** @param parkMaxNs supplies the timeout before each park. */
     public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final LongSupplier parkMaxNs) {
         this(wakeup, kind, parkMaxNs, wakeup.isWokenByMessages());
     }
 
-    /** @param isBrief true to skip spinning and park after a few yields, for the threads of a member with few cores. */
-    public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final LongSupplier parkMaxNs, final boolean isBrief) {
+    /** @param parksEarly true to skip spinning and park after a few yields, for the threads of a member with few cores. */
+    public WakeupIdleStrategy(final Wakeup wakeup, final IdleKind kind, final LongSupplier parkMaxNs, final boolean parksEarly) {
         this.wakeup = wakeup;
         this.kind = kind;
         this.parkMaxNs = parkMaxNs;
-        spins = isBrief ? 0 : Backoff.SPINS;
-        yields = isBrief ? NETWORK_YIELDS : YIELDS;
+        spins = parksEarly ? 0 : Backoff.SPINS;
+        yields = parksEarly ? NETWORK_YIELDS : YIELDS;
     }
 
     /** Makes {@link IdleKind#BACKOFF} skip spinning and yielding while the load is light. Call it before the thread starts. */
@@ -91,19 +91,19 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     }
 
     /** Skips the spinning and yielding before the next park, because other threads are doing the work. */
-    public void rest() {
+    public void skipToPark() {
         idleCount = spins + yields;
     }
 
     private void backOff() {
         idleCount++;
-        if (isQuiet || isFirstStepUnderLightLoad()) {
-            rest();
+        if (isMemberIdle || isFirstStepUnderLightLoad()) {
+            skipToPark();
             announceThenPark();
         } else if (idleCount <= spins) {
             Thread.onSpinWait();
         } else if (idleCount > spins + yields || !backoff.tryYield()) {
-            rest();
+            skipToPark();
             announceThenPark();
         }
     }
@@ -113,15 +113,15 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     }
 
     private void announceThenPark() {
-        if (announced) {
+        if (hasAnnouncedPark) {
             final long parkNs = parkMaxNs.getAsLong();
-            isQuiet = parkNs > BUSY_PARK_NS && wakeup.isWokenByMessages();
+            isMemberIdle = parkNs > BUSY_PARK_NS && wakeup.isWokenByMessages();
             wakeup.park(parkNs);
             hasParked = true;
-            announced = false;
+            hasAnnouncedPark = false;
         } else {
             wakeup.announce();
-            announced = true;
+            hasAnnouncedPark = true;
         }
     }
 
@@ -129,9 +129,9 @@ public final class WakeupIdleStrategy implements IdleStrategy {
     public void reset() {
         idleCount = 0;
         hasParked = false;
-        if (announced) {
+        if (hasAnnouncedPark) {
             wakeup.cancel();
-            announced = false;
+            hasAnnouncedPark = false;
         }
     }
 

@@ -13,7 +13,7 @@ public final class WriteLimit {
     public volatile long fromBytes = Long.MAX_VALUE;
     public volatile long untilBytes = Long.MAX_VALUE;
     /** The Applier may always apply at least this many bytes per {@link #horizonNs}. Writer: Snapshotter. */
-    public volatile long roomBytesMin = 1;
+    public volatile long allowanceBytesMin = 1;
     public volatile long horizonNs;
 
     /** The total time for which throttling delayed committed entries, and the latest reason. Writer: Applier. */
@@ -21,5 +21,5 @@ public final class WriteLimit {
     public volatile Reason stallReason = Reason.NONE;
 
     /** Disables all limits of the Applier while the engine closes, because closing waits for every committed entry to be applied. */
-    public volatile boolean isLifted;
+    public volatile boolean isDisabled;
 }

@@ -33,7 +33,7 @@ public final class WriterLock {
     private volatile Thread successor;
     /** The first waiter if the next unlock must wake it, or null. */
     private volatile Thread toWake;
-    /** True only while the lock is held through {@link #lockFirst}. */
+    /** True only while the lock is held through {@link #lockForCycle}. */
     private volatile boolean isHeldByCycle;
     /** The ends of the queue; both are null exactly if it is empty. They and the waiters' links change only under {@link #queueLock}. */
     private volatile Waiter first;
@@ -48,10 +48,10 @@ public final class WriterLock {
 
     /** Takes the lock if it is free and not reserved. */
     public boolean tryLock() {
-        return successor == null && tryOwn();
+        return successor == null && tryAcquire();
     }
 
-    private boolean tryOwn() {
+    private boolean tryAcquire() {
         return owner == null && UnsafeApi.compareAndSetReference(this, OWNER, null, Thread.currentThread());
     }
 
@@ -81,7 +81,7 @@ public final class WriterLock {
             while (first != waiter && mayWait(deadlineNs)) {
                 LockSupport.parkNanos(this, deadlineNs - System.nanoTime());
             }
-            isLocked = first == waiter && compete(deadlineNs);
+            isLocked = first == waiter && pollAsFirst(deadlineNs);
             return isLocked;
         } finally {
             dequeue(waiter, isLocked);
@@ -93,13 +93,13 @@ public final class WriterLock {
     }
 
     /** Polls as the first waiter. It asks for only one wake-up, or a busy holder would pay for a system call on every write. */
-    private boolean compete(final long deadlineNs) {
+    private boolean pollAsFirst(final long deadlineNs) {
         final Thread self = Thread.currentThread();
         final long turnEndNs = System.nanoTime() + TURN_NS;
         toWake = self;
         try {
-            while (!isUnused() || !tryLock()) {
-                if (System.nanoTime() - turnEndNs >= 0 && tryTakeOver(self)) {
+            while (!staysFree() || !tryLock()) {
+                if (System.nanoTime() - turnEndNs >= 0 && tryReserveAndLock(self)) {
                     return true;
                 }
                 if (isHeldByCycle || !mayWait(deadlineNs)) {
@@ -114,7 +114,7 @@ public final class WriterLock {
     }
 
     /** Returns true if the lock stays free for a moment. Taking it between two writes of a busy thread would only end that thread's turn early. */
-    private boolean isUnused() {
+    private boolean staysFree() {
         for (int spins = 0; spins < SPINS; spins++) {
             if (owner != null) {
                 return false;
@@ -125,12 +125,12 @@ public final class WriterLock {
     }
 
     /** Reserves the lock, and spins briefly for it. If this returns false, a reservation stays, and the next unlock wakes this thread. */
-    private boolean tryTakeOver(final Thread self) {
+    private boolean tryReserveAndLock(final Thread self) {
         for (int spins = 0; spins < SPINS; spins++) {
             if (successor == null) {
                 UnsafeApi.compareAndSetReference(this, SUCCESSOR, null, self);
             }
-            if (successor == self && tryOwn()) {
+            if (successor == self && tryAcquire()) {
                 return true;
             }
             Thread.onSpinWait();
@@ -139,21 +139,21 @@ public final class WriterLock {
     }
 
     /** Takes the lock for a duty cycle: ahead of the queue, and even if interrupted. */
-    public void lockFirst() {
+    public void lockForCycle() {
         if (!tryLock()) {
-            takeOver();
+            reserveAndLock();
         }
         isHeldByCycle = true;
     }
 
     /** Overrides a reservation whose thread leaves the lock unused for a whole turn. */
-    private void takeOver() {
+    private void reserveAndLock() {
         final Thread self = Thread.currentThread();
         long overrideAtNs = System.nanoTime() + TURN_NS;
-        while (!tryTakeOver(self)) {
+        while (!tryReserveAndLock(self)) {
             if (owner != null) {
                 overrideAtNs = System.nanoTime() + TURN_NS;
-            } else if (System.nanoTime() - overrideAtNs >= 0 && tryOwn()) {
+            } else if (System.nanoTime() - overrideAtNs >= 0 && tryAcquire()) {
                 break;
             }
             LockSupport.parkNanos(this, POLL_NS);
@@ -179,7 +179,7 @@ public final class WriterLock {
     }
 
     /** Returns true if the current thread holds the lock. */
-    public boolean isMine() {
+    public boolean isHeldByCurrentThread() {
         return owner == Thread.currentThread();
     }
 

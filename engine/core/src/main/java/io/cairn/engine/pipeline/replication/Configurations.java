@@ -26,13 +26,13 @@ public final class Configurations {
      * The number of recent configurations kept in memory. Two would suffice, because only uncommitted entries are truncated and at most one
      * configuration entry is uncommitted.
      */
-    private static final int KNOWN_MAX = 16;
+    private static final int RECENT_MAX = 16;
 
     private final WriteAheadLog log;
     /** The recent configurations in log order, newest last. */
-    private final Deque<Known> known = new ArrayDeque<>();
+    private final Deque<IndexedConfiguration> recent = new ArrayDeque<>();
     /** The configuration as of {@link #snapshotIndex}. It applies if no configuration entry follows that index. */
-    private ClusterConfiguration ofSnapshot;
+    private ClusterConfiguration snapshotConfiguration;
     private long snapshotIndex;
     /** The configuration in effect, committed or not; never null. It carries {@link #clusterId} unless that is 0. */
     private ClusterConfiguration current;
@@ -44,44 +44,44 @@ public final class Configurations {
     private boolean hasGap;
 
     /**
-     * @param ofSnapshot the configuration in the restored snapshot, or the initial one if there is no snapshot.
+     * @param snapshotConfiguration the configuration in the restored snapshot, or the initial one if there is no snapshot.
      * @param snapshotIndex the last index of that snapshot, or 0 for the initial configuration.
      */
-    Configurations(final WriteAheadLog log, final ClusterConfiguration ofSnapshot, final long snapshotIndex) {
+    Configurations(final WriteAheadLog log, final ClusterConfiguration snapshotConfiguration, final long snapshotIndex) {
         this.log = log;
-        this.ofSnapshot = ofSnapshot;
+        this.snapshotConfiguration = snapshotConfiguration;
         this.snapshotIndex = snapshotIndex;
-        truncatedTo(log.lastIndex());
+        onTruncated(log.lastIndex());
     }
 
     /** Sets the id of the cluster that added this member. From now on it overrides the cluster id in configuration entries. */
-    void belongTo(final long id) {
+    void joinCluster(final long id) {
         clusterId = id;
         adopt(index, current);
     }
 
     /** Returns the id of the cluster that added this member, or 0 if the id comes from the configuration entries. */
-    long belongsTo() {
+    long joinedClusterId() {
         return clusterId;
     }
 
     void adopt(final long entryIndex, final ClusterConfiguration configuration) {
         index = entryIndex;
         current = clusterId == 0 ? configuration : configuration.withClusterId(clusterId);
-        if (known.isEmpty() || known.peekLast().index() < entryIndex) {
-            known.addLast(new Known(entryIndex, configuration));
+        if (recent.isEmpty() || recent.peekLast().index() < entryIndex) {
+            recent.addLast(new IndexedConfiguration(entryIndex, configuration));
         }
-        if (known.size() > KNOWN_MAX) {
-            known.removeFirst();
+        if (recent.size() > RECENT_MAX) {
+            recent.removeFirst();
         }
     }
 
-    void installed(final long entryIndex, final ClusterConfiguration configuration) {
-        ofSnapshot = configuration;
+    void onSnapshotInstalled(final long entryIndex, final ClusterConfiguration configuration) {
+        snapshotConfiguration = configuration;
         snapshotIndex = entryIndex;
         hasGap = false;
-        known.clear();
-        truncatedTo(log.lastIndex());
+        recent.clear();
+        onTruncated(log.lastIndex());
     }
 
     /** Records that entries between the snapshot and the start of the log are missing. Any of them may have changed the membership. */
@@ -101,49 +101,49 @@ public final class Configurations {
      */
     boolean closeGap(final long entryIndex, final ClusterConfiguration configuration) {
         if (!isKnown()) {
-            installed(entryIndex, configuration);
+            onSnapshotInstalled(entryIndex, configuration);
             return true;
         }
         if (hasGap) {
             hasGap = false;
-            ofSnapshot = configuration;
+            snapshotConfiguration = configuration;
             snapshotIndex = entryIndex;
         }
         return false;
     }
 
     /** Adopts the first configuration of a newly bootstrapped cluster. The log has no configuration entry yet. */
-    void founded(final ClusterConfiguration configuration) {
-        ofSnapshot = configuration;
-        known.clear();
-        truncatedTo(log.lastIndex());
+    void onBootstrapped(final ClusterConfiguration configuration) {
+        snapshotConfiguration = configuration;
+        recent.clear();
+        onTruncated(log.lastIndex());
     }
 
     /**
      * Recomputes the current configuration for a log that ends at {@code lastIndex}. It is the newest configuration entry up to that index, whether
      * still in the log or already compacted.
      */
-    void truncatedTo(final long lastIndex) {
-        while (!known.isEmpty() && known.peekLast().index() > lastIndex) {
-            known.removeLast();
+    void onTruncated(final long lastIndex) {
+        while (!recent.isEmpty() && recent.peekLast().index() > lastIndex) {
+            recent.removeLast();
         }
-        look(lastIndex);
-        if (!known.isEmpty() && known.peekLast().index() > index) {
-            index = known.peekLast().index();
-            current = known.peekLast().configuration();
+        readNewest(lastIndex);
+        if (!recent.isEmpty() && recent.peekLast().index() > index) {
+            index = recent.peekLast().index();
+            current = recent.peekLast().configuration();
         }
         adopt(index, current);
     }
 
-    private void look(final long lastIndex) {
+    private void readNewest(final long lastIndex) {
         long found = log.configurationAtOrBelow(lastIndex);
         try (LogCursor cursor = log.newCursor()) {
-            while (found > snapshotIndex && !isRead(cursor, found)) {
+            while (found > snapshotIndex && !tryRead(cursor, found)) {
                 found = log.configurationAtOrBelow(found - 1);
             }
             if (found <= snapshotIndex) {
                 index = snapshotIndex;
-                current = ofSnapshot;
+                current = snapshotConfiguration;
                 return;
             }
             index = found;
@@ -152,10 +152,10 @@ public final class Configurations {
     }
 
     /** Reads a configuration entry, and returns false if it is damaged. The previous configuration then applies until the entry is repaired. */
-    private static boolean isRead(final LogCursor cursor, final long found) {
+    private static boolean tryRead(final LogCursor cursor, final long found) {
         // A repair may finish between the failed read and the check for damage. The second attempt then finds the entry intact.
-        for (int look = 0; look < 2; look++) {
-            if (isWhole(cursor, found)) {
+        for (int attempt = 0; attempt < 2; attempt++) {
+            if (isIntact(cursor, found)) {
                 return true;
             }
             if (cursor.isFaulty()) {
@@ -165,7 +165,7 @@ public final class Configurations {
         throw new EngineException("configuration entry " + found + " cannot be read from the log: run 'cairn wal verify' on the data directory");
     }
 
-    private static boolean isWhole(final LogCursor cursor, final long found) {
+    private static boolean isIntact(final LogCursor cursor, final long found) {
         final boolean isRead = cursor.seek(found) && cursor.next();
         if (isRead && cursor.verifyRecord()) {
             return true;
@@ -176,7 +176,7 @@ public final class Configurations {
         return false;
     }
 
-    private record Known(long index, ClusterConfiguration configuration) {
+    private record IndexedConfiguration(long index, ClusterConfiguration configuration) {
     }
 
     public ClusterConfiguration current() {

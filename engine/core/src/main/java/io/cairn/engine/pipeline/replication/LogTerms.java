@@ -28,7 +28,7 @@ final class LogTerms implements RaftLog {
     }
 
     /** Records that an installed snapshot includes the entries up to {@code index}, so damage among them needs no repair. */
-    void covered(final long index) {
+    void onSnapshotInstalled(final long index) {
         coveredIndex = index;
     }
 
@@ -97,18 +97,18 @@ final class LogTerms implements RaftLog {
 
     @Override
     public long anchorIndex(final long index) {
-        final FaultyRange range = anchor(index);
+        final FaultyRange range = anchorRange(index);
         return range == null ? 0 : range.last();
     }
 
     @Override
     public long anchorChain(final long index) {
-        final FaultyRange range = anchor(index);
+        final FaultyRange range = anchorRange(index);
         return range == null ? 0 : range.lastChain();
     }
 
     /** Returns the first damaged range at or after an entry whose last chain checksum is known, or null if an intact entry comes first. */
-    private FaultyRange anchor(final long index) {
+    private FaultyRange anchorRange(final long index) {
         FaultyRange range = repairs.from(index);
         while (range != null && range.lastChain() == FaultyRange.UNKNOWN) {
             final long behind = range.last() + 1;

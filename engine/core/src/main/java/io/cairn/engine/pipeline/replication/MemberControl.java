@@ -28,7 +28,7 @@ import java.util.function.LongConsumer;
  * unless they say otherwise; other threads use {@link #submit}. These requests are rare, so they may allocate.
  */
 public final class MemberControl {
-    private static final int TASKS_PER_LOOK = 16;
+    private static final int TASKS_PER_POLL = 16;
 
     private final RaftCore core;
     private final int selfId;
@@ -39,8 +39,8 @@ public final class MemberControl {
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final DigestMailbox digests;
-    private final Queue<Runnable> submitted = new ConcurrentLinkedQueue<>();
-    private final Queue<LongConsumer> marks = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final Queue<LongConsumer> markRequests = new ConcurrentLinkedQueue<>();
     private final EngineFailure failure;
     /** Null on a single node. */
     private final MembershipController membershipControl;
@@ -96,11 +96,11 @@ public final class MemberControl {
      * @param task must neither block nor throw.
      */
     public void submit(final Runnable task) {
-        submitted.add(task);
+        tasks.add(task);
         submittedCount.incrementAndGet();
         // No task is lost in a race with end(): either this thread sees hasEnded, or end() sees the task in the queue.
         if (hasEnded) {
-            runLeft();
+            runRemaining();
         }
     }
 
@@ -112,11 +112,11 @@ public final class MemberControl {
     /** Marks the Sequencer as stopped and runs the remaining tasks on the calling thread. */
     public void end() {
         hasEnded = true;
-        runLeft();
+        runRemaining();
     }
 
-    private synchronized void runLeft() {
-        for (Runnable task = submitted.poll(); task != null; task = submitted.poll()) {
+    private synchronized void runRemaining() {
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
         }
     }
@@ -124,11 +124,11 @@ public final class MemberControl {
     /** Runs a bounded number of queued tasks, and returns how many ran. */
     public int runSubmitted() {
         int work = 0;
-        while (work < TASKS_PER_LOOK && !submitted.isEmpty()) {
-            submitted.remove().run();
+        while (work < TASKS_PER_POLL && !tasks.isEmpty()) {
+            tasks.remove().run();
             work++;
         }
-        if (core.isRetired()) {
+        if (core.isReadyToShutDown()) {
             isRetired = true;
         }
         return work;
@@ -136,7 +136,7 @@ public final class MemberControl {
 
     /** Prepares for shutdown: this member gives up leadership and does not campaign again. May be called from any thread. */
     public void retire() {
-        submit(core::retire);
+        submit(core::beginShutdown);
     }
 
     /** Returns true once {@link #retire} has taken effect. May be called from any thread. */
@@ -150,7 +150,7 @@ public final class MemberControl {
             return failure.isFailed() ? "the engine failed: " + failure.cause() : "the engine is closed";
         }
         final String ofMember = membershipControl == null ? "" : noticeOfMember();
-        return ofMember.isEmpty() ? ClockNotice.of(counts.clockOffsetMs.get()) : ofMember;
+        return ofMember.isEmpty() ? ClockNotice.describe(counts.clockOffsetMs.get()) : ofMember;
     }
 
     private String noticeOfMember() {
@@ -211,7 +211,7 @@ public final class MemberControl {
             Math.max(0, snapshots.newestIndex()),
             (int)counts.faultyRanges.get(),
             counts.sessions.get(),
-            TransferCounts.of(counts),
+            TransferCounts.from(counts),
             configurations.current(),
             notice());
     }
@@ -220,11 +220,11 @@ public final class MemberControl {
      * Requests a membership change. The change's callback is invoked once the change is proposed or rejected, which may first involve a short wait
      * for a new member to respond.
      */
-    public void change(final PendingChange change) {
+    public void changeMembership(final PendingChange change) {
         if (membershipControl == null) {
             change.answer(Proposal.NOT_LEADER, "a single node has no members: start it with 'cairn node'");
         } else {
-            membershipControl.change(change);
+            membershipControl.queueChange(change);
         }
     }
 
@@ -235,23 +235,24 @@ public final class MemberControl {
      * @return a {@link Proposal} constant. {@link Proposal#NOT_A_VOTER} also means that there is no other voter. An unresponsive target gets
      *     {@link Proposal#NOT_HEARD}, because the attempt would block writes until it timed out.
      */
-    public int handOver(final int target) {
+    public int transferLeadership(final int target) {
         int best = target;
         final Membership membership = core.membership();
-        if (target >= 0 && core.acceptsCommands() && membership.isVoter(target) && target != selfId && !core.isHeard(target)) {
+        if (target >= 0 && core.acceptsCommands() && membership.isVoter(target) && target != selfId && !core.hasRecentContact(target)) {
             return Proposal.NOT_HEARD;
         }
         for (long rest = target < 0 ? membership.voters() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            if (best < 0 || (rank(id) == rank(best) ? core.peer(id).match() > core.peer(best).match() : rank(id) > rank(best))) {
+            if (best < 0 || (
+                transferRank(id) == transferRank(best) ? core.peer(id).match() > core.peer(best).match() : transferRank(id) > transferRank(best))) {
                 best = id;
             }
         }
-        return best < 0 ? Proposal.NOT_A_VOTER : core.transfer(best);
+        return best < 0 ? Proposal.NOT_A_VOTER : core.transferLeadership(best);
     }
 
-    private int rank(final int id) {
-        return !core.isHeard(id) ? 0 : core.peer(id).isUnfit() ? 1 : 2;
+    private int transferRank(final int id) {
+        return !core.hasRecentContact(id) ? 0 : core.peer(id).isUnfitToLead() ? 1 : 2;
     }
 
     /**
@@ -259,22 +260,22 @@ public final class MemberControl {
      *
      * @param index receives the index of the entry, or −1 if this member is not the leader.
      */
-    public void mark(final LongConsumer index) {
+    public void requestDigestMark(final LongConsumer index) {
         if (core.acceptsCommands()) {
-            marks.add(index);
+            markRequests.add(index);
         } else {
             index.accept(-1);
         }
     }
 
-    /** Returns true if the Sequencer must append a mark entry, because {@link #mark} was called. */
-    public boolean isMarkDue() {
-        return !marks.isEmpty();
+    /** Returns true if the Sequencer must append a mark entry, because {@link #requestDigestMark} was called. */
+    public boolean isDigestMarkDue() {
+        return !markRequests.isEmpty();
     }
 
-    /** Called by the Sequencer after appending a mark entry. Completes all pending {@link #mark} requests with its index. */
-    public void marked(final long index) {
-        for (LongConsumer asked = marks.poll(); asked != null; asked = marks.poll()) {
+    /** Called by the Sequencer after appending a mark entry. Completes all pending {@link #requestDigestMark} requests with its index. */
+    public void onDigestMarkAppended(final long index) {
+        for (LongConsumer asked = markRequests.poll(); asked != null; asked = markRequests.poll()) {
             asked.accept(index);
         }
     }

@@ -23,7 +23,7 @@ public final class MemberCore {
     public final SyncBarrier syncBarrier;
     /** The monotonic time at which the member started. */
     final long startNs;
-    private final ClusterConfiguration ofState;
+    private final ClusterConfiguration restoredConfiguration;
 
     private MemberCore(final MemberSettings settings, final NodeStorage storage, final long startNs) {
         this.settings = settings;
@@ -31,15 +31,15 @@ public final class MemberCore {
         this.startNs = startNs;
         log = storage.log();
         syncBarrier = new SyncBarrier(log);
-        final ClusterConfiguration ofSnapshot = ofSnapshot();
+        final ClusterConfiguration ofSnapshot = snapshotConfiguration();
         final ClusterConfiguration stored = ofSnapshot == null ? settings.initial() : ofSnapshot;
-        ofState = settings.transport() == null ? ofSingleNode(stored) : stored;
-        configurations = new Configurations(log, ofState, ofSnapshot == null ? 0 : storage.appliedIndex());
+        restoredConfiguration = settings.transport() == null ? withSingleNodeSettings(stored) : stored;
+        configurations = new Configurations(log, restoredConfiguration, ofSnapshot == null ? 0 : storage.appliedIndex());
         if (storage.needsSnapshot()) {
             configurations.onGap();
         }
-        if (isTakenUp(configurations.current().membership())) {
-            configurations.belongTo(settings.initial().clusterId());
+        if (keepsJoinedClusterId(configurations.current().membership())) {
+            configurations.joinCluster(settings.initial().clusterId());
         }
         checkOwner(configurations.current().membership());
         if (storage.needsSnapshot() && configurations.current().membership().members() == 1L << settings.selfId()) {
@@ -66,13 +66,13 @@ public final class MemberCore {
      * Adds a single node's history id and feature level to the configuration that its snapshots record. They come from the data directory, because a
      * single node logs no configuration entries.
      */
-    private ClusterConfiguration ofSingleNode(final ClusterConfiguration stored) {
+    private ClusterConfiguration withSingleNodeSettings(final ClusterConfiguration stored) {
         return stored.withSingleHistoryId(storage.singleHistoryId())
             .withFeatureLevel(Math.max(stored.featureLevel(), storage.singleFeatureLevel()));
     }
 
     private void start() {
-        core.repair().endLost(log.repairs().isEndLost());
+        core.repair().setEndLost(log.repairs().isEndLost());
         final long lastIndex = log.lastIndex();
         final long lastTerm = lastIndex == storage.appliedIndex() ? storage.state().term() : log.lastTerm();
         core.start(
@@ -80,26 +80,26 @@ public final class MemberCore {
             log.stableStore().vote(),
             lastIndex,
             lastTerm,
-            storage.committedFloor(),
+            storage.knownCommitIndex(),
             WriteAheadLog.generation(log.appendedPosition()),
             startNs);
         // Older releases can neither verify a log nor recognise a vote from an unverified one, so verification depends on the feature level.
         final boolean isSupported = configurations.current().featureLevel() >= FeatureLevel.RULES || !configurations.isKnown();
         if (settings.transport() != null && isSupported && log.repairs().isUnverified()) {
-            core.distrustLog();
+            core.markLogUnverified();
         }
     }
 
     /** Returns the encoded configuration as of the restored state, for the next snapshot, or null if the directory belongs to no cluster yet. */
     public byte[] stateConfiguration() {
-        return settings.bootstrap() == null ? ConfigurationCodec.encode(ofState) : null;
+        return settings.bootstrap() == null ? ConfigurationCodec.encode(restoredConfiguration) : null;
     }
 
     /**
      * Returns true if this member joined with an empty directory and must keep the cluster id stored at that time, because its log may still carry an
      * older one. Once the newest configuration lists this incarnation, its id applies instead, because the cluster may have been recovered since.
      */
-    private boolean isTakenUp(final Membership newest) {
+    private boolean keepsJoinedClusterId(final Membership newest) {
         return settings.incarnation() != 0 && settings.initial().clusterId() != 0 &&
             settings.initial().membership().incarnation(settings.selfId()) == 0 &&
             newest.incarnation(settings.selfId()) != settings.incarnation();
@@ -109,7 +109,7 @@ public final class MemberCore {
      * Returns the configuration in the restored snapshot, or null if there is none. A member also gets null for a snapshot from before the bootstrap,
      * such as a single node's. The first configuration is then in the bootstrap file, or the cluster is not bootstrapped yet.
      */
-    private ClusterConfiguration ofSnapshot() {
+    private ClusterConfiguration snapshotConfiguration() {
         return storage.restoreReport().loaded()
             .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()))
             .filter(configuration -> configuration.clusterId() != 0 || settings.incarnation() == 0)

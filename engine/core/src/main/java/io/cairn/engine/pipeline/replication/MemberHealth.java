@@ -32,7 +32,7 @@ public final class MemberHealth {
     /** One step of the Snapshotter can verify a whole snapshot, so it may take this many times the stall limit. */
     private static final int STALLS_PER_SNAPSHOTTER_STEP = 5;
     /** How long the Applier counts as throttled after its last pause for lack of disk space. */
-    private static final long SLOWED_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long THROTTLED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final RaftCore core;
     private final PeerTable peers;
@@ -43,16 +43,16 @@ public final class MemberHealth {
     private final NanoClock clock;
     private final int selfId;
     private final long incarnation;
-    private final boolean syncsUnasked;
+    private final boolean syncsUnrequested;
     private final long stallNs;
-    private final Stall syncs;
-    private final Stall requests;
-    private final Stall segments;
-    private final Stall reads;
+    private final Stall syncStall;
+    private final Stall requestStall;
+    private final Stall segmentStall;
+    private final Stall readStall;
     private final Stall grants;
-    private final Stall change;
-    private final Lag applying;
-    private final Lag following;
+    private final Stall changeStall;
+    private final Lag applyLag;
+    private final Lag followerLag;
     private final Position updatedNs;
     /** The counter of waits for disk reads as last seen, and when it last changed. */
     private long readWaits;
@@ -60,7 +60,7 @@ public final class MemberHealth {
     /** The Applier's total stall time as last seen. */
     private long applierStalledNs;
     /** Until this time the Applier counts as throttled for lack of disk space. */
-    private long slowedUntilNs;
+    private long throttledUntilNs;
     /** The counter of appends that found no segment as last seen, and the log's end when it last changed, or -1. */
     private long refusedAppends;
     private long refusedAtPosition = -1;
@@ -87,17 +87,18 @@ public final class MemberHealth {
         final long timeoutNs = member.settings.raftSettings().electionTimeoutMaxNs();
         stallNs = Math.max(timeoutNs, Math.max(STALL_MIN_NS, Math.min(STALL_MAX_NS, STALL_TIMEOUTS * timeoutNs)));
         final Durability durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
-        syncsUnasked = durability != Durability.OS;
-        syncs = new Stall(stallNs + (durability == Durability.INTERVAL ? settings.configuration().durationNs(ConfigKeys.DURABILITY_INTERVAL) : 0));
-        requests = new Stall(stallNs);
-        segments = new Stall(stallNs);
-        reads = new Stall(stallNs);
+        syncsUnrequested = durability != Durability.OS;
+        syncStall = new Stall(
+            stallNs + (durability == Durability.INTERVAL ? settings.configuration().durationNs(ConfigKeys.DURABILITY_INTERVAL) : 0));
+        requestStall = new Stall(stallNs);
+        segmentStall = new Stall(stallNs);
+        readStall = new Stall(stallNs);
         grants = new Stall(STALLS_PER_SNAPSHOTTER_STEP * stallNs);
-        change = new Stall(stallNs);
+        changeStall = new Stall(stallNs);
         readWaitedNs = member.startNs - stallNs;
-        slowedUntilNs = member.startNs;
-        applying = new Lag(2 * stallNs, member.startNs, false);
-        following = new Lag(stallNs, member.startNs, true);
+        throttledUntilNs = member.startNs;
+        applyLag = new Lag(2 * stallNs, member.startNs, false);
+        followerLag = new Lag(stallNs, member.startNs, true);
         updatedNs = new Position(member.startNs);
     }
 
@@ -105,11 +106,11 @@ public final class MemberHealth {
     public void onTime(final long nowNs) {
         final boolean isStalled = isLogStalled(nowNs);
         final long applied = positions.stateIndex();
-        final boolean isSlow = applying.update(core.commitIndex(), applied, nowNs);
+        final boolean isSlow = applyLag.update(core.commitIndex(), applied, nowNs);
         final long leaderCommit = core.leaderCommitIndex();
-        final boolean isBehind = leaderCommit == RaftCore.NONE ? following.reset(nowNs) : following.update(leaderCommit, applied, nowNs);
+        final boolean isBehind = leaderCommit == RaftCore.NONE ? followerLag.reset(nowNs) : followerLag.update(leaderCommit, applied, nowNs);
 
-        isChangeBlocked = change.update(core.mayWithdraw(), core.configurationIndex(), nowNs);
+        isChangeBlocked = changeStall.update(core.mayWithdrawChange(), core.configurationIndex(), nowNs);
         final MemberCondition now;
         if (log.allocator().isOutOfSpace()) {
             now = MemberCondition.LOG_FULL;
@@ -119,7 +120,7 @@ public final class MemberHealth {
             now = MemberCondition.SNAPSHOTS_FAILING;
         } else if (core.leaderId() == RaftCore.NONE) {
             now = MemberCondition.NO_LEADER;
-        } else if (peers.isUnheardBy(core.leaderId())) {
+        } else if (peers.isUnreachableFromHere(core.leaderId())) {
             now = MemberCondition.NOT_HEARD_BY_LEADER;
         } else if (isChangeBlocked) {
             now = MemberCondition.CHANGE_BLOCKED;
@@ -132,12 +133,12 @@ public final class MemberHealth {
         }
         // A follower that is throttled for lack of disk space acknowledges only applied entries, or its growing log would consume the space that it
         // is waiting for. Once it has applied all committed entries it acknowledges the rest, so commits always make progress.
-        final boolean isSlowed = isSlowedForSpace(nowNs) && core.leaderId() != selfId;
+        final boolean isSlowed = isThrottledForSpace(nowNs) && core.leaderId() != selfId;
         final boolean isFull = positions.volumeFull.get() != 0;
-        core.onVolume(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
+        core.onVolumeStatus(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
         // A member with a full volume stays ready, because it serves reads and deletes.
         final boolean isDegraded = isSlow || now.isDiskFault() || isFull || isSlowed;
-        final boolean isNotApplying = now == MemberCondition.APPLYING_SLOWLY && !isSlowedForSpace(nowNs);
+        final boolean isNotApplying = now == MemberCondition.APPLYING_SLOWLY && !isThrottledForSpace(nowNs);
         core.onHealth(health(isStalled, isNotApplying, isDegraded));
         if (now != condition) {
             condition = now;
@@ -155,30 +156,30 @@ public final class MemberHealth {
         return isDegraded ? Health.DEGRADED : Health.GOOD;
     }
 
-    private boolean isSlowedForSpace(final long nowNs) {
+    private boolean isThrottledForSpace(final long nowNs) {
         final WriteLimit limit = positions.writeLimit;
         final long stalledNs = limit.stalledNs;
         if (stalledNs != applierStalledNs && limit.stallReason == Reason.SPACE) {
-            slowedUntilNs = nowNs + SLOWED_NS;
+            throttledUntilNs = nowNs + THROTTLED_NS;
         }
         applierStalledNs = stalledNs;
-        return nowNs - slowedUntilNs < 0;
+        return nowNs - throttledUntilNs < 0;
     }
 
     private boolean isLogStalled(final long nowNs) {
         final long durable = log.durablePosition();
         final long appended = log.appendedPosition();
-        final boolean isSyncDue = appended != durable && (syncsUnasked || syncer.forceUpTo() > WriteAheadLog.index(durable));
-        if (counts.stalled.getPlain() != refusedAppends) {
-            refusedAppends = counts.stalled.getPlain();
+        final boolean isSyncDue = appended != durable && (syncsUnrequested || syncer.syncRequestedUpTo() > WriteAheadLog.index(durable));
+        if (counts.stalledAppends.getPlain() != refusedAppends) {
+            refusedAppends = counts.stalledAppends.getPlain();
             refusedAtPosition = appended;
         }
         final boolean isSegmentDue = refusedAtPosition == appended && log.allocator().readyCount() == 0 && !log.allocator().isOutOfSpace();
-        final boolean areSyncsStalled = syncs.update(isSyncDue, durable, nowNs);
-        final boolean areRequestsStalled = requests.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
-        final boolean areReadsStalled = reads.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
-        final boolean areGrantsStalled = grants.update(positions.space.command.bytes() > 0, positions.space.answerCount, nowNs);
-        return segments.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled || areGrantsStalled;
+        final boolean areSyncsStalled = syncStall.update(isSyncDue, durable, nowNs);
+        final boolean areRequestsStalled = requestStall.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
+        final boolean areReadsStalled = readStall.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
+        final boolean areGrantsStalled = grants.update(positions.space.commandRequest.bytes() > 0, positions.space.answerCount, nowNs);
+        return segmentStall.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled || areGrantsStalled;
     }
 
     /**

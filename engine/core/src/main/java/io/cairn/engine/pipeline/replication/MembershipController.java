@@ -28,8 +28,8 @@ import java.util.function.Consumer;
  * data directory is empty. On the leader it also proposes operators' changes and the steps of {@link Readmission}.
  */
 final class MembershipController {
-    private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long SEARCHING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long HELLO_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long BOOTSTRAP_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
     /**
      * How long a peer must report the same incarnation before the leader acts on it. Also how recently a peer must have sent a Hello to count as
      * reachable.
@@ -37,7 +37,7 @@ final class MembershipController {
     private static final long SETTLED_NS = TimeUnit.SECONDS.toNanos(1);
 
     /** How long a membership change waits for a new member to respond at its given address. */
-    private static final long MEETING_NS = TimeUnit.SECONDS.toNanos(3);
+    private static final long RESPONSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -46,39 +46,40 @@ final class MembershipController {
     private final PipelinePositions positions;
     private final int selfId;
     private final long incarnation;
-    private final Consumer<ClusterConfiguration> founder;
+    private final Consumer<ClusterConfiguration> onBootstrapped;
     private final PeerTable peerTable = new PeerTable();
     private final PeerMachines machines;
-    private final Hello own = new Hello();
+    private final Hello ownHello = new Hello();
     private final MemberNotice notice;
     private final ListeningPeriod listening;
     private final List<PendingChange> changes = new ArrayList<>();
-    private final String[] places = new String[Membership.MEMBERS_MAX];
-    private final Readmission.Heard heard = this::settledIncarnation;
+    private final String[] requestedEndpoints = new String[Membership.MEMBERS_MAX];
+    private final Readmission.PeerIncarnations settledIncarnations = this::settledIncarnation;
     /** Null once the data directory belongs to a cluster, and from then on. */
     private Bootstrap bootstrap;
     /** The first configuration of a new cluster, from when its write is requested; otherwise null. It is set at most once. */
-    private ClusterConfiguration founding;
+    private ClusterConfiguration firstConfiguration;
     /** The id of the cluster that a member with an empty directory is joining. Raft messages from other clusters are dropped. */
-    private long heardClusterId;
-    /** True once the write of {@link #heardClusterId} has been requested. Never cleared. */
-    private boolean isBelongingRequested;
+    private long joiningClusterId;
+    /** True once the write of {@link #joiningClusterId} has been requested. Never cleared. */
+    private boolean isJoinRequested;
     /** A bit mask of the peers to which the current round of Hellos has not been sent yet. */
-    private long introducing;
+    private long helloDueMask;
     /** When the next round of Hellos is due. */
-    private long nextNs;
+    private long nextHelloNs;
     /** The time of the last {@link #onTime}. */
     private long nowNs;
 
     /**
      * @param positions receives the cluster id once it is known.
      * @param syncer persists the first configuration of a bootstrapped cluster.
-     * @param founder is called with that configuration once it is durable.
+     * @param onBootstrapped is called with that configuration once it is durable.
      */
     MembershipController(
-        final MemberCore member, final PipelinePositions positions, final SyncerRequests syncer, final Consumer<ClusterConfiguration> founder) {
+        final MemberCore member, final PipelinePositions positions, final SyncerRequests syncer,
+        final Consumer<ClusterConfiguration> onBootstrapped) {
         this.positions = positions;
-        this.founder = founder;
+        this.onBootstrapped = onBootstrapped;
         core = member.core;
         configurations = member.configurations;
         transport = member.settings.transport();
@@ -89,13 +90,13 @@ final class MembershipController {
         nowNs = member.startNs;
         final boolean isAlone = member.settings.initial().membership().members() == 1L << selfId;
         listening = new ListeningPeriod(isAlone && bootstrap != null && core.lastIndex() == 0, member.settings.endpoint());
-        nextNs = nowNs;
+        nextHelloNs = nowNs;
         machines = new PeerMachines(member, positions);
-        own.from = selfId;
-        own.incarnation = incarnation;
-        own.endpoint = member.settings.endpoint() == null ? "" : member.settings.endpoint();
-        own.listHash = bootstrap == null ? 0 : bootstrap.listHash();
-        notice = new MemberNotice(selfId, incarnation, own.endpoint, peerTable, SETTLED_NS);
+        ownHello.from = selfId;
+        ownHello.incarnation = incarnation;
+        ownHello.endpoint = member.settings.endpoint() == null ? "" : member.settings.endpoint();
+        ownHello.listHash = bootstrap == null ? 0 : bootstrap.listHash();
+        notice = new MemberNotice(selfId, incarnation, ownHello.endpoint, peerTable, SETTLED_NS);
     }
 
     PeerMachines machines() {
@@ -107,7 +108,7 @@ final class MembershipController {
     }
 
     private long settledIncarnation(final int id) {
-        return isTooOld(id) || machines.isUnfit(id) ? 0 : peerTable.settledIncarnation(id, nowNs, SETTLED_NS);
+        return isTooOld(id) || machines.isIncompatible(id) ? 0 : peerTable.stableIncarnation(id, nowNs, SETTLED_NS);
     }
 
     /** Sends the Hellos that are due and advances bootstrap, readmission and pending changes. Returns the amount of work done. */
@@ -116,21 +117,21 @@ final class MembershipController {
         if (incarnation == 0) {
             return 0;
         }
-        int work = bootstrap == null ? 0 : search();
-        if (time - nextNs >= 0) {
-            nextNs = time + (bootstrap == null ? INTERVAL_NS : SEARCHING_INTERVAL_NS);
-            introducing = transport.reachable();
-            machines.describe(own.machine, nowNs);
-            listening.onListened(transport.isListening() ? SEARCHING_INTERVAL_NS : 0);
+        int work = bootstrap == null ? 0 : advanceBootstrap();
+        if (time - nextHelloNs >= 0) {
+            nextHelloNs = time + (bootstrap == null ? HELLO_INTERVAL_NS : BOOTSTRAP_INTERVAL_NS);
+            helloDueMask = transport.reachableMembers();
+            machines.fillReport(ownHello.machine, nowNs);
+            listening.onListened(transport.isListening() ? BOOTSTRAP_INTERVAL_NS : 0);
             work += readmit();
             if (isClusterUnknown()) {
-                lookForCluster();
+                adoptPeerClusterId();
             }
         }
         if (!changes.isEmpty()) {
-            work += pursueChanges();
+            work += advanceChanges();
         }
-        return introducing == 0 ? work : work + introduce();
+        return helloDueMask == 0 ? work : work + sendHellos();
     }
 
     /**
@@ -145,11 +146,11 @@ final class MembershipController {
      * Takes the cluster id from the Hello of any listed member, so that the repair can proceed. A wrong id is harmless: that cluster's entries would
      * not continue this log and would be rejected.
      */
-    private void lookForCluster() {
+    private void adoptPeerClusterId() {
         for (long rest = configurations.current().membership().members() & ~(1L << selfId); rest != 0; rest &= rest - 1) {
-            final long said = peerTable.clusterId(Long.numberOfTrailingZeros(rest));
-            if (said != 0) {
-                transport.belong(said);
+            final long reported = peerTable.clusterId(Long.numberOfTrailingZeros(rest));
+            if (reported != 0) {
+                transport.setClusterId(reported);
                 return;
             }
         }
@@ -162,78 +163,79 @@ final class MembershipController {
      *
      * @return false until the id is durable; the message must then be delivered again.
      */
-    boolean isTakenUp() {
-        if (bootstrap == null || configurations.belongsTo() != 0) {
+    boolean ensureJoined() {
+        if (bootstrap == null || configurations.joinedClusterId() != 0) {
             return true;
         }
-        if (!isBelongingRequested && founding == null && heardClusterId != 0) {
-            isBelongingRequested = true;
-            syncerRequests.bootstrap.submit(ConfigurationCodec.encode(configurations.current().withClusterId(heardClusterId)));
+        if (!isJoinRequested && firstConfiguration == null && joiningClusterId != 0) {
+            isJoinRequested = true;
+            syncerRequests.bootstrap.submit(ConfigurationCodec.encode(configurations.current().withClusterId(joiningClusterId)));
         }
         return false;
     }
 
-    private int introduce() {
+    private int sendHellos() {
         int work = 0;
-        own.standing = bootstrap == null ? Hello.MEMBER : bootstrap.standing();
-        own.clusterId = bootstrap == null ? configurations.current().clusterId() : configurations.belongsTo();
-        for (long rest = introducing; rest != 0; rest &= rest - 1) {
-            own.to = Long.numberOfTrailingZeros(rest);
-            if (transport.send(own)) {
-                introducing &= ~(1L << own.to);
+        ownHello.status = bootstrap == null ? Hello.MEMBER : bootstrap.status();
+        ownHello.clusterId = bootstrap == null ? configurations.current().clusterId() : configurations.joinedClusterId();
+        for (long rest = helloDueMask; rest != 0; rest &= rest - 1) {
+            ownHello.to = Long.numberOfTrailingZeros(rest);
+            if (transport.send(ownHello)) {
+                helloDueMask &= ~(1L << ownHello.to);
                 work++;
             }
         }
         return work;
     }
 
-    void onIntroduction(final Hello introduction) {
-        if (introduction.incarnation == 0) {
+    void onHello(final Hello hello) {
+        if (hello.incarnation == 0) {
             return;
         }
-        peerTable.onIntroduction(introduction, nowNs);
-        machines.onIntroduction(introduction, nowNs);
-        transport.meet(introduction.from, introduction.endpoint);
-        if (bootstrap != null && !machines.isForeign(introduction.from)) {
-            bootstrap.onIntroduction(introduction);
+        peerTable.onHello(hello, nowNs);
+        machines.onHello(hello, nowNs);
+        transport.linkNonMember(hello.from, hello.endpoint);
+        if (bootstrap != null && !machines.runsOtherMachine(hello.from)) {
+            bootstrap.onHello(hello);
         }
     }
 
     /** Advances a member with an empty directory towards joining an existing cluster or bootstrapping a new one. Returns the amount of work done. */
-    private int search() {
+    private int advanceBootstrap() {
         if (configurations.index() > 0) {
             bootstrap = null;
             return 1;
         }
-        if (founding != null) {
+        if (firstConfiguration != null) {
             if (!syncerRequests.bootstrap.isDone()) {
                 return 0;
             }
-            founder.accept(founding);
+            onBootstrapped.accept(firstConfiguration);
             bootstrap = null;
-            nextNs = nowNs;
+            nextHelloNs = nowNs;
             return 1;
         }
-        if (isBelongingRequested && configurations.belongsTo() == 0) {
+        if (isJoinRequested && configurations.joinedClusterId() == 0) {
             if (!syncerRequests.bootstrap.isDone()) {
                 return 0;
             }
-            configurations.belongTo(heardClusterId);
+            configurations.joinCluster(joiningClusterId);
         }
-        heardClusterId = configurations.belongsTo() == 0 ? bootstrap.clusterId() : configurations.belongsTo();
-        if (heardClusterId != 0) {
-            transport.belong(heardClusterId);
-            positions.clusterId.set(heardClusterId);
+        joiningClusterId = configurations.joinedClusterId() == 0 ? bootstrap.clusterId() : configurations.joinedClusterId();
+        if (joiningClusterId != 0) {
+            transport.setClusterId(joiningClusterId);
+            positions.clusterId.set(joiningClusterId);
         }
-        final ClusterConfiguration founded = bootstrap.founded();
-        if (founded == null || configurations.belongsTo() != 0 && configurations.belongsTo() != founded.clusterId()) {
+        final ClusterConfiguration bootstrapped = bootstrap.firstConfiguration();
+        if (bootstrapped == null || configurations.joinedClusterId() != 0 && configurations.joinedClusterId() != bootstrapped.clusterId()) {
             return 0;
         }
-        if (!listening.isOver(peerTable.unheard(transport.reachable()) != 0) || core.lastIndex() == 0 && isClaimed(founded)) {
+        if (!listening.isOver(peerTable.silentMembers(transport.reachableMembers()) != 0) || core.lastIndex() == 0 && isListedElsewhere(
+            bootstrapped)) {
             return 0;
         }
-        founding = founded;
-        syncerRequests.requestFounding(ConfigurationCodec.encode(founding));
+        firstConfiguration = bootstrapped;
+        syncerRequests.requestBootstrap(ConfigurationCodec.encode(firstConfiguration));
         return 1;
     }
 
@@ -241,10 +243,10 @@ final class MembershipController {
      * Returns true if a peer outside the initial member list reports belonging to another cluster. Members send Hellos to everyone in their
      * configuration, so this member has probably lost its directory in a cluster that grew beyond that list, and must not bootstrap a new one.
      */
-    private boolean isClaimed(final ClusterConfiguration founded) {
+    private boolean isListedElsewhere(final ClusterConfiguration bootstrapped) {
         for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
-            final long said = peerTable.clusterId(id);
-            if (!founded.membership().isMember(id) && said != 0 && said != founded.clusterId()) {
+            final long reported = peerTable.clusterId(id);
+            if (!bootstrapped.membership().isMember(id) && reported != 0 && reported != bootstrapped.clusterId()) {
                 return true;
             }
         }
@@ -255,7 +257,7 @@ final class MembershipController {
         if (!core.servesReads() || core.configurationIndex() > core.commitIndex()) {
             return 0;
         }
-        final Membership next = Readmission.next(core.membership(), selfId, heard);
+        final Membership next = Readmission.nextMembership(core.membership(), selfId, settledIncarnations);
         if (next == null) {
             return 0;
         }
@@ -263,22 +265,24 @@ final class MembershipController {
         return 1;
     }
 
-    /** Queues a membership change on the leader and starts contacting any new members, which must send a Hello within {@link #MEETING_NS}. */
-    void change(final PendingChange change) {
-        change.deadlineNs(nowNs + MEETING_NS);
+    /**
+     * Queues a membership change on the leader and starts contacting any new members, which must send a Hello within {@link #RESPONSE_TIMEOUT_NS}.
+     */
+    void queueChange(final PendingChange change) {
+        change.deadlineNs(nowNs + RESPONSE_TIMEOUT_NS);
         for (final PendingChange.Edit edit : change.edits()) {
             if (!edit.endpoint().isEmpty() && edit.id() >= 0 && edit.id() < Membership.MEMBERS_MAX) {
-                transport.meet(edit.id(), edit.endpoint());
+                transport.linkNonMember(edit.id(), edit.endpoint());
             }
         }
-        nextNs = nowNs;
+        nextHelloNs = nowNs;
         changes.add(change);
     }
 
-    private int pursueChanges() {
+    private int advanceChanges() {
         int work = 0;
         for (final Iterator<PendingChange> each = changes.iterator(); each.hasNext();) {
-            if (pursue(each.next())) {
+            if (tryPropose(each.next())) {
                 each.remove();
                 work++;
             }
@@ -287,18 +291,18 @@ final class MembershipController {
     }
 
     /** Tries to validate and propose a pending change. Returns true once its callback has been invoked, or false if it must wait. */
-    private boolean pursue(final PendingChange change) {
+    private boolean tryPropose(final PendingChange change) {
         if (!core.servesReads()) {
             change.answer(Proposal.NOT_LEADER, "this member does not lead");
             return true;
         }
-        final boolean withdraws = core.mayWithdraw() && change.mayWithdraw();
-        final MemberChange edits = new MemberChange(withdraws ? core.withdrawn() : core.membership());
+        final boolean withdraws = core.mayWithdrawChange() && change.mayWithdraw();
+        final MemberChange edits = new MemberChange(withdraws ? core.membershipAfterWithdrawal() : core.membership());
         for (final PendingChange.Edit edit : change.edits()) {
             final boolean isNew = edit.action() == MemberChange.ADD || edit.action() == MemberChange.ADD_LEARNER;
             final String impossible = edits.edit(edit.action(), edit.id(), isNew ? peerTable.incarnation(edit.id()) : 0);
-            final String refusal = impossible == null && isNew ? obstacle(edit, change) : impossible;
-            final String absence = refusal == null && isNew ? absence(edit) : null;
+            final String refusal = impossible == null && isNew ? additionRefusal(edit, change) : impossible;
+            final String absence = refusal == null && isNew ? contactRefusal(edit) : null;
             if (absence != null && !change.isForced() && nowNs - change.deadlineNs() < 0) {
                 return false;
             }
@@ -312,7 +316,7 @@ final class MembershipController {
             change.answer(core.membership().isJoint() ? Proposal.CHANGE_PENDING : PendingChange.REFUSED, refusal);
             return true;
         }
-        final String quorumLoss = change.isForced() ? null : edits.quorumLoss(working(change));
+        final String quorumLoss = change.isForced() ? null : edits.quorumLoss(healthyMembers(change));
         if (quorumLoss != null) {
             // Wait until the deadline before rejecting, because a new leader may not have heard from all members yet.
             if (nowNs - change.deadlineNs() < 0) {
@@ -323,11 +327,11 @@ final class MembershipController {
         }
         for (final PendingChange.Edit edit : change.edits()) {
             if (!edit.endpoint().isEmpty()) {
-                places[edit.id()] = edit.endpoint();
+                requestedEndpoints[edit.id()] = edit.endpoint();
             }
         }
-        final int verdict = withdraws ? core.withdraw(edits.next()) : core.proposeMembership(edits.next());
-        change.answer(verdict, verdict == Proposal.ACCEPTED ? "" : MemberChange.UNDER_WAY);
+        final int verdict = withdraws ? core.withdrawChange(edits.proposedMembership()) : core.proposeMembership(edits.proposedMembership());
+        change.answer(verdict, verdict == Proposal.ACCEPTED ? "" : MemberChange.CHANGE_IN_PROGRESS);
         return true;
     }
 
@@ -335,15 +339,15 @@ final class MembershipController {
      * Returns the bit mask of the members that can be relied on for a quorum. Members being added are included, because they have just responded and
      * vote only once they have caught up.
      */
-    private long working(final PendingChange change) {
+    private long healthyMembers(final PendingChange change) {
         final Membership membership = core.membership();
         long working = 1L << selfId;
         for (long rest = membership.members() & ~working; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             final PeerProgress peer = core.peer(id);
-            final boolean isUsable = !membership.isVoter(id) || peer.keepsUp(core.commitIndex()) && !peer.isUnfit();
+            final boolean isUsable = !membership.isVoter(id) || peer.isKeepingUp(core.commitIndex()) && !peer.isUnfitToLead();
             final boolean hasMatched = peer.state() != PeerProgress.PROBE || peer.match() > 0;
-            working |= core.isHeard(id) && isUsable && hasMatched ? 1L << id : 0;
+            working |= core.hasRecentContact(id) && isUsable && hasMatched ? 1L << id : 0;
         }
         for (final PendingChange.Edit edit : change.edits()) {
             working |= edit.action() == MemberChange.ADD ? 1L << edit.id() : 0;
@@ -351,20 +355,21 @@ final class MembershipController {
         return working;
     }
 
-    private String obstacle(final PendingChange.Edit edit, final PendingChange change) {
-        final String unfit = machines.obstacle(edit.id(), nowNs);
+    private String additionRefusal(final PendingChange.Edit edit, final PendingChange change) {
+        final String unfit = machines.incompatibility(edit.id(), nowNs);
         if (unfit != null) {
             return unfit;
         }
-        return isTooOld(edit.id()) && peerTable.isPresent(edit.id(), nowNs, SETTLED_NS) ? tooOld(edit.id()) : occupied(edit, change);
+        return isTooOld(edit.id()) && peerTable.hasRecentHello(edit.id(), nowNs, SETTLED_NS) ? describeTooOld(edit.id()) : addressConflict(
+            edit, change);
     }
 
     /** Returns true if a member runs a release that does not support the cluster's feature level. */
     boolean isTooOld(final int id) {
-        return peerTable.isBelow(id, configurations.current().featureLevel());
+        return peerTable.isBelowLevel(id, configurations.current().featureLevel());
     }
 
-    private String tooOld(final int id) {
+    private String describeTooOld(final int id) {
         return "member " + id + " runs a release that is too old for this cluster (feature level " + configurations.current().featureLevel() +
             "): upgrade it";
     }
@@ -390,7 +395,7 @@ final class MembershipController {
     }
 
     /** Returns an error message if a new member's address belongs to another member that is not being removed, or else null. */
-    private String occupied(final PendingChange.Edit edit, final PendingChange change) {
+    private String addressConflict(final PendingChange.Edit edit, final PendingChange change) {
         final ClusterConfiguration configuration = configurations.current();
         for (long rest = configuration.membership().members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
@@ -403,19 +408,19 @@ final class MembershipController {
     }
 
     /** Returns an error message if a new member does not respond at the given address or belongs to another cluster, or else null. */
-    private String absence(final PendingChange.Edit edit) {
+    private String contactRefusal(final PendingChange.Edit edit) {
         final int id = edit.id();
-        if (!peerTable.isPresent(id, nowNs, SETTLED_NS)) {
-            final String refusal = transport.refusal(id);
+        if (!peerTable.hasRecentHello(id, nowNs, SETTLED_NS)) {
+            final String refusal = transport.authenticationFailure(id);
             if (refusal != null) {
                 return "member " + id + " at " + edit.endpoint() + " cannot be added: " + refusal;
             }
             return "member " + id + " does not answer at " + edit.endpoint() + ": start it there first (cairn node --id " + id +
                 "), or add it with --force";
         }
-        final String said = peerTable.endpoint(id);
-        if (said != null && !said.equals(edit.endpoint())) {
-            return "member " + id + " reports its address as " + said + ", not " + edit.endpoint() + ": use the address that it was started with";
+        final String reported = peerTable.endpoint(id);
+        if (reported != null && !reported.equals(edit.endpoint())) {
+            return "member " + id + " reports its address as " + reported + ", not " + edit.endpoint() + ": use the address that it was started with";
         }
         final long cluster = peerTable.clusterId(id);
         return cluster != 0 && cluster != configurations.current().clusterId() ?
@@ -425,27 +430,27 @@ final class MembershipController {
     /**
      * Completes a configuration before it is appended: adds missing endpoints, and raises the feature level to what all old and new members support.
      */
-    ClusterConfiguration place(final ClusterConfiguration configuration) {
+    ClusterConfiguration completeConfiguration(final ClusterConfiguration configuration) {
         final int level = commonLevel(configuration.membership().members() | configurations.current().membership().members());
         ClusterConfiguration placed = configuration.withFeatureLevel(Math.max(configuration.featureLevel(), level));
         for (long rest = configuration.membership().members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            final String place = places[id] == null ? peerTable.endpoint(id) : places[id];
+            final String place = requestedEndpoints[id] == null ? peerTable.endpoint(id) : requestedEndpoints[id];
             if (placed.endpoint(id) == null && place != null) {
                 placed = placed.withEndpoint(id, place);
             }
         }
-        return isMisplaced() ? placed.withEndpoint(selfId, own.endpoint) : placed;
+        return hasEndpointChanged() ? placed.withEndpoint(selfId, ownHello.endpoint) : placed;
     }
 
     /**
      * Returns true if this is the only member and its endpoint differs from the configuration's, as when its directory was copied to another machine.
      * With several members the configured endpoint stays, because the peers may not be able to reach the address that this member knows itself by.
      */
-    boolean isMisplaced() {
+    boolean hasEndpointChanged() {
         final ClusterConfiguration configuration = configurations.current();
-        return configuration.membership().members() == 1L << selfId && !own.endpoint.isEmpty() &&
-            !own.endpoint.equals(configuration.endpoint(selfId));
+        return configuration.membership().members() == 1L << selfId && !ownHello.endpoint.isEmpty() &&
+            !ownHello.endpoint.equals(configuration.endpoint(selfId));
     }
 
     /** Returns a message for operators that explains why this member is not taking part in its cluster, or an empty string if there is no problem. */
@@ -461,9 +466,10 @@ final class MembershipController {
         for (long rest = configurations.current().membership().members(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (isTooOld(id)) {
-                return tooOld(id);
+                return describeTooOld(id);
             }
         }
-        return bootstrap == null ? notice.of(configurations.current(), core.leaderId(), core.isLogUnverified(), nowNs) : MemberNotice.of(bootstrap);
+        return bootstrap == null ? notice.describe(configurations.current(), core.leaderId(), core.isLogUnverified(), nowNs) : MemberNotice.describe(
+            bootstrap);
     }
 }

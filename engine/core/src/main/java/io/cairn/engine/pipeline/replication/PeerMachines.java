@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class PeerMachines {
     /** How long a peer's report stays valid. A peer that has been silent for longer may come back with different code. */
-    private static final long PRESENT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long REPORT_VALID_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final int selfId;
     private final long incarnation;
@@ -28,9 +28,9 @@ public final class PeerMachines {
     private final String[] names = new String[Membership.MEMBERS_MAX];
     private final long[] incarnations = new long[Membership.MEMBERS_MAX];
     private final int[] versions = new int[Membership.MEMBERS_MAX];
-    private final long[] heardNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastHelloNs = new long[Membership.MEMBERS_MAX];
     /** A bit mask of the peers whose entry in {@link #names} is neither empty nor equal to {@link #name}. */
-    private long foreign;
+    private long mismatchMask;
 
     PeerMachines(final MemberCore member, final PipelinePositions positions) {
         this.positions = positions;
@@ -43,14 +43,14 @@ public final class PeerMachines {
     }
 
     /** Fills in the report on this member's state machine for its next Hello, and counts its own hashes in the divergence check. */
-    void describe(final MachineReport report, final long nowNs) {
+    void fillReport(final MachineReport report, final long nowNs) {
         report.name = name;
         report.version = version;
         positions.hashes.copyTo(report.hashes);
-        count(selfId, incarnation, report, nowNs);
+        countHashes(selfId, incarnation, report, nowNs);
     }
 
-    private void count(final int id, final long itsIncarnation, final MachineReport report, final long nowNs) {
+    private void countHashes(final int id, final long itsIncarnation, final MachineReport report, final long nowNs) {
         if (report.hashes.size() > 0) {
             vote.onReport(id, itsIncarnation, report.hashes, configurations.current().membership(), nowNs);
         }
@@ -61,18 +61,18 @@ public final class PeerMachines {
         return vote;
     }
 
-    void onIntroduction(final Hello hello, final long nowNs) {
+    void onHello(final Hello hello, final long nowNs) {
         final int id = hello.from;
-        if (isStray(hello, nowNs)) {
+        if (isFromOtherProcess(hello, nowNs)) {
             return;
         }
         incarnations[id] = hello.incarnation;
         names[id] = hello.machine.name;
         versions[id] = hello.machine.version;
-        heardNs[id] = nowNs;
-        foreign = names[id].isEmpty() || names[id].equals(name) ? foreign & ~(1L << id) : foreign | 1L << id;
-        if (!isForeign(id) && id != selfId && hello.clusterId == configurations.current().clusterId()) {
-            count(id, hello.incarnation, hello.machine, nowNs);
+        lastHelloNs[id] = nowNs;
+        mismatchMask = names[id].isEmpty() || names[id].equals(name) ? mismatchMask & ~(1L << id) : mismatchMask | 1L << id;
+        if (!runsOtherMachine(id) && id != selfId && hello.clusterId == configurations.current().clusterId()) {
+            countHashes(id, hello.incarnation, hello.machine, nowNs);
         }
     }
 
@@ -80,43 +80,43 @@ public final class PeerMachines {
      * Returns true for a Hello from another process that uses a member's id, such as one from a cluster that previously had this address. It must not
      * overwrite the real member's report.
      */
-    private boolean isStray(final Hello hello, final long nowNs) {
+    private boolean isFromOtherProcess(final Hello hello, final long nowNs) {
         final long clusterId = configurations.current().clusterId();
         final long known = configurations.current().membership().incarnation(hello.from);
         if (known == 0 || hello.incarnation == known) {
             return false;
         }
         final boolean isOfOtherCluster = hello.clusterId != 0 && hello.clusterId != clusterId;
-        final boolean isRealMemberPresent = incarnations[hello.from] == known && nowNs - heardNs[hello.from] <= PRESENT_NS;
+        final boolean isRealMemberPresent = incarnations[hello.from] == known && nowNs - lastHelloNs[hello.from] <= REPORT_VALID_NS;
         return isOfOtherCluster || isRealMemberPresent;
     }
 
     /** Returns true if a peer's latest Hello reported a different state machine. */
-    boolean isForeign(final int id) {
-        return (foreign & 1L << id) != 0;
+    boolean runsOtherMachine(final int id) {
+        return (mismatchMask & 1L << id) != 0;
     }
 
     /** Returns true if a peer cannot apply this cluster's log, because it runs a different state machine or a version older than the active one. */
-    boolean isUnfit(final int id) {
-        return isForeign(id) || !names[id].isEmpty() && versions[id] < positions.machineVersion.get();
+    boolean isIncompatible(final int id) {
+        return runsOtherMachine(id) || !names[id].isEmpty() && versions[id] < positions.machineVersion.get();
     }
 
-    /** Returns a message with the cause and remedy if a reachable peer {@linkplain #isUnfit cannot apply the log}, or else null. */
-    String obstacle(final int id, final long nowNs) {
-        if (!isUnfit(id) || nowNs - heardNs[id] > PRESENT_NS) {
+    /** Returns a message with the cause and remedy if a reachable peer {@linkplain #isIncompatible cannot apply the log}, or else null. */
+    String incompatibility(final int id, final long nowNs) {
+        if (!isIncompatible(id) || nowNs - lastHelloNs[id] > REPORT_VALID_NS) {
             return null;
         }
-        return isForeign(id) ?
+        return runsOtherMachine(id) ?
             "member " + id + " runs the state machine '" + names[id] + "' and member " + selfId + " runs '" + name +
                 "': start all members of a cluster with the same one" :
             "member " + id + " implements version " + versions[id] + " of the state machine, and version " + positions.machineVersion.get() +
                 " is in force: start it with the newer code";
     }
 
-    /** Returns a message for operators about the first peer with an {@link #obstacle}, or else about a divergence, or else an empty string. */
+    /** Returns a message for operators about the first peer with an {@link #incompatibility}, or else about a divergence, or else an empty string. */
     String notice(final long nowNs) {
         for (int id = 0; id < names.length; id++) {
-            final String obstacle = obstacle(id, nowNs);
+            final String obstacle = incompatibility(id, nowNs);
             if (obstacle != null) {
                 return obstacle;
             }
@@ -134,7 +134,7 @@ public final class PeerMachines {
         // Members without an incarnation send no Hellos; they share one process, and so one version.
         for (long rest = incarnation == 0 ? 0 : members & ~(1L << selfId); rest != 0 && common > 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            common = Math.min(common, !isForeign(id) && nowNs - heardNs[id] <= PRESENT_NS ? versions[id] : 0);
+            common = Math.min(common, !runsOtherMachine(id) && nowNs - lastHelloNs[id] <= REPORT_VALID_NS ? versions[id] : 0);
         }
         return common;
     }

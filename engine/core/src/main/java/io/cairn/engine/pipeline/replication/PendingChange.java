@@ -12,7 +12,7 @@ public final class PendingChange {
 
     private final List<Edit> edits;
     private final boolean force;
-    private final ObjIntConsumer<String> answer;
+    private final ObjIntConsumer<String> callback;
     /** Until this time the change may wait for members to respond. Set when the change is queued. */
     private long deadlineNs;
 
@@ -27,12 +27,12 @@ public final class PendingChange {
 
     /**
      * @param force true to proceed even if a new member does not respond or the change would lose the quorum.
-     * @param answer receives a message for the operator and a result code: a {@link io.cairn.engine.raft.Proposal} constant or {@link #REFUSED}.
+     * @param callback receives a message for the operator and a result code: a {@link io.cairn.engine.raft.Proposal} constant or {@link #REFUSED}.
      */
-    public PendingChange(final List<Edit> edits, final boolean force, final ObjIntConsumer<String> answer) {
+    public PendingChange(final List<Edit> edits, final boolean force, final ObjIntConsumer<String> callback) {
         this.edits = List.copyOf(edits);
         this.force = force;
-        this.answer = answer;
+        this.callback = callback;
     }
 
     List<Edit> edits() {
@@ -57,6 +57,6 @@ public final class PendingChange {
     }
 
     void answer(final int code, final String text) {
-        answer.accept(text, code);
+        callback.accept(text, code);
     }
 }

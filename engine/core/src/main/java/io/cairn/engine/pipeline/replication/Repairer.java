@@ -36,21 +36,21 @@ final class Repairer {
     private final Configurations configurations;
     private final Wakeup syncerWakeup;
     private final RecordRun run = new RecordRun();
-    /** Created at first use. It pins a segment only from {@link #read} until {@link #release}. */
+    /** Created at first use. It pins a segment only from {@link #readRecords} until {@link #releaseCursor}. */
     private LogCursor cursor;
-    /** A copy of {@link #receivedCount} records from {@link #receivedIndex} on. It must not change while {@link #writing} is true. */
+    /** A copy of {@link #receivedCount} records from {@link #receivedIndex} on. It must not change while {@link #isWriting} is true. */
     private UnsafeBuffer received = new UnsafeBuffer(0, 0);
     private int receivedCount;
     private long receivedIndex;
     /** True from submitting the received records to the Syncer until the Raft core has been told the result. */
-    private boolean writing;
+    private boolean isWriting;
     /** True from asking the Syncer to record that the log has regained its end until the Raft core has been told. */
-    private boolean endRequested;
+    private boolean isEndRecoveryPending;
     /** True if the log was marked as unverified at startup, until the Syncer is asked to clear that mark. */
     private boolean isStoredAsUnverified;
     /** The number of damaged ranges and the first damaged index when the Raft core was last notified. */
-    private int knownCount;
-    private long knownFirst = RaftLog.NO_FAULT;
+    private int reportedRangeCount;
+    private long reportedFirstIndex = RaftLog.NO_FAULT;
     /** The highest timestamp among the entries repaired since startup, or 0. */
     private long lastTimestampMs;
 
@@ -67,32 +67,32 @@ final class Repairer {
     }
 
     /** Notifies the Raft core and returns true if damage was found or repaired since the last call. */
-    boolean hasChanged() {
+    boolean hasDamageChanged() {
         if (repairs.isAnySuspect()) {
             syncerWakeup.signal();
         }
         final long first = logTerms.faultyFrom(0);
         final int count = logTerms.faultyCount();
-        if (count == knownCount && first == knownFirst) {
+        if (count == reportedRangeCount && first == reportedFirstIndex) {
             return false;
         }
-        knownCount = count;
-        knownFirst = first;
+        reportedRangeCount = count;
+        reportedFirstIndex = first;
         counts.faultyRanges.set(count);
         core.repair().onFaults();
         return true;
     }
 
     /** Copies the records of a peer's repair response and asks the Syncer to write them to the log. */
-    void take(final Message message, final RecordRun records) {
+    void submitRecords(final Message message, final RecordRun records) {
         final int length = records.length();
         if (received.capacity() < length) {
             received = new UnsafeBuffer(NativeMemory.allocate(length));
         }
         received.putBytes(0, records.buffer(), 0, length);
         receivedIndex = message.logIndex;
-        receivedCount = core.repair().provedCount(records.count());
-        writing = true;
+        receivedCount = core.repair().verifiableCount(records.count());
+        isWriting = true;
         syncerRequests.repair.submit(new SyncerRequests.Repair(received, receivedIndex, receivedCount, length));
     }
 
@@ -102,24 +102,24 @@ final class Repairer {
      * @return {@link Outcome#TRUNCATE} if the caller must truncate the log now, {@link Outcome#DONE} if a write has finished, or else
      *     {@link Outcome#IGNORED}.
      */
-    int pursue() {
+    int pollResults() {
         if (isStoredAsUnverified && !core.isLogUnverified()) {
             // Nothing needs to wait for this write: if a crash loses it, the log is simply verified again.
             isStoredAsUnverified = false;
-            syncerRequests.verified.submit(null);
+            syncerRequests.logVerified.submit(null);
         }
-        if (core.repair().isEndFound() && !endRequested) {
-            endRequested = true;
-            syncerRequests.endFound.submit(null);
+        if (core.repair().isEndRecovered() && !isEndRecoveryPending) {
+            isEndRecoveryPending = true;
+            syncerRequests.endRecovered.submit(null);
         }
-        if (endRequested && syncerRequests.endFound.isDone()) {
-            endRequested = false;
-            core.repair().endLost(false);
+        if (isEndRecoveryPending && syncerRequests.endRecovered.isDone()) {
+            isEndRecoveryPending = false;
+            core.repair().setEndLost(false);
         }
-        if (!writing || !syncerRequests.repair.isDone() || core.isBusy()) {
+        if (!isWriting || !syncerRequests.repair.isDone() || core.isBusy()) {
             return Outcome.IGNORED;
         }
-        writing = false;
+        isWriting = false;
         final int written = syncerRequests.repair.result().count();
         int at = 0;
         for (int i = 0; i < written; i++) {
@@ -147,7 +147,7 @@ final class Repairer {
      * @param bytesMax the number of bytes that fit in one message.
      * @return the records, or null if they cannot be read or are damaged.
      */
-    RecordRun read(final long index, final int bytesMax) {
+    RecordRun readRecords(final long index, final int bytesMax) {
         if (cursor == null) {
             cursor = log.newCursor();
         }
@@ -159,8 +159,8 @@ final class Repairer {
         return run;
     }
 
-    /** Releases the records returned by {@link #read}, whether or not they were sent. */
-    void release() {
+    /** Releases the records returned by {@link #readRecords}, whether or not they were sent. */
+    void releaseCursor() {
         if (cursor != null) {
             cursor.release();
         }

@@ -6,7 +6,7 @@ import io.cairn.engine.config.Durability;
 import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.net.peer.RecordRun;
 import io.cairn.engine.net.peer.Transport;
-import io.cairn.engine.pipeline.clock.ClockKeeper;
+import io.cairn.engine.pipeline.clock.ClockOffsetWriter;
 import io.cairn.engine.pipeline.clock.LogClock;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.EngineStatistics;
@@ -16,7 +16,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.raft.Fetched;
+import io.cairn.engine.raft.FetchResult;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
 import io.cairn.engine.raft.Outcome;
@@ -59,14 +59,14 @@ public final class Replicator implements Transport.Receiver {
      * For each peer, the first index of the batch of entries that its cursor has read but not yet sent, or 0. The batch is retried if the network did
      * not accept it.
      */
-    private final long[] runFirst = new long[Membership.MEMBERS_MAX];
-    /** For each peer, the last index of that batch. Valid only if its {@link #runFirst} is not 0. */
-    private final long[] runTo = new long[Membership.MEMBERS_MAX];
+    private final long[] batchFirstIndex = new long[Membership.MEMBERS_MAX];
+    /** For each peer, the last index of that batch. Valid only if its {@link #batchFirstIndex} is not 0. */
+    private final long[] batchLastIndex = new long[Membership.MEMBERS_MAX];
     /** For each peer, the first index of the last batch sent. Reading the same batch again means that it is a retransmission. */
-    private final long[] sentFirst = new long[Membership.MEMBERS_MAX];
-    private final Message out = new Message();
+    private final long[] sentFirstIndex = new long[Membership.MEMBERS_MAX];
+    private final Message outgoing = new Message();
     private final RecordRun run = new RecordRun();
-    private final RecordRun none = new RecordRun().empty();
+    private final RecordRun noRecords = new RecordRun().empty();
     private final Repairer repairer;
     private final SyncBarrier syncBarrier;
     private final EngineStatistics statistics;
@@ -75,13 +75,13 @@ public final class Replicator implements Transport.Receiver {
     /** Likewise, the last received entry that was reported as too large for this member's log. */
     private long tooLargeIndex;
     /** True from submitting a truncation to the Syncer until the Raft core has been told. Nothing is appended meanwhile. */
-    private boolean truncationRequested;
+    private boolean isTruncating;
     private final LogClock logClock;
-    private final ClockKeeper clockKeeper;
+    private final ClockOffsetWriter clockKeeper;
     /** The time of the last {@link #onTime}. */
     private long nowNs;
     /** The duty cycles in which the transport did more than {@link #BULK_WORK}. */
-    private long bulkCount;
+    private long bulkTrafficCount;
 
     /**
      * @param unapplied fails the pending commands whose entries are truncated.
@@ -97,7 +97,7 @@ public final class Replicator implements Transport.Receiver {
         final SyncerRequests syncer,
         final AgentReports reports,
         final LogClock logClock,
-        final ClockKeeper clockKeeper) {
+        final ClockOffsetWriter clockKeeper) {
         this.durability = durability;
         this.unapplied = unapplied;
         this.positions = positions;
@@ -115,10 +115,10 @@ public final class Replicator implements Transport.Receiver {
         counts = reports.counts();
         statistics = reports.statistics();
         repairer = new Repairer(member, syncer, counts);
-        membershipControl = new MembershipController(member, positions, syncer, this::found);
-        follow(configurations.current());
+        membershipControl = new MembershipController(member, positions, syncer, this::onBootstrapped);
+        applyConfiguration(configurations.current());
         if (core.lastIndex() == 0) {
-            forgetTime();
+            resetLogTime();
         }
     }
 
@@ -131,58 +131,58 @@ public final class Replicator implements Transport.Receiver {
     }
 
     /** Applies a new configuration: updates the peers to connect to, and allows voting only if the configuration lists this member's incarnation. */
-    private void follow(final ClusterConfiguration configuration) {
-        transport.reach(configuration);
+    private void applyConfiguration(final ClusterConfiguration configuration) {
+        transport.configure(configuration);
         positions.clusterId.set(configuration.clusterId());
         positions.featureLevel.set(configuration.featureLevel());
         core.mayVote(configuration.membership().incarnation(selfId) == incarnation);
     }
 
-    private void found(final ClusterConfiguration configuration) {
-        configurations.founded(configuration);
+    private void onBootstrapped(final ClusterConfiguration configuration) {
+        configurations.onBootstrapped(configuration);
         core.log().onConfigurationAppended();
-        follow(configurations.current());
+        applyConfiguration(configurations.current());
     }
 
     /** Runs the timed work of repair and membership. Returns the amount of work done. */
     public int onTime(final long timeNs) {
         nowNs = timeNs;
-        if (core.repair().giveUpAlone() == Outcome.TRUNCATE) {
+        if (core.repair().discardAsSoleMember() == Outcome.TRUNCATE) {
             truncate(core.log().truncateFrom());
         }
         return membershipControl.onTime(nowNs);
     }
 
     /** Adds the known endpoints and the common feature level to a configuration that is about to be appended. */
-    public ClusterConfiguration place(final ClusterConfiguration configuration) {
-        return membershipControl.place(configuration);
+    public ClusterConfiguration completeConfiguration(final ClusterConfiguration configuration) {
+        return membershipControl.completeConfiguration(configuration);
     }
 
     /**
      * Returns true if the leader should append a new configuration, because the only member's address has changed or the feature level can be raised.
      */
     public boolean isConfigurationOutdated() {
-        return membershipControl.isMisplaced() || membershipControl.isUpgradeDue();
+        return membershipControl.hasEndpointChanged() || membershipControl.isUpgradeDue();
     }
 
     @Override
-    public void onIntroduction(final Hello introduction) {
-        membershipControl.onIntroduction(introduction);
+    public void onHello(final Hello introduction) {
+        membershipControl.onHello(introduction);
     }
 
     /** Processes incoming messages, and the truncations and repairs that the Syncer has finished. Returns the amount of work done. */
     public int receive() {
         int work = transport.doWork();
-        bulkCount += work > BULK_WORK ? 1 : 0;
-        if (truncationRequested && syncerRequests.truncation.isDone()) {
-            truncationRequested = false;
+        bulkTrafficCount += work > BULK_WORK ? 1 : 0;
+        if (isTruncating && syncerRequests.truncation.isDone()) {
+            isTruncating = false;
             onTruncated();
             work++;
         }
         final long configurationIndex = configurations.index();
-        final int repaired = repairer.pursue();
+        final int repaired = repairer.pollResults();
         if (configurations.index() != configurationIndex) {
-            follow(configurations.current());
+            applyConfiguration(configurations.current());
         }
         if (repaired == Outcome.TRUNCATE) {
             truncate(core.log().truncateFrom());
@@ -196,21 +196,21 @@ public final class Replicator implements Transport.Receiver {
     }
 
     /** Returns a counter that increases while entries or snapshots are being transferred. */
-    public long bulkCount() {
-        return bulkCount;
+    public long bulkTrafficCount() {
+        return bulkTrafficCount;
     }
 
     /** Returns true if damage was found or repaired since the last call, which changes how much of the log can be acknowledged. */
     public boolean hasDamageChanged() {
-        return repairer.hasChanged();
+        return repairer.hasDamageChanged();
     }
 
     @Override
     public boolean onMessage(final Message message, final RecordRun records) {
-        if (machines().isForeign(message.from) || message.type != Message.FETCH_RESPONSE && membershipControl.isClusterUnknown()) {
+        if (machines().runsOtherMachine(message.from) || message.type != Message.FETCH_RESPONSE && membershipControl.isClusterUnknown()) {
             return true;
         }
-        if (message.type == Message.APPEND && !membershipControl.isTakenUp()) {
+        if (message.type == Message.APPEND && !membershipControl.ensureJoined()) {
             return false;
         }
         switch (core.onMessage(message, records)) {
@@ -222,10 +222,10 @@ public final class Replicator implements Transport.Receiver {
                 return false;
             }
             case Outcome.APPEND -> {
-                return isTimeKept(message, records) && append(message, records);
+                return isClockOffsetStored(message, records) && append(message, records);
             }
             case Outcome.REPAIR -> {
-                repairer.take(message, records);
+                repairer.submitRecords(message, records);
                 return true;
             }
             default -> {
@@ -235,20 +235,20 @@ public final class Replicator implements Transport.Receiver {
     }
 
     /**
-     * Returns false if a message must be delivered again because the {@link ClockKeeper} has a write pending. An obsolete clock offset must be erased
-     * from disk before any entry is appended, and the current one persisted before the log reaches the leader's commit index.
+     * Returns false if a message must be delivered again because the {@link ClockOffsetWriter} has a write pending. An obsolete clock offset must be
+     * erased from disk before any entry is appended, and the current one persisted before the log reaches the leader's commit index.
      */
-    private boolean isTimeKept(final Message message, final RecordRun records) {
-        final boolean isForgotten = clockKeeper.isForgotten(nowNs);
-        if (isForgotten && core.log().appendTo() < message.commitIndex) {
+    private boolean isClockOffsetStored(final Message message, final RecordRun records) {
+        final boolean isErased = clockKeeper.ensureErased(nowNs);
+        if (isErased && core.log().appendTo() < message.commitIndex) {
             return true;
         }
         final int newest = records.seek((int)(core.log().appendTo() - message.logIndex) - 1);
         final long entryMs = records.buffer().getLong(newest + RecordDescriptor.TIMESTAMP_OFFSET);
-        if (isForgotten && clockKeeper.isKept(entryMs - logClock.wallMs(), nowNs)) {
+        if (isErased && clockKeeper.ensureStored(entryMs - logClock.wallMs(), nowNs)) {
             return true;
         }
-        core.log().onNoRoom(message);
+        core.log().onNoSpace(message);
         return false;
     }
 
@@ -298,13 +298,13 @@ public final class Replicator implements Transport.Receiver {
             }
         }
         if (position > first) {
-            published(previous, records, first, position, term, termStart);
+            publishAppended(previous, records, first, position, term, termStart);
         }
         if (damaged) {
             counts.damagedMessages.set(counts.damagedMessages.getPlain() + 1);
         } else if (stopped) {
-            core.log().onNoRoom(message);
-            counts.stalled.set(counts.stalled.getPlain() + 1);
+            core.log().onNoSpace(message);
+            counts.stalledAppends.set(counts.stalledAppends.getPlain() + 1);
         }
         return !stopped;
     }
@@ -325,7 +325,7 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    private void published(
+    private void publishAppended(
         final long previous, final RecordRun records, final int from, final int until, final long term, final long termStart) {
         log.publish();
         final long index = previous + until;
@@ -339,7 +339,7 @@ public final class Replicator implements Transport.Receiver {
             if (SyncBarrier.isSync(type, flags, records.buffer(), at + RecordDescriptor.HEADER_LENGTH, length)) {
                 syncBarrier.onAppended(previous + 1 + position);
             } else if (type == RecordDescriptor.CONFIGURATION) {
-                adopt(previous + 1 + position,
+                adoptConfiguration(previous + 1 + position,
                     ConfigurationCodec.decode(records.buffer(), at + RecordDescriptor.HEADER_LENGTH, length));
             }
         }
@@ -349,43 +349,43 @@ public final class Replicator implements Transport.Receiver {
     }
 
     /** Makes a configuration entry take effect after it has been appended at {@code index}. */
-    public void adopt(final long index, final ClusterConfiguration configuration) {
+    public void adoptConfiguration(final long index, final ClusterConfiguration configuration) {
         // Fsync configuration entries at every durability level. A power loss must not revert a member to an older configuration with a smaller
         // quorum.
         syncBarrier.onAppended(index);
         configurations.adopt(index, configuration);
         core.log().onConfigurationAppended();
-        follow(configurations.current());
+        applyConfiguration(configurations.current());
     }
 
     private void truncate(final long from) {
         releaseCursors();
-        unapplied.refuse(from, core.lastIndex());
-        truncationRequested = true;
+        unapplied.failRange(from, core.lastIndex());
+        isTruncating = true;
         syncerRequests.truncation.submit(from);
     }
 
     private void onTruncated() {
         final long position = log.appendedPosition();
         final long last = WriteAheadLog.index(position);
-        configurations.truncatedTo(last);
+        configurations.onTruncated(last);
         core.log().onTruncated(last, log.lastTerm(), WriteAheadLog.generation(position));
         positions.appended.set(last);
-        follow(configurations.current());
+        applyConfiguration(configurations.current());
         if (last == 0) {
-            forgetTime();
+            resetLogTime();
         }
     }
 
     /** Resets the log clock after this member has lost or discarded all its entries. The leader that next sends entries determines the log time. */
-    public void forgetTime() {
-        logClock.forget();
-        clockKeeper.forget();
+    public void resetLogTime() {
+        logClock.markUnknown();
+        clockKeeper.discard();
     }
 
     /** Applies the current configuration after a snapshot has been installed. */
     void onInstalled() {
-        follow(configurations.current());
+        applyConfiguration(configurations.current());
     }
 
     /** Runs the transport's network I/O without touching the Raft core or the log. Returns the amount of work done. */
@@ -396,9 +396,9 @@ public final class Replicator implements Transport.Receiver {
     /** Sends the messages that are due, as long as the network accepts them. Returns the number sent. */
     public int send() {
         int work = 0;
-        for (long rest = transport.reachable(); rest != 0; rest &= rest - 1) {
+        for (long rest = transport.reachableMembers(); rest != 0; rest &= rest - 1) {
             final int peer = Long.numberOfTrailingZeros(rest);
-            if (machines().isForeign(peer)) {
+            if (machines().runsOtherMachine(peer)) {
                 continue;
             }
             if (membershipControl.isTooOld(peer) && core.leaderId() == selfId) {
@@ -406,8 +406,8 @@ public final class Replicator implements Transport.Receiver {
                 // configuration entry that would stop it.
                 continue;
             }
-            for (int i = 0; i < SEND_LIMIT && core.fill(peer, out); i++) {
-                out.fromIncarnation = incarnation;
+            for (int i = 0; i < SEND_LIMIT && core.nextMessage(peer, outgoing); i++) {
+                outgoing.fromIncarnation = incarnation;
                 if (!send(peer)) {
                     break;
                 }
@@ -418,31 +418,31 @@ public final class Replicator implements Transport.Receiver {
     }
 
     private boolean send(final int peer) {
-        if (out.type == Message.APPEND_RESPONSE) {
+        if (outgoing.type == Message.APPEND_RESPONSE) {
             checkAcknowledgement();
         }
-        if (out.type == Message.FETCH_RESPONSE && out.fetchResult == Fetched.PRESENT) {
+        if (outgoing.type == Message.FETCH_RESPONSE && outgoing.fetchResult == FetchResult.PRESENT) {
             return sendFetched();
         }
-        if (out.type != Message.APPEND || core.sendableIndex() <= out.logIndex) {
-            if (out.type == Message.APPEND && cursors[peer] != null) {
+        if (outgoing.type != Message.APPEND || core.sendableIndex() <= outgoing.logIndex) {
+            if (outgoing.type == Message.APPEND && cursors[peer] != null) {
                 // Release the cursor, so that a peer that is accepting no entries does not keep a log segment from being recycled.
-                release(peer);
+                releaseCursor(peer);
             }
-            return deliver(none, out.logIndex);
+            return deliver(noRecords, outgoing.logIndex);
         }
-        final long first = out.logIndex + 1;
-        if (runFirst[peer] != first && !read(peer, first)) {
+        final long first = outgoing.logIndex + 1;
+        if (batchFirstIndex[peer] != first && !readBatch(peer, first)) {
             // The entries may be stuck on a hung disk. Keep sending heartbeats, so that the peer and the leader stay in contact.
-            return core.peer(peer).isHeartbeatDue() && deliver(none, out.logIndex);
+            return core.peer(peer).isHeartbeatDue() && deliver(noRecords, outgoing.logIndex);
         }
         final LogCursor cursor = cursors[peer];
         run.wrap(cursor.buffer(), cursor.runOffset(), cursor.runLength(), cursor.runCount(), cursor.segmentId());
-        if (!deliver(run, runTo[peer])) {
+        if (!deliver(run, batchLastIndex[peer])) {
             return false;
         }
-        runFirst[peer] = 0;
-        sentFirst[peer] = first;
+        batchFirstIndex[peer] = 0;
+        sentFirstIndex[peer] = first;
         return true;
     }
 
@@ -451,33 +451,33 @@ public final class Replicator implements Transport.Receiver {
      * snapshot. During a truncation the log's durable position falls before the Raft core learns of it, so nothing is checked then.
      */
     private void checkAcknowledgement() {
-        if (durability == Durability.GROUP && !truncationRequested) {
+        if (durability == Durability.GROUP && !isTruncating) {
             final long indexMax = Math.max(WriteAheadLog.index(log.durablePosition()), core.commitIndex());
-            Invariants.checkAtMost(out.logIndex, indexMax, "an entry would be acknowledged before its fsync");
+            Invariants.checkAtMost(outgoing.logIndex, indexMax, "an entry would be acknowledged before its fsync");
         }
     }
 
     private boolean sendFetched() {
-        final RecordRun found = repairer.read(out.logIndex, transport.recordsBytesMax());
-        final RecordRun wanted = found == null || isSendable(out.logIndex, found.length()) ? found : null;
+        final RecordRun found = repairer.readRecords(outgoing.logIndex, transport.recordsBytesMax());
+        final RecordRun wanted = found == null || isSendable(outgoing.logIndex, found.length()) ? found : null;
         if (wanted == null) {
-            out.fetchResult = Fetched.CORRUPT;
-            out.isVerified = false;
+            outgoing.fetchResult = FetchResult.CORRUPT;
+            outgoing.isVerified = false;
         }
-        final boolean isSent = deliver(wanted == null ? none : wanted, out.logIndex);
-        repairer.release();
+        final boolean isSent = deliver(wanted == null ? noRecords : wanted, outgoing.logIndex);
+        repairer.releaseCursor();
         return isSent;
     }
 
     private boolean deliver(final RecordRun records, final long lastSent) {
-        if (!transport.send(out, records)) {
+        if (!transport.send(outgoing, records)) {
             return false;
         }
-        core.sent(out, lastSent, records.length());
+        core.onSent(outgoing, lastSent, records.length());
         return true;
     }
 
-    private boolean read(final int peer, final long first) {
+    private boolean readBatch(final int peer, final long first) {
         if (cursors[peer] == null) {
             cursors[peer] = log.newCursor();
         }
@@ -485,25 +485,25 @@ public final class Replicator implements Transport.Receiver {
         final int bytesMax = Math.min(transport.recordsBytesMax(), core.sendableBytesMax(peer));
         final boolean isPositioned = cursor.nextIndex() == first || cursor.seek(first);
         // Old entries may not be in memory. Skip them for now rather than block the Sequencer on a disk read.
-        if (!isPositioned || !isAtHand(cursor, bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
-            runFirst[peer] = 0;
+        if (!isPositioned || !isInMemory(cursor, bytesMax) || !cursor.nextRun(core.sendableIndex(), bytesMax)) {
+            batchFirstIndex[peer] = 0;
             return false;
         }
-        if (first == sentFirst[peer] && !cursor.verifyRun()) {
+        if (first == sentFirstIndex[peer] && !cursor.verifyRun()) {
             // Verify the checksums before a retransmission: the peer may have rejected the entries because they were corrupted on this disk.
-            runFirst[peer] = 0;
+            batchFirstIndex[peer] = 0;
             return false;
         }
         if (!isSendable(first, cursor.runLength())) {
-            runFirst[peer] = 0;
+            batchFirstIndex[peer] = 0;
             return false;
         }
-        runFirst[peer] = first;
-        runTo[peer] = cursor.index();
+        batchFirstIndex[peer] = first;
+        batchLastIndex[peer] = cursor.index();
         return true;
     }
 
-    private boolean isAtHand(final LogCursor cursor, final int bytes) {
+    private boolean isInMemory(final LogCursor cursor, final int bytes) {
         if (cursor.isAtHand(bytes)) {
             return true;
         }
@@ -527,8 +527,8 @@ public final class Replicator implements Transport.Receiver {
         return false;
     }
 
-    private void release(final int peer) {
-        runFirst[peer] = 0;
+    private void releaseCursor(final int peer) {
+        batchFirstIndex[peer] = 0;
         cursors[peer].release();
     }
 
@@ -536,7 +536,7 @@ public final class Replicator implements Transport.Receiver {
     void releaseCursors() {
         for (int peer = 0; peer < cursors.length; peer++) {
             if (cursors[peer] != null) {
-                release(peer);
+                releaseCursor(peer);
             }
         }
     }

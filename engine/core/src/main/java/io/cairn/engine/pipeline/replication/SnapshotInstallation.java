@@ -37,7 +37,7 @@ public final class SnapshotInstallation {
     /** True from requesting a swap that may need a log reset until the log continues the snapshot, or the Applier declines it. */
     private boolean logBusy;
     /** True from submitting a reset to the Syncer until it is seen to be done. It implies {@link #logBusy}. */
-    private boolean resetRequested;
+    private boolean isResetting;
     /** True if the latest installation has requested a reset. */
     private boolean wasLogReset;
     /** The state that was installed and not yet passed on by {@link #takeInstalled}, or null. */
@@ -88,7 +88,7 @@ public final class SnapshotInstallation {
     public int doWork() {
         final long state = handover.state();
         if (state == InstallHandover.OFFERED) {
-            return decide(handover.next());
+            return acceptOrDecline(handover.next());
         }
         if (state == InstallHandover.UNNEEDED) {
             logBusy = false;
@@ -98,7 +98,7 @@ public final class SnapshotInstallation {
         return state == InstallHandover.SWAPPED ? continueLog(handover.next()) : 0;
     }
 
-    private int decide(final NodeState next) {
+    private int acceptOrDecline(final NodeState next) {
         // A log that has lost the term of its last entry accepts no appends until it is reset, so it needs the snapshot even if that index is
         // committed.
         final boolean needsReset = core.lastTerm() == RaftLog.UNKNOWN && next.index() == log.lastIndex();
@@ -106,7 +106,7 @@ public final class SnapshotInstallation {
             if (log.firstIndex() > next.index() + 1) {
                 handover.declined();
             } else {
-                swap();
+                requestSwap();
             }
             return 1;
         }
@@ -117,44 +117,44 @@ public final class SnapshotInstallation {
             return 0;
         }
         logBusy = true;
-        swap();
+        requestSwap();
         return 1;
     }
 
-    private void swap() {
+    private void requestSwap() {
         wasLogReset = false;
-        handover.swap();
+        handover.requestSwap();
         applierWakeup.signal();
     }
 
     private int continueLog(final NodeState next) {
         if (!logBusy) {
-            unapplied.refuse(handover.appliedBefore() + 1, next.index());
+            unapplied.failRange(handover.appliedBefore() + 1, next.index());
             if (configurations.closeGap(next.index(), ConfigurationCodec.decode(next.manifest().configuration()))) {
                 core.log().onConfigurationAppended();
                 replicator.onInstalled();
             }
             return finish(next);
         }
-        if (resetRequested) {
+        if (isResetting) {
             if (!syncerRequests.reset.isDone()) {
                 return 0;
             }
-            resetRequested = false;
+            isResetting = false;
         } else if (log.lastIndex() >= next.index() && log.termAt(next.index()) == next.term()) {
-            unapplied.refuse(handover.appliedBefore() + 1, next.index());
+            unapplied.failRange(handover.appliedBefore() + 1, next.index());
         } else {
-            unapplied.refuse(handover.appliedBefore() + 1, log.lastIndex());
+            unapplied.failRange(handover.appliedBefore() + 1, log.lastIndex());
             replicator.releaseCursors();
-            resetRequested = true;
+            isResetting = true;
             wasLogReset = true;
             syncerRequests.reset.submit(new SyncerRequests.LastIncluded(next.index(), next.term(), next.chain()));
             return 1;
         }
         final long position = log.appendedPosition();
         final long last = WriteAheadLog.index(position);
-        core.repair().endLost(log.repairs().isEndLost());
-        configurations.installed(next.index(), ConfigurationCodec.decode(next.manifest().configuration()));
+        core.repair().setEndLost(log.repairs().isEndLost());
+        configurations.onSnapshotInstalled(next.index(), ConfigurationCodec.decode(next.manifest().configuration()));
         core.log().onSnapshotInstalled(next.index(), last, log.lastTerm(), WriteAheadLog.generation(position));
         positions.appended.set(last);
         replicator.onInstalled();
@@ -163,7 +163,7 @@ public final class SnapshotInstallation {
     }
 
     private int finish(final NodeState next) {
-        logTerms.covered(next.index());
+        logTerms.onSnapshotInstalled(next.index());
         installed = next;
         handover.installed();
         return 1;

@@ -32,14 +32,14 @@ public final class SyncBarrier {
             EntryDescriptor.sessionId(payload, offset) == SessionTable.SYNC_ID;
     }
 
-    /** Records an appended entry that requires an fsync. The caller must publish the entry before it calls {@link #heldPosition} again. */
+    /** Records an appended entry that requires an fsync. The caller must publish the entry before it calls {@link #acknowledgeablePosition} again. */
     public void onAppended(final long index) {
         firstIndex = Math.min(firstIndex, index);
         lastIndex = index;
     }
 
     /** Returns the log position that this member may acknowledge. If a sync entry holds it back from the end of the log, also requests an fsync. */
-    public long heldPosition(final SyncerRequests syncer) {
+    public long acknowledgeablePosition(final SyncerRequests syncer) {
         final long appended = log.appendedPosition();
         if (firstIndex == NONE) {
             return appended;
@@ -50,10 +50,10 @@ public final class SyncBarrier {
         lastIndex = Math.min(lastIndex, appendedIndex);
         if (durableIndex >= lastIndex || firstIndex > lastIndex) {
             firstIndex = NONE;
-            syncer.requestSync(0);
+            syncer.requestClientSync(0);
             return appended;
         }
-        syncer.requestSync(lastIndex);
+        syncer.requestClientSync(lastIndex);
         return appended - appendedIndex + Math.max(durableIndex, firstIndex - 1);
     }
 }

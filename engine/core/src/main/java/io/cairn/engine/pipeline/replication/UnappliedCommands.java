@@ -28,7 +28,7 @@ public final class UnappliedCommands {
      * Replies UNKNOWN to the pending commands from index {@code from} to {@code last} inclusive. Must be called before the entries are removed from
      * the log.
      */
-    void refuse(final long from, final long last) {
+    void failRange(final long from, final long last) {
         for (long index = Math.max(from, last - pending.capacity() + 1); index <= last; index++) {
             final long term = log.termAt(index);
             final int clientId = pending.clientId(index, term);

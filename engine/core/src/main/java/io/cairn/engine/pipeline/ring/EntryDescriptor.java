@@ -105,11 +105,11 @@ public final class EntryDescriptor {
         return buffer.getLong(offset);
     }
 
-    public static long serial(final DirectBuffer buffer, final int offset) {
+    public static long sequenceNumber(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + 8);
     }
 
-    public static long acknowledgedSerial(final DirectBuffer buffer, final int offset) {
+    public static long acknowledgedSequenceNumber(final DirectBuffer buffer, final int offset) {
         return buffer.getLong(offset + 16);
     }
 }

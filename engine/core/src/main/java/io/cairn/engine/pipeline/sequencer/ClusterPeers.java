@@ -40,7 +40,7 @@ record ClusterPeers(
     private static final long FOLLOWER_LAG_MAX_NS = TimeUnit.SECONDS.toNanos(10);
 
     @Override
-    public int install() {
+    public int advanceInstallation() {
         return installations.doWork();
     }
 
@@ -48,7 +48,7 @@ record ClusterPeers(
     public NodeState takeInstalled(final long committed) {
         final NodeState installed = installations.takeInstalled();
         if (installed != null && committed == 0 && installations.wasLogReset()) {
-            replicator.forgetTime();
+            replicator.resetLogTime();
         }
         return installed;
     }
@@ -69,7 +69,7 @@ record ClusterPeers(
         tail.refresh();
         work += hardState.doWork();
         if (!member.core.acceptsCommands()) {
-            logClock.atLeast(replicator.repairedTimestampMs());
+            logClock.advanceTo(replicator.repairedTimestampMs());
             tail.timestampMs(logClock.timestampMs());
         }
         queries.publishReads();
@@ -89,7 +89,7 @@ record ClusterPeers(
     }
 
     @Override
-    public void publish(final long nowNs) {
+    public void publishStatus(final long nowNs) {
         final RaftCore core = member.core;
         final int selfId = member.settings.selfId();
         transfers.exchange(core, selfId);
@@ -102,7 +102,7 @@ record ClusterPeers(
             closeIndex = peer.hasCaughtUpSince(nowNs - FOLLOWER_LAG_MAX_NS) ? Math.min(closeIndex, peer.match() + 1) : closeIndex;
         }
         syncer.followersNeedFrom(index);
-        syncer.closeFollowersNeedFrom(closeIndex);
+        syncer.currentFollowersNeedFrom(closeIndex);
     }
 
     @Override
@@ -116,8 +116,8 @@ record ClusterPeers(
     }
 
     @Override
-    public long bulkCount() {
-        return replicator.bulkCount();
+    public long bulkTrafficCount() {
+        return replicator.bulkTrafficCount();
     }
 
     @Override
@@ -130,18 +130,18 @@ record ClusterPeers(
      * on it. It is logged again if a sole member's address has changed or the feature level can be raised.
      */
     private Membership configurationDue() {
-        final boolean isUnsaid = member.core.servesReads() && (member.configurations.index() == 0 || replicator.isConfigurationOutdated());
-        return isUnsaid ? member.configurations.current().membership() : member.core.configurationDue();
+        final boolean mustLogCurrent = member.core.servesReads() && (member.configurations.index() == 0 || replicator.isConfigurationOutdated());
+        return mustLogCurrent ? member.configurations.current().membership() : member.core.configurationDue();
     }
 
     private int appendConfiguration(final Membership membership) {
-        final ClusterConfiguration configuration = replicator.place(member.configurations.current().withMembership(membership));
+        final ClusterConfiguration configuration = replicator.completeConfiguration(member.configurations.current().withMembership(membership));
         final UnsafeBuffer bytes = new UnsafeBuffer(ConfigurationCodec.encode(configuration));
         final int crc = Crc32c.compute(bytes, 0, bytes.capacity());
         if (tail.appendControl(RecordDescriptor.CONFIGURATION, 0, crc, bytes, bytes.capacity()) == 0) {
             return 0;
         }
-        replicator.adopt(tail.lastIndex(), configuration);
+        replicator.adoptConfiguration(tail.lastIndex(), configuration);
         return 1;
     }
 }

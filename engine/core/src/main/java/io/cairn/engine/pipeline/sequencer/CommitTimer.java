@@ -45,7 +45,7 @@ final class CommitTimer {
     }
 
     private void sample(final long term, final long lastIndex) {
-        forgetUnless(term);
+        dropIfTermChanged(term);
         if (tail - head < CAPACITY) {
             startsNs[slot(tail)] = clock.nanoTime();
             weights[slot(tail)] = 0;
@@ -64,7 +64,7 @@ final class CommitTimer {
     }
 
     private void record(final long term, final long commitIndex) {
-        forgetUnless(term);
+        dropIfTermChanged(term);
         final long nowNs = clock.nanoTime();
         while (isDue(commitIndex)) {
             histogram.record(nowNs - startsNs[slot(head)], weights[slot(head)]);
@@ -77,7 +77,7 @@ final class CommitTimer {
     }
 
     /** Drops the pending samples if the term has changed, because another leader may have replaced their entries. */
-    private void forgetUnless(final long term) {
+    private void dropIfTermChanged(final long term) {
         if (term != pendingTerm) {
             pendingTerm = term;
             head = tail;

@@ -29,7 +29,7 @@ final class DivergenceEntries {
     private final RaftCore core;
     private final Configurations configurations;
     private final HashVote vote;
-    private final OwnHashes own;
+    private final OwnHashes ownHashes;
     private final LogTail tail;
     private final AgentReports reports;
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[RangeHash.LENGTH]);
@@ -45,11 +45,11 @@ final class DivergenceEntries {
     private long settledMarkIndex;
     /** The last mark for which a majority's hash was found, and since when the leader has waited for the other members' hashes. */
     private long awaitedMarkIndex;
-    private long awaitedNs;
+    private long awaitedSinceNs;
 
-    DivergenceEntries(final MemberCore member, final HashVote vote, final OwnHashes own, final LogTail tail, final AgentReports reports) {
+    DivergenceEntries(final MemberCore member, final HashVote vote, final OwnHashes ownHashes, final LogTail tail, final AgentReports reports) {
         this.vote = vote;
-        this.own = own;
+        this.ownHashes = ownHashes;
         this.tail = tail;
         this.reports = reports;
         core = member.core;
@@ -77,7 +77,7 @@ final class DivergenceEntries {
     }
 
     private int appendMajority(final long nowNs) {
-        final RangeHash majority = vote.majorityAfter(Math.max(settledMarkIndex, own.settledMarkIndex()));
+        final RangeHash majority = vote.majorityAfter(Math.max(settledMarkIndex, ownHashes.agreedMarkIndex()));
         if (majority == null || awaitsReports(majority, nowNs)) {
             return 0;
         }
@@ -97,14 +97,14 @@ final class DivergenceEntries {
     private boolean awaitsReports(final RangeHash majority, final long nowNs) {
         if (awaitedMarkIndex != majority.markIndex()) {
             awaitedMarkIndex = majority.markIndex();
-            awaitedNs = nowNs;
+            awaitedSinceNs = nowNs;
         }
-        return nowNs - awaitedNs < REPORT_WAIT_NS && !vote.isReportedByAll(majority, configurations.current().membership());
+        return nowNs - awaitedSinceNs < REPORT_WAIT_NS && !vote.isReportedByAll(majority, configurations.current().membership());
     }
 
     private int appendMark(final long nowNs) {
         // The last logged mark covers all earlier effects, even if this member has not applied that mark yet.
-        if (own.unmarkedIndex() <= markIndex || nowNs - markNs < MARK_INTERVAL_NS || !core.acceptsCommands() ||
+        if (ownHashes.firstUnmarkedIndex() <= markIndex || nowNs - markNs < MARK_INTERVAL_NS || !core.acceptsCommands() ||
             tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MARK) == 0) {
             return 0;
         }

@@ -9,7 +9,7 @@ final class HardStateWriter {
     private final RaftCore core;
     private final RequestSlot<SyncerRequests.HardState, Void> slot;
     /** True from submitting a hard state to {@link #slot} until the Raft core has been told that it is durable. */
-    private boolean isRequested;
+    private boolean isWritePending;
 
     HardStateWriter(final RaftCore core, final RequestSlot<SyncerRequests.HardState, Void> slot) {
         this.core = core;
@@ -17,15 +17,15 @@ final class HardStateWriter {
     }
 
     int doWork() {
-        if (!core.isPromisePending() || isRequested && !slot.isDone()) {
+        if (!core.isHardStatePending() || isWritePending && !slot.isDone()) {
             return 0;
         }
-        if (isRequested) {
-            core.onPromiseStored(slot.request().term(), slot.request().vote());
+        if (isWritePending) {
+            core.onHardStatePersisted(slot.request().term(), slot.request().vote());
         } else {
             slot.submit(new SyncerRequests.HardState(core.term(), core.vote()));
         }
-        isRequested = !isRequested;
+        isWritePending = !isWritePending;
         return 1;
     }
 }

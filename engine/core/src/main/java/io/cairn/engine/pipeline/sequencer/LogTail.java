@@ -25,9 +25,9 @@ final class LogTail {
     private final Wakeup syncerWakeup;
     private final Durability durability;
     private final CommitTimer commitTimer;
-    private final UnsafeBuffer empty = new UnsafeBuffer(new byte[8]);
-    private final int emptyCrc = Crc32c.compute(empty, 0, 0);
-    private final Span stall = new Span(Operation.WRITE_STALL);
+    private final UnsafeBuffer emptyPayload = new UnsafeBuffer(new byte[8]);
+    private final int emptyCrc = Crc32c.compute(emptyPayload, 0, 0);
+    private final Span stallSpan = new Span(Operation.WRITE_STALL);
 
     /** The last appended entry. On a leader it exceeds the Raft core's last index only while {@link #hasUnpublished} is true. */
     private long lastIndex;
@@ -96,7 +96,7 @@ final class LogTail {
             endStall();
         } else if (index == WriteAheadLog.NOT_READY) {
             hasStalledLately = true;
-            stall.beginUnlessOpen();
+            stallSpan.beginUnlessOpen();
         }
         return index;
     }
@@ -113,15 +113,15 @@ final class LogTail {
     }
 
     private void endStall() {
-        if (stall.end()) {
-            stall.commit("no log segment is ready");
+        if (stallSpan.end()) {
+            stallSpan.commit("no log segment is ready");
         }
     }
 
     /** Appends up to {@code count} ticks, and returns how many the log accepted. They are published with this cycle's commands. */
     int appendTicks(final int count) {
         int appended = 0;
-        while (appended < count && log.append(RecordDescriptor.TICK, 0, lastIndex + 1, core.term(), timestampMs, emptyCrc, empty, 0, 0) > 0) {
+        while (appended < count && log.append(RecordDescriptor.TICK, 0, lastIndex + 1, core.term(), timestampMs, emptyCrc, emptyPayload, 0, 0) > 0) {
             lastIndex++;
             appended++;
             hasUnpublished = true;
@@ -131,7 +131,7 @@ final class LogTail {
 
     /** Appends a control entry without a payload. */
     int appendControl(final int type, final int flags) {
-        return appendControl(type, flags, emptyCrc, empty, 0);
+        return appendControl(type, flags, emptyCrc, emptyPayload, 0);
     }
 
     /**
@@ -158,7 +158,7 @@ final class LogTail {
     /** Handles a failed append. Returns true if the disk is full and this member gives up leadership. */
     boolean onRefused(final long result) {
         if (result == WriteAheadLog.NOT_READY) {
-            counts.stalled.set(counts.stalled.getPlain() + 1);
+            counts.stalledAppends.set(counts.stalledAppends.getPlain() + 1);
         }
         if (result != WriteAheadLog.NO_SPACE) {
             return false;

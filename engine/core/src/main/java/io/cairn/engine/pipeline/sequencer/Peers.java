@@ -11,11 +11,11 @@ interface Peers {
     Peers NONE = new Peers() { };
 
     /** Advances the installation of a snapshot that another member has sent. */
-    default int install() {
+    default int advanceInstallation() {
         return 0;
     }
 
-    /** Returns the state that {@link #install} has just put in use, or null. */
+    /** Returns the state that {@link #advanceInstallation} has just put in use, or null. */
     default NodeState takeInstalled(final long committed) {
         return null;
     }
@@ -44,7 +44,7 @@ interface Peers {
     }
 
     /** Checks the health of this member, and publishes which snapshots and log entries its followers need. */
-    default void publish(final long nowNs) {
+    default void publishStatus(final long nowNs) {
     }
 
     /** Appends the entries of the divergence check that are due. */
@@ -57,7 +57,7 @@ interface Peers {
     }
 
     /** A counter that grows with replication traffic other than heartbeats. */
-    default long bulkCount() {
+    default long bulkTrafficCount() {
         return 0;
     }
 

@@ -50,10 +50,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final TickSchedule ticks;
-    private final RulesEntries rules;
+    private final UpgradeEntries upgrades;
     private final QueryForwarder queries;
-    private final StateAdmission admission;
-    private final SpaceAdmission space;
+    private final StateAdmission stateAdmission;
+    private final SpaceAdmission spaceAdmission;
     private final EntryCost cost;
     private final PendingCommands pending;
     private final LocalWrites localWrites;
@@ -68,7 +68,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     /** Validates commands. It belongs to the current state, or to a replaced one that stays open until the Sequencer has switched. */
     private StateMachine machine;
     /** A lower bound on the applied index, reread only when the pending slots seem to be used up. */
-    private long appliedCache;
+    private long cachedAppliedIndex;
     /** The status of the last refusal. A local write, which has no reply ring, takes its status from here. */
     private int lastRefusal;
     /** True while the request at the head of the ring waits. Local writes that arrive meanwhile wait behind it, so neither kind starves. */
@@ -80,17 +80,17 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final CommandPath path,
         final LogTail tail,
         final TickSchedule ticks,
-        final RulesEntries rules,
+        final UpgradeEntries upgrades,
         final QueryForwarder queries,
         final AgentReports reports) {
         this.tail = tail;
         this.ticks = ticks;
-        this.rules = rules;
+        this.upgrades = upgrades;
         this.queries = queries;
         core = member.core;
         configurations = member.configurations;
         syncBarrier = member.syncBarrier;
-        admission = path.admission();
+        stateAdmission = path.admission();
         pending = path.pending();
         localWrites = path.localWrites();
         clients = path.clients();
@@ -101,10 +101,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         isMember = settings.member();
         baseRecordBytesMax = RecordSizes.baseRecordBytesMax(settings.configuration());
         storage = member.storage;
-        space = new SpaceAdmission(positions, settings.nanoClock());
+        spaceAdmission = new SpaceAdmission(positions, settings.nanoClock());
         cost = new EntryCost(positions.space, storage.state());
         machine = storage.state().machine();
-        appliedCache = positions.applied.get();
+        cachedAppliedIndex = positions.applied.get();
     }
 
     /** Switches to the state machine of an installed snapshot. */
@@ -120,7 +120,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     @Override
     public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
         // A query or sync must follow the local writes that its store made before it.
-        takeLocalWrites();
+        admitLocalWrites();
         final boolean isTaken = localWrites.peek() == null && take(
             typeId,
             IngressDescriptor.clientId(buffer, offset),
@@ -135,8 +135,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     }
 
     /** Admits a caller's own write, or queues it behind the requests that wait. Returns true if it was appended or refused. */
-    boolean takeOrQueue(final LocalWrite write) {
-        takeLocalWrites();
+    boolean admitOrQueue(final LocalWrite write) {
+        admitLocalWrites();
         if (!isRingBlocked && localWrites.peek() == null && take(write)) {
             return true;
         }
@@ -145,9 +145,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     }
 
     /** Admits the waiting local writes in order, up to the first that cannot be accepted yet. Returns how many it appended or refused. */
-    int takeLocalWrites() {
+    int admitLocalWrites() {
         if (!isRingBlocked) {
-            localWrites.collect();
+            localWrites.queueArrived();
         }
         int count = 0;
         while (localWrites.peek() != null && take(localWrites.peek())) {
@@ -166,8 +166,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return true;
         }
         localWrites.onLogged(write, index);
-        if (write.readers() != null) {
-            write.readers().lastAppendedIndex(index);
+        if (write.readerChannel() != null) {
+            write.readerChannel().lastAppendedIndex(index);
         }
         return true;
     }
@@ -203,7 +203,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (payloadLength < headerLength) {
             return reject(clientId, correlationId, ApplyStatus.MALFORMED);
         }
-        if (rules.isPending()) {
+        if (upgrades.isPending()) {
             return false;
         }
         final int commandOffset = payloadOffset + headerLength;
@@ -220,7 +220,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
                 return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.UNSUPPORTED);
             }
             pages = machine.pagesBound(buffer, commandOffset, commandLength);
-            growth = pages != 0 && admission.isFull(pages) ? machine.pagesGrowth(buffer, commandOffset, commandLength) : pages;
+            growth = pages != 0 && stateAdmission.isFull(pages) ? machine.pagesGrowth(buffer, commandOffset, commandLength) : pages;
             tickCount = ticks.isTimerDue(tail.timestampMs()) ? machine.ticksBound(buffer, commandOffset, commandLength) : 0;
         } catch (final RuntimeException ex) {
             // Nothing is logged yet, so an exception during validation fails only this command.
@@ -231,7 +231,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final boolean isTaken =
             appendEntry(RecordDescriptor.COMMAND, flags, clientId, correlationId, pages, growth, payloadCrc, buffer, payloadOffset, payloadLength);
         if (tail.lastIndex() != before && pages >= 0) {
-            ticks.onRoom();
+            ticks.endPageWait();
             tail.appendTicks(tickCount);
         }
         return isTaken;
@@ -281,13 +281,13 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
      * Handles a command whose pages cannot be reserved. It waits if the pages are only reserved by unapplied commands or are being freed, and is
      * refused if the state is full.
      */
-    private boolean awaitRoomOrReject(final int clientId, final long correlationId, final int pages, final int growth) {
-        if (admission.isFull(pages, growth) && !ticks.awaitRoom(tail.timestampMs(), admission.isFreeing())) {
+    private boolean awaitPagesOrReject(final int clientId, final long correlationId, final int pages, final int growth) {
+        if (stateAdmission.isFull(pages, growth) && !ticks.awaitFreePages(tail.timestampMs(), stateAdmission.isFreeing())) {
             counts.stateFullRefusals.set(counts.stateFullRefusals.getPlain() + 1);
             return reject(clientId, correlationId, ApplyStatus.STATE_FULL);
         }
         if (tail.lastIndex() == positions.applied.get()) {
-            admission.settle();
+            stateAdmission.settle();
         }
         return false;
     }
@@ -312,30 +312,31 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final boolean isCommand = type == RecordDescriptor.COMMAND;
         final int skipped = isCommand && (flags & IngressDescriptor.FLAG_SESSION) != 0 ? EntryDescriptor.SESSION_HEADER_LENGTH : 0;
         final long costBytes =
-            cost.of(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, ticks.isTimerDue(tail.timestampMs()));
+            cost.boundBytes(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, ticks.isTimerDue(tail.timestampMs()));
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
             return refuseAsFull(clientId, correlationId, costBytes);
         }
         if (reservedPages > 0 && isCommand && core.needsFullFollower()) {
-            space.refuse(0);
+            spaceAdmission.refuse(0);
             return reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
-        if (!hasPendingRoom()) {
+        if (!hasPendingSlot()) {
             return false;
         }
-        final Verdict verdict = isCommand ? space.admit(costBytes, cost.isLoose(), reservedPages > 0, payloadCrc, tail.lastIndex()) : Verdict.FITS;
+        final Verdict verdict = isCommand ? spaceAdmission.admit(
+            costBytes, cost.isOverestimate(), reservedPages > 0, payloadCrc, tail.lastIndex()) : Verdict.FITS;
         if (verdict != Verdict.FITS) {
             return verdict == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
-        if (reservedPages != 0 && !admission.tryReserve(reservedPages, growth)) {
-            return awaitRoomOrReject(clientId, correlationId, reservedPages, growth);
+        if (reservedPages != 0 && !stateAdmission.tryReserve(reservedPages, growth)) {
+            return awaitPagesOrReject(clientId, correlationId, reservedPages, growth);
         }
         final long index = tail.append(type, flags, payloadCrc, buffer, payloadOffset, payloadLength);
         if (index < 0) {
-            admission.cancel(reservedPages);
+            stateAdmission.cancel(reservedPages);
             return onEntryRefused(index, clientId, correlationId, costBytes, payloadCrc);
         }
-        space.onLogged(costBytes, isCommand, payloadCrc);
+        spaceAdmission.onLogged(costBytes, isCommand, payloadCrc);
         pending.put(index, core.term(), clientId, correlationId, reservedPages);
         final ClientChannel channel = clients.find(clientId);
         if (channel != null) {
@@ -345,7 +346,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     }
 
     private boolean refuseAsFull(final int clientId, final long correlationId, final long costBytes) {
-        space.refuse(positions.volumeFull.get() == 0 ? 0 : costBytes);
+        spaceAdmission.refuse(positions.volumeFull.get() == 0 ? 0 : costBytes);
         // Publish first: this member may now transfer leadership, and its successor must receive every entry.
         tail.publish();
         return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
@@ -356,7 +357,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
         }
         if (result == WriteAheadLog.NO_SPACE) {
-            return space.awaitRoom(costBytes, false, payloadCrc) == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
+            return spaceAdmission.awaitSpace(costBytes, false, payloadCrc) == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
         }
         return result != WriteAheadLog.NOT_READY && reject(clientId, correlationId, ReplyStatus.TOO_LARGE);
     }
@@ -385,7 +386,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     @Override
     public void refuse(final int clientId, final long correlationId, final int status) {
         lastRefusal = status;
-        counts.refused.set(counts.refused.getPlain() + 1);
+        counts.refusedRequests.set(counts.refusedRequests.getPlain() + 1);
         replies.refuse(clientId, correlationId, status);
     }
 
@@ -433,11 +434,11 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     }
 
     /** Returns true if a pending slot is free. A slot is reused only after its previous entry has been applied. */
-    private boolean hasPendingRoom() {
-        if (tail.lastIndex() - appliedCache < pending.capacity()) {
+    private boolean hasPendingSlot() {
+        if (tail.lastIndex() - cachedAppliedIndex < pending.capacity()) {
             return true;
         }
-        appliedCache = positions.applied.get();
-        return tail.lastIndex() - appliedCache < pending.capacity();
+        cachedAppliedIndex = positions.applied.get();
+        return tail.lastIndex() - cachedAppliedIndex < pending.capacity();
     }
 }

@@ -2,7 +2,7 @@ package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
-import io.cairn.engine.pipeline.clock.ClockKeeper;
+import io.cairn.engine.pipeline.clock.ClockOffsetWriter;
 import io.cairn.engine.pipeline.clock.LogClock;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ApplierRequests;
@@ -52,13 +52,13 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SequencerAgent implements Agent {
     private static final int INGRESS_LIMIT = 256;
-    private static final long LOOK_NS = 500_000;
-    private static final int STANDING_MASK = 15;
+    private static final long POLL_NS = 500_000;
+    private static final int CLOCK_CHECK_MASK = 15;
     private static final long PARK_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
     private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.ingress.controlledRead(sequencer.requests, limit);
-    private static final Outlined<SequencerAgent> LOOK = (sequencer, unused) -> sequencer.look();
+    private static final Outlined<SequencerAgent> POLL = (sequencer, unused) -> sequencer.poll();
 
     private final RaftCore core;
     private final boolean isMember;
@@ -77,33 +77,33 @@ public final class SequencerAgent implements Agent {
     private final Wakeup applierWakeup;
     private final RebuildHandover rebuild;
     private final LogClock logClock;
-    private final ClockKeeper clockKeeper;
+    private final ClockOffsetWriter clockKeeper;
     private final EpochClock epochClock;
     private final NanoClock nanoClock;
     private final TickSchedule ticks;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
-    private final RulesEntries rules;
+    private final UpgradeEntries upgrades;
     private final RequestAdmission requests;
     private final ElectionSpan election;
     private final CommitTimer commitTimer;
 
     /** The ingress ring position that was last published. The entries of all requests before it are published. */
-    private long taken;
-    /** The wall-clock time and the monotonic time of the last {@link #look}. */
-    private long lastLookMs;
-    private long lastLookNs;
+    private long consumedPosition;
+    /** The wall-clock time and the monotonic time of the last {@link #poll}. */
+    private long lastPollMs;
+    private long lastPollNs;
     /** Counts the checks that found the wall clock unchanged, so that only every sixteenth reads the monotonic clock. It may overflow. */
-    private int cycles;
+    private int clockCheckCount;
     /** True once this node has committed an entry as leader. It stays true if leadership is lost. */
-    private boolean serving;
+    private boolean hasServed;
     /** The log position last reported to the Raft core as durable; -1 at startup and after an installation, to force a report. */
-    private long heldPosition = -1;
+    private long durablePosition = -1;
     /** The Raft core's commit index as last published. It never exceeds the log's last index. */
-    private long committed;
+    private long publishedCommit;
     /** A sum of counters that changes with any traffic other than heartbeats, and when {@link #parkNs} last saw it change. */
     private long seenActivity = -1;
-    private long activeNs;
+    private long lastActiveNs;
 
     /** Creates the Sequencer, which takes ownership of the started {@code member}. */
     public SequencerAgent(
@@ -132,9 +132,9 @@ public final class SequencerAgent implements Agent {
         nanoClock = settings.nanoClock();
         durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
         ticks = new TickSchedule(path, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)));
-        final long keptOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
-        clockKeeper = new ClockKeeper(syncer, keptOffsetMs);
-        logClock = new LogClock(member.storage.lastTimestampMs(), keptOffsetMs, settings.member());
+        final long storedOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
+        clockKeeper = new ClockOffsetWriter(syncer, storedOffsetMs);
+        logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
         if (isMember) {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
@@ -143,22 +143,22 @@ public final class SequencerAgent implements Agent {
             final MemberHealth health = new MemberHealth(settings, member, replicator, syncer, positions, counts);
             control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
             tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
-            rules = new RulesEntries(member, replicator.machines(), positions, tail);
+            upgrades = new UpgradeEntries(member, replicator.machines(), positions, tail);
             final DivergenceEntries divergence = new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
             peers = new ClusterPeers(member, replicator, installations, health, divergence, transfers, syncer, hardState, tail, logClock, queries);
         } else {
             control = new MemberControl(member, null, null, positions, applier.digests(), reports);
             tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
-            rules = new RulesEntries(member, null, positions, tail);
+            upgrades = new UpgradeEntries(member, null, positions, tail);
             peers = Peers.NONE;
         }
-        requests = new RequestAdmission(settings, member, path, tail, ticks, rules, queries, reports);
+        requests = new RequestAdmission(settings, member, path, tail, ticks, upgrades, queries, reports);
         election = new ElectionSpan(selfId);
-        lastLookNs = nanoClock.nanoTime() - LOOK_NS;
-        publishPeers();
+        lastPollNs = nanoClock.nanoTime() - POLL_NS;
+        publishHasPeers();
         // Start log time now. Otherwise a change of the wall clock before the first cycle would be mistaken for downtime.
         logClock.update(epochClock.time(), nanoClock.nanoTime() + counts.sleptNs.get(), false);
-        committed = core.commitIndex();
+        publishedCommit = core.commitIndex();
     }
 
     /** Returns the entries per sample of the commit latency. Without background threads no monitor reads the samples, so none are taken. */
@@ -175,27 +175,27 @@ public final class SequencerAgent implements Agent {
     }
 
     private int cycle() {
-        int work = peers.install();
+        int work = peers.advanceInstallation();
         if (work > 0) {
-            onInstalled(peers.takeInstalled(committed));
+            onInstalled(peers.takeInstalled(publishedCommit));
         }
         if (peers.isLogBusy()) {
             return work + peers.runNetwork();
         }
-        if (isMember ? isTimeToLook() : isNewMillisecond()) {
-            work += (int)Outlined.call(LOOK, this, 0);
+        if (isMember ? isPollDue() : isNewMillisecond()) {
+            work += (int)Outlined.call(POLL, this, 0);
         }
         work += peers.receive();
-        work += requests.takeLocalWrites();
+        work += requests.admitLocalWrites();
         work += (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
         if (remoteClients != null) {
             work += remoteClients.doWork(requests);
         }
-        work += appendBurst();
+        work += appendExpiryTicks();
         tail.publish();
-        publishTaken();
+        publishConsumed();
         work += advanceCommit();
-        return work + peers.send(committed, positions.applied);
+        return work + peers.send(publishedCommit, positions.applied);
     }
 
     /**
@@ -205,14 +205,14 @@ public final class SequencerAgent implements Agent {
      */
     public boolean append(final LocalWrite write) {
         if (isNewMillisecond()) {
-            Outlined.call(LOOK, this, 0);
+            Outlined.call(POLL, this, 0);
         }
-        return requests.takeOrQueue(write);
+        return requests.admitOrQueue(write);
     }
 
     /** Publishes what {@link #append} has appended, and commits it unless it must wait for an fsync. */
     public void commitAppended() {
-        appendBurst();
+        appendExpiryTicks();
         tail.publish();
         advanceCommit();
     }
@@ -222,17 +222,17 @@ public final class SequencerAgent implements Agent {
      *
      * @return the amount of work done.
      */
-    public int answer() {
-        return remoteClients == null ? 0 : remoteClients.answer();
+    public int sendRemoteReplies() {
+        return remoteClients == null ? 0 : remoteClients.sendReplies();
     }
 
     private void onInstalled(final NodeState installed) {
         if (installed != null) {
             requests.machine(installed.machine());
-            logClock.onState(installed.timestampMs());
-            clockKeeper.isKept(logClock.timestampMs() - lastLookMs, lastLookNs);
+            logClock.onSnapshotInstalled(installed.timestampMs());
+            clockKeeper.ensureStored(logClock.timestampMs() - lastPollMs, lastPollNs);
             tail.refresh();
-            heldPosition = -1;
+            durablePosition = -1;
         }
     }
 
@@ -241,39 +241,39 @@ public final class SequencerAgent implements Agent {
      * clock is checked occasionally, in case the wall clock is stuck.
      */
     private boolean isNewMillisecond() {
-        if (epochClock.time() != lastLookMs || !serving) {
+        if (epochClock.time() != lastPollMs || !hasServed) {
             return true;
         }
-        return (++cycles & STANDING_MASK) == 0 && isTimeToLook();
+        return (++clockCheckCount & CLOCK_CHECK_MASK) == 0 && isPollDue();
     }
 
     /** Returns true if a member's periodic work is due. Elections and heartbeats depend only on monotonic time. */
-    private boolean isTimeToLook() {
-        return nanoClock.nanoTime() - lastLookNs >= LOOK_NS;
+    private boolean isPollDue() {
+        return nanoClock.nanoTime() - lastPollNs >= POLL_NS;
     }
 
     /**
      * Publishes the consumed ingress position, after the resulting entries. Closing waits for this position, because the ring becomes empty before
      * those entries are published.
      */
-    private void publishTaken() {
+    private void publishConsumed() {
         final long position = ingress.consumerPosition();
-        if (position != taken) {
-            taken = position;
-            positions.taken.set(position);
+        if (position != consumedPosition) {
+            consumedPosition = position;
+            positions.ingressConsumed.set(position);
         }
     }
 
     /** Performs the periodic work: advances the clocks, persists the hard state, publishes the status, and appends no-ops and ticks. */
-    private int look() {
+    private int poll() {
         // Local writes may be unpublished, and the Raft core must learn of them before any entry that is appended here.
         tail.publish();
-        lastLookMs = epochClock.time();
-        lastLookNs = nanoClock.nanoTime();
-        tail.timestampMs(logClock.update(lastLookMs, lastLookNs + counts.sleptNs.get(), core.acceptsCommands()));
-        core.onTime(lastLookNs);
-        int work = control.runSubmitted() + peers.onTime(lastLookNs) + hardState.doWork();
-        peers.publish(lastLookNs);
+        lastPollMs = epochClock.time();
+        lastPollNs = nanoClock.nanoTime();
+        tail.timestampMs(logClock.update(lastPollMs, lastPollNs + counts.sleptNs.get(), core.acceptsCommands()));
+        core.onTime(lastPollNs);
+        int work = control.runSubmitted() + peers.onTime(lastPollNs) + hardState.doWork();
+        peers.publishStatus(lastPollNs);
         // Do not roll the segment while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
             syncerRequests.wakeup().signal();
@@ -291,36 +291,36 @@ public final class SequencerAgent implements Agent {
         counts.unrepairableEntry.set(core.repair().unrepairableIndex());
         positions.snapshotWanted.set(core.repair().snapshotSource() == RaftCore.NONE ? 0 : 1);
         positions.leading.set(core.servesReads() ? 1 : 0);
-        publishPeers();
+        publishHasPeers();
         counts.monotonicOffsetMs.set(logClock.monotonicOffsetMs());
         counts.clockOffsetMs.set(logClock.reportedOffsetMs());
-        clockKeeper.onTime(logClock.offsetMs(), lastLookNs);
+        clockKeeper.onTime(logClock.offsetMs(), lastPollNs);
         if (core.isNoOpDue()) {
             work += appendNoOp();
-        } else if (core.acceptsCommands() && control.isMarkDue()) {
-            work += appendMark();
+        } else if (core.acceptsCommands() && control.isDigestMarkDue()) {
+            work += appendDigestMark();
         } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
-        return work + rules.appendDue(lastLookNs) + peers.appendDue(lastLookNs);
+        return work + upgrades.appendDue(lastPollNs) + peers.appendDue(lastPollNs);
     }
 
-    private void publishPeers() {
+    private void publishHasPeers() {
         positions.hasPeers.set(isMember && core.membership().members() != 1L << selfId ? 1 : 0);
     }
 
     /** Appends the first entry of a term, which establishes log time. A member stores its clock offset first. */
     private int appendNoOp() {
-        final boolean isReady = !isMember || clockKeeper.isKept(tail.timestampMs() - lastLookMs, lastLookNs);
-        final int work = isReady ? rules.appendNoOp() : 0;
+        final boolean isReady = !isMember || clockKeeper.ensureStored(tail.timestampMs() - lastPollMs, lastPollNs);
+        final int work = isReady ? upgrades.appendNoOp() : 0;
         if (work > 0) {
-            counts.leaderSinceMs.set(lastLookMs);
+            counts.leaderSinceMs.set(lastPollMs);
         }
         return work;
     }
 
-    private int appendBurst() {
-        final int due = ticks.burstDue(core.term());
+    private int appendExpiryTicks() {
+        final int due = ticks.expiryTicksDue(core.term());
         final int count = due > 0 && core.acceptsCommands() ? tail.appendTicks(due) : 0;
         if (count > 0) {
             ticks.onBurst(tail.lastIndex(), core.term());
@@ -329,16 +329,16 @@ public final class SequencerAgent implements Agent {
     }
 
     /** Appends a tick at which every member computes a digest of its state. */
-    private int appendMark() {
+    private int appendDigestMark() {
         final int work = tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_DIGEST);
         if (work > 0) {
-            control.marked(tail.lastIndex());
+            control.onDigestMarkAppended(tail.lastIndex());
         }
         return work;
     }
 
     /** Campaigns immediately. A single node uses this at startup, because its own vote is a majority. */
-    public void stand() {
+    public void campaign() {
         core.onElectionTimeout();
     }
 
@@ -349,13 +349,14 @@ public final class SequencerAgent implements Agent {
     public long parkNs() {
         final long nowNs = nanoClock.nanoTime();
         // Heartbeats change none of these.
-        final long activity = tail.lastIndex() + committed + taken + core.term() + core.confirmedTicket() + peers.bulkCount() +
+        final long activity =
+            tail.lastIndex() + publishedCommit + consumedPosition + core.term() + core.confirmedTicket() + peers.bulkTrafficCount() +
             (remoteClients == null ? 0 : remoteClients.activityCount()) + control.submittedCount();
         if (activity != seenActivity) {
             seenActivity = activity;
-            activeNs = nowNs;
+            lastActiveNs = nowNs;
         }
-        return Math.max(PARK_MIN_NS, Math.min(Math.min(PARK_MAX_NS, (nowNs - activeNs) / 2), core.deadlineNs() - nowNs + PARK_MIN_NS));
+        return Math.max(PARK_MIN_NS, Math.min(Math.min(PARK_MAX_NS, (nowNs - lastActiveNs) / 2), core.deadlineNs() - nowNs + PARK_MIN_NS));
     }
 
     /** Returns the interface for administrative requests to this member. */
@@ -369,22 +370,22 @@ public final class SequencerAgent implements Agent {
      * @return the amount of work done.
      */
     public int advanceCommit() {
-        final long durable = durability == Durability.GROUP ? log.durablePosition() : syncBarrier.heldPosition(syncerRequests);
-        if (durable != heldPosition || peers.hasDamageChanged()) {
-            heldPosition = durable;
+        final long durable = durability == Durability.GROUP ? log.durablePosition() : syncBarrier.acknowledgeablePosition(syncerRequests);
+        if (durable != durablePosition || peers.hasDamageChanged()) {
+            durablePosition = durable;
             core.log().onDurable(WriteAheadLog.index(durable), WriteAheadLog.generation(durable));
         }
         final long commitIndex = core.commitIndex();
-        final boolean isToServe = !serving && core.servesReads();
-        if (commitIndex == committed && !isToServe) {
+        final boolean isToServe = !hasServed && core.servesReads();
+        if (commitIndex == publishedCommit && !isToServe) {
             return 0;
         }
         Invariants.checkAtMost(commitIndex, log.lastIndex(), "the commit index is beyond the end of the log");
-        committed = commitIndex;
+        publishedCommit = commitIndex;
         positions.committed.set(commitIndex);
         if (isToServe) {
-            serving = true;
-            positions.serving.set(commitIndex);
+            hasServed = true;
+            positions.servingIndex.set(commitIndex);
         }
         applierWakeup.signal();
         commitTimer.onCommitted(core.term(), commitIndex);

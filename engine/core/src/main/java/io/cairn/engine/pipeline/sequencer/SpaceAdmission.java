@@ -26,12 +26,12 @@ final class SpaceAdmission {
     private final NanoClock clock;
 
     /** Totals since the start: the cost of all logged entries, and of those known to be applied. The second never exceeds the first. */
-    private long reservedBytes;
-    private long settledBytes;
+    private long loggedCostBytes;
+    private long appliedCostBytes;
 
     /**
-     * The value of {@link #reservedBytes} when the log ended at {@link #markIndex}. Once that index is applied, it becomes
-     * {@link #settledBytes}, and a new mark is set.
+     * The value of {@link #loggedCostBytes} when the log ended at {@link #markIndex}. Once that index is applied, it becomes
+     * {@link #appliedCostBytes}, and a new mark is set.
      */
     private long markIndex;
     private long markBytes;
@@ -43,7 +43,7 @@ final class SpaceAdmission {
     private long requestedBytes;
     /** When the wait began, and when the command was last offered. A command that takes over the request inherits the beginning. */
     private long waitingSinceNs;
-    private long offeredNs;
+    private long lastOfferedNs;
 
     SpaceAdmission(final PipelinePositions positions, final NanoClock clock) {
         this.positions = positions;
@@ -54,10 +54,10 @@ final class SpaceAdmission {
     /**
      * Decides about a command that would follow {@code lastIndex}. If it is logged, call {@link #onLogged}.
      *
-     * @param isLoose true if a census of the state might lower the cost.
+     * @param isOverestimate true if a census of the state might lower the cost.
      */
-    Verdict admit(final long costBytes, final boolean isLoose, final boolean isGrowth, final int crc, final long lastIndex) {
-        if (isWaiting && crc != waitingCrc && clock.nanoTime() - offeredNs < ABANDONED_NS) {
+    Verdict admit(final long costBytes, final boolean isOverestimate, final boolean isGrowth, final int crc, final long lastIndex) {
+        if (isWaiting && crc != waitingCrc && clock.nanoTime() - lastOfferedNs < ABANDONED_NS) {
             return Verdict.WAIT;
         }
         // The applied index is read first, so that an entry may be counted both as reserved and as charged, but is never missed.
@@ -65,57 +65,57 @@ final class SpaceAdmission {
         if (ledger.chargedBytes.get() + outstandingBytes + costBytes <= (isGrowth ? ledger.growthLimit : ledger.deleteLimit)) {
             return Verdict.FITS;
         }
-        if (isLoose) {
+        if (isOverestimate) {
             ledger.requestCensus();
             return Verdict.WAIT;
         }
-        return outstandingBytes > 0 ? Verdict.WAIT : awaitRoom(costBytes, isGrowth, crc);
+        return outstandingBytes > 0 ? Verdict.WAIT : awaitSpace(costBytes, isGrowth, crc);
     }
 
     private long outstandingBytes(final long lastIndex) {
         final long applied = positions.applied.get();
         if (applied >= Math.min(markIndex, lastIndex)) {
-            settledBytes = applied >= lastIndex ? reservedBytes : markBytes;
+            appliedCostBytes = applied >= lastIndex ? loggedCostBytes : markBytes;
             markIndex = lastIndex;
-            markBytes = reservedBytes;
+            markBytes = loggedCostBytes;
         }
-        return reservedBytes - settledBytes;
+        return loggedCostBytes - appliedCostBytes;
     }
 
     /**
      * Asks the Snapshotter to make room for a command, in the limits or in the log. Once the wait has timed out, the following commands are refused
      * without waiting, until one fits.
      */
-    Verdict awaitRoom(final long costBytes, final boolean isGrowth, final int crc) {
+    Verdict awaitSpace(final long costBytes, final boolean isGrowth, final int crc) {
         final long nowNs = clock.nanoTime();
-        final boolean isContinued = isWaiting && nowNs - offeredNs < WAIT_MAX_NS;
-        ledger.waitedNs += isContinued ? Math.min(nowNs - offeredNs, ABANDONED_NS) : 0;
+        final boolean isContinued = isWaiting && nowNs - lastOfferedNs < WAIT_MAX_NS;
+        ledger.waitedNs += isContinued ? Math.min(nowNs - lastOfferedNs, ABANDONED_NS) : 0;
         waitingSinceNs = isContinued ? waitingSinceNs : nowNs;
-        offeredNs = nowNs;
+        lastOfferedNs = nowNs;
         if (!isContinued || crc != waitingCrc || costBytes != requestedBytes) {
             isWaiting = true;
             waitingCrc = crc;
             requestedBytes = costBytes;
-            ledger.command.post(costBytes, isGrowth);
+            ledger.commandRequest.post(costBytes, isGrowth);
         }
-        if (ledger.command.isRefused()) {
+        if (ledger.commandRequest.isRefused()) {
             return refuse(costBytes);
         }
         if (nowNs - waitingSinceNs < WAIT_MAX_NS) {
             return Verdict.WAIT;
         }
         // Mark the wait as abandoned, so that the next command can take over the request at once.
-        offeredNs = nowNs - ABANDONED_NS;
-        return record(costBytes);
+        lastOfferedNs = nowNs - ABANDONED_NS;
+        return recordRefusal(costBytes);
     }
 
     /** Records a refusal for its message. The cost is 0 if the cause is not on this volume. */
     Verdict refuse(final long costBytes) {
         endWait();
-        return record(costBytes);
+        return recordRefusal(costBytes);
     }
 
-    private Verdict record(final long costBytes) {
+    private Verdict recordRefusal(final long costBytes) {
         ledger.refusedBytes = costBytes;
         ledger.refusalCount += costBytes > 0 ? 1 : 0;
         return Verdict.REFUSE;
@@ -123,7 +123,7 @@ final class SpaceAdmission {
 
     /** @param isCommand false for an entry of a session, which waits only for the log. */
     void onLogged(final long costBytes, final boolean isCommand, final int crc) {
-        reservedBytes += costBytes;
+        loggedCostBytes += costBytes;
         if (isCommand || crc == waitingCrc) {
             endWait();
         }
@@ -132,7 +132,7 @@ final class SpaceAdmission {
     private void endWait() {
         if (isWaiting) {
             isWaiting = false;
-            ledger.command.withdraw();
+            ledger.commandRequest.withdraw();
         }
     }
 }

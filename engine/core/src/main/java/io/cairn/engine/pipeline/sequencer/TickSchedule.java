@@ -17,7 +17,7 @@ import io.cairn.fsm.StateAdmission;
 final class TickSchedule {
     /** The least time between ticks for expiry. Keys that expire close together share a tick; otherwise an idle node would write constantly. */
     private static final long SPACING_MS = 50;
-    private static final long ROOM_WAIT_MS = 1_000;
+    private static final long PAGE_WAIT_MS = 1_000;
     private static final long NOT_WAITING = Long.MAX_VALUE;
 
     private final PipelinePositions positions;
@@ -27,7 +27,7 @@ final class TickSchedule {
     private long burstIndex;
     private long burstTerm;
     /** The log time until which commands wait for pages of a full state to be freed, or {@link #NOT_WAITING}. */
-    private long roomDeadlineMs = NOT_WAITING;
+    private long pageWaitDeadlineMs = NOT_WAITING;
 
     TickSchedule(final CommandPath path, final long intervalMs) {
         this.intervalMs = intervalMs;
@@ -45,7 +45,7 @@ final class TickSchedule {
      */
     boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
         final long sinceMs = nowMs - lastEntryMs;
-        final long spacingMs = roomDeadlineMs != NOT_WAITING && nowMs < roomDeadlineMs ? 1 : SPACING_MS;
+        final long spacingMs = pageWaitDeadlineMs != NOT_WAITING && nowMs < pageWaitDeadlineMs ? 1 : SPACING_MS;
         final long timerMs = positions.nextTimerMs.get();
         // An entry that is logged but not yet applied will fire the timer. More ticks would only add to the backlog of a slow Applier.
         final boolean isCovered = timerMs <= lastEntryMs && positions.applied.get() < lastIndex;
@@ -56,7 +56,7 @@ final class TickSchedule {
     /**
      * Returns the number of ticks to log now for the expiry backlog. A burst from an earlier term is not awaited, because it may have been truncated.
      */
-    int burstDue(final long term) {
+    int expiryTicksDue(final long term) {
         return admission.ticksDue() == 0 || term == burstTerm && positions.applied.get() < burstIndex ? 0 : admission.ticksDue();
     }
 
@@ -66,16 +66,16 @@ final class TickSchedule {
     }
 
     /** Returns true if a command that finds the state full should wait, for a limited time, because expired keys or dropped pages are being freed. */
-    boolean awaitRoom(final long nowMs, final boolean isFreeing) {
+    boolean awaitFreePages(final long nowMs, final boolean isFreeing) {
         if (!isFreeing && !isTimerDue(nowMs)) {
-            roomDeadlineMs = NOT_WAITING;
+            pageWaitDeadlineMs = NOT_WAITING;
             return false;
         }
-        roomDeadlineMs = Math.min(roomDeadlineMs, nowMs + ROOM_WAIT_MS);
-        return nowMs < roomDeadlineMs;
+        pageWaitDeadlineMs = Math.min(pageWaitDeadlineMs, nowMs + PAGE_WAIT_MS);
+        return nowMs < pageWaitDeadlineMs;
     }
 
-    void onRoom() {
-        roomDeadlineMs = NOT_WAITING;
+    void endPageWait() {
+        pageWaitDeadlineMs = NOT_WAITING;
     }
 }

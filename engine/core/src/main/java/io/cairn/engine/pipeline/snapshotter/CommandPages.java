@@ -31,7 +31,7 @@ final class CommandPages {
     private final IntArrayList keyEnds = new IntArrayList();
     /** The table of each key, or {@link #DONE} once it needs no further page. */
     private final IntArrayList tableIds = new IntArrayList(0, Integer.MIN_VALUE);
-    private final IntArrayList missing = new IntArrayList();
+    private final IntArrayList missingPages = new IntArrayList();
     /** One array for each key length, because a tree is searched with arrays of the exact length. */
     private final byte[][] keysByLength = new byte[KEY_BYTES_MAX + 1][];
 
@@ -57,7 +57,7 @@ final class CommandPages {
 
     private void add(final int tableId, final Bytes key) {
         if (!key.isEmpty() && key.length() <= KEY_BYTES_MAX && tableId >= 0 && keyCount() < keysMax) {
-            final int start = start(keyCount());
+            final int start = keyStart(keyCount());
             keyBytes.putBytes(start, key.buffer(), key.offset(), key.length());
             keyEnds.addInt(start + key.length());
             tableIds.addInt(tableId);
@@ -70,9 +70,9 @@ final class CommandPages {
         int loaded = 0;
         try {
             for (int round = 0; round < ROUNDS_MAX && findMissing(state, memory); round++) {
-                for (int i = 0; i < missing.size(); i++) {
+                for (int i = 0; i < missingPages.size(); i++) {
                     memory.awaitFrames();
-                    loaded += memory.tryLoad(missing.getInt(i)) ? 1 : 0;
+                    loaded += memory.tryLoad(missingPages.getInt(i)) ? 1 : 0;
                 }
             }
         } catch (final DamagedPageException recorded) {
@@ -86,17 +86,17 @@ final class CommandPages {
 
     /** Starts reading the first page that each key lacks. Returns false if there is none. */
     private boolean findMissing(final LiveState state, final PageMemory memory) {
-        missing.clear();
+        missingPages.clear();
         for (int i = 0; i < keyCount(); i++) {
             final int pageId = tableIds.getInt(i) == DONE ? OptimisticTree.ABSENT : firstMissing(state, memory, i);
             if (pageId >= 0) {
                 memory.prefetch(pageId);
-                missing.addInt(pageId);
+                missingPages.addInt(pageId);
             } else if (pageId == OptimisticTree.ABSENT) {
                 tableIds.setInt(i, DONE);
             }
         }
-        return !missing.isEmpty();
+        return !missingPages.isEmpty();
     }
 
     private int firstMissing(final LiveState state, final PageMemory memory, final int keyNumber) {
@@ -115,15 +115,15 @@ final class CommandPages {
     }
 
     private byte[] key(final int keyNumber) {
-        final int length = keyEnds.getInt(keyNumber) - start(keyNumber);
+        final int length = keyEnds.getInt(keyNumber) - keyStart(keyNumber);
         if (keysByLength[length] == null) {
             keysByLength[length] = new byte[length];
         }
-        keyBytes.getBytes(start(keyNumber), keysByLength[length]);
+        keyBytes.getBytes(keyStart(keyNumber), keysByLength[length]);
         return keysByLength[length];
     }
 
-    private int start(final int keyNumber) {
+    private int keyStart(final int keyNumber) {
         return keyNumber == 0 ? 0 : keyEnds.getInt(keyNumber - 1);
     }
 }

@@ -22,21 +22,21 @@ final class Compaction {
     private final NodeStorage storage;
     private final SnapshotStore store;
     private final SnapshotHistory history;
-    private final LogRelease release;
+    private final LogCompaction logCompaction;
     /** The applied index when the running compaction began. It ends only after a snapshot includes that entry. */
-    private long index;
+    private long targetIndex;
     /** With {@link #diskBytesBefore} and {@link #errorsBefore}, the totals when the running compaction began. */
     private long writtenBytesBefore;
     private long diskBytesBefore;
     private long errorsBefore;
     /** True if the snapshots are compacted and the Syncer has compacted the log. Meaningful only while a compaction runs. */
-    private boolean isReleasing;
+    private boolean isFreeingLog;
     private volatile CompactionStatus status = NOT_BEGUN;
 
-    Compaction(final NodeStorage storage, final SnapshotHistory history, final LogRelease release) {
+    Compaction(final NodeStorage storage, final SnapshotHistory history, final LogCompaction logCompaction) {
         this.storage = storage;
         this.history = history;
-        this.release = release;
+        this.logCompaction = logCompaction;
         store = storage.snapshots();
     }
 
@@ -50,48 +50,48 @@ final class Compaction {
     }
 
     /** Returns true while the compaction is waiting for compacted log segments to be deleted. */
-    boolean isReleasing() {
-        return isReleasing && isRunning();
+    boolean isFreeingLog() {
+        return isFreeingLog && isRunning();
     }
 
     /** Advances the compaction by one step. Must not be called while a snapshot is being written or received. */
     int doWork(final long appliedIndex) {
         if (!isRunning()) {
-            return !requests.hasQueued() || !release.beginCompaction() ? 0 : begin(appliedIndex);
+            return !requests.hasQueued() || !logCompaction.beginCompaction() ? 0 : begin(appliedIndex);
         }
         if (store.errorCount() != errorsBefore) {
             fail(new SnapshotException("the compaction failed, and no data was lost: " + store.lastError()));
             return 1;
         }
-        if (store.newestIndex() < index) {
-            history.demand();
+        if (store.newestIndex() < targetIndex) {
+            history.request();
             return 0;
         }
-        if (index > 0 && !store.upkeep().isCompacted()) {
+        if (targetIndex > 0 && !store.upkeep().isCompacted()) {
             return 0;
         }
         store.removeExpendable();
-        release.request();
-        isReleasing = release.isDone();
-        if (!isReleasing || storage.snapshotRemoval().isFreeing() || !storage.log().allocator().isTrimmed()) {
+        logCompaction.request();
+        isFreeingLog = logCompaction.isDone();
+        if (!isFreeingLog || storage.snapshotRemoval().isFreeing() || !storage.log().allocator().isTrimmed()) {
             return 0;
         }
         final long writtenBytes = store.upkeep().writtenBytes() - writtenBytesBefore;
         status = new CompactionStatus(writtenBytes, writtenBytes, diskBytesBefore, diskBytes());
         store.upkeep().compact(0);
-        release.endCompaction();
+        logCompaction.endCompaction();
         requests.complete(status);
         return 1;
     }
 
     private int begin(final long appliedIndex) {
         requests.accept();
-        index = appliedIndex;
-        isReleasing = false;
+        targetIndex = appliedIndex;
+        isFreeingLog = false;
         writtenBytesBefore = store.upkeep().writtenBytes();
         diskBytesBefore = diskBytes();
         errorsBefore = store.errorCount();
-        store.upkeep().compact(index);
+        store.upkeep().compact(targetIndex);
         status = new CompactionStatus(0, store.upkeep().compactionBytesLeft(), diskBytesBefore, diskBytesBefore);
         return 1;
     }
@@ -112,7 +112,7 @@ final class Compaction {
     void fail(final SnapshotException cause) {
         if (isRunning()) {
             store.upkeep().compact(0);
-            release.endCompaction();
+            logCompaction.endCompaction();
             requests.fail(cause);
         }
     }

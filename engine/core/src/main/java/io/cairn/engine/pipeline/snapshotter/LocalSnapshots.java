@@ -42,7 +42,7 @@ final class LocalSnapshots {
     /** A snapshot ignores its rate limit once the old page versions that it holds in memory exceed both this size and a fifth of the state. */
     private static final long RETIRED_BYTES_MIN = 64L << 20;
 
-    final PendingRequests<SnapshotManifest> demands = new PendingRequests<>();
+    final PendingRequests<SnapshotManifest> requests = new PendingRequests<>();
 
     private final NodeSettings settings;
     private final NodeStorage storage;
@@ -55,7 +55,7 @@ final class LocalSnapshots {
     private final SnapshotHistory history;
     private final ReplayEstimate replay;
     private final OutcomeWriter outcomes;
-    private final LogRelease release;
+    private final LogCompaction logCompaction;
     private final Compaction compaction;
     private final LongConsumer onPublished;
     private final Span span = new Span(Operation.SNAPSHOT);
@@ -83,7 +83,7 @@ final class LocalSnapshots {
         final EngineStatistics statistics,
         final SnapshotSchedule schedule,
         final OutcomeWriter outcomes,
-        final LogRelease release,
+        final LogCompaction logCompaction,
         final Compaction compaction,
         final LongConsumer onPublished) {
         this.settings = settings;
@@ -93,7 +93,7 @@ final class LocalSnapshots {
         this.applier = applier;
         this.statistics = statistics;
         this.outcomes = outcomes;
-        this.release = release;
+        this.logCompaction = logCompaction;
         this.compaction = compaction;
         this.onPublished = onPublished;
         store = storage.snapshots();
@@ -134,7 +134,7 @@ final class LocalSnapshots {
     }
 
     void begin(final Reason why, final long nowNs) {
-        history.begun();
+        history.onStarted();
         retiredBytesBefore = retiredBytes();
         hadTooManyCopies = false;
         begunNs = nowNs;
@@ -151,26 +151,26 @@ final class LocalSnapshots {
     }
 
     /** Advances the snapshot in progress by one step. */
-    int doWork(final long nowNs, final Pacer pause) {
+    int doWork(final long nowNs, final Pacer pacer) {
         return switch (state) {
             case IDLE -> 0;
             case CAPTURING -> awaitCapture();
             case FORCING -> awaitDurable();
-            case WRITING -> pause.allows(nowNs) ? pause.charge(nowNs, write(nowNs)) : 0;
+            case WRITING -> pacer.allows(nowNs) ? pacer.chargeBudget(nowNs, write(nowNs)) : 0;
         };
     }
 
     private int awaitCapture() {
         if (handover.isFailed()) {
             final RuntimeException cause = handover.failure();
-            failed(new SnapshotException("the state could not be captured for a snapshot: " + cause.getMessage(), cause));
+            onFailed(new SnapshotException("the state could not be captured for a snapshot: " + cause.getMessage(), cause));
             return 1;
         }
         if (!handover.isCaptured()) {
             return 0;
         }
-        replay.onFrozen(handover.index(), handover.logBytes());
-        syncer.requestForce(handover.index());
+        replay.onCaptured(handover.index(), handover.logBytes());
+        syncer.requestSnapshotSync(handover.index());
         state = State.FORCING;
         return 1;
     }
@@ -191,9 +191,9 @@ final class LocalSnapshots {
         try {
             writer = store.begin(request);
             state = State.WRITING;
-            release.request(handover.index());
+            logCompaction.request(handover.index());
         } catch (final SnapshotException ex) {
-            failed(ex);
+            onFailed(ex);
         }
         return 1;
     }
@@ -204,21 +204,21 @@ final class LocalSnapshots {
         if (writer.isDone()) {
             final SnapshotWriter done = writer;
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
-                published(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
+                completePublication(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
             } else if (store.damage().damagedCount() != damagedBefore) {
                 // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
-                history.cancelled();
+                history.onCancelled();
                 finish();
             } else {
-                failed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
+                onFailed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
             }
             return 1;
         }
         return work;
     }
 
-    private void published(final SnapshotManifest manifest, final long nowNs) {
-        history.published(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
+    private void completePublication(final SnapshotManifest manifest, final long nowNs) {
+        history.onPublished(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
         replay.onPublished();
         positions.snapshotDurationNs.set(nowNs - begunNs);
@@ -227,19 +227,19 @@ final class LocalSnapshots {
         finish();
         onPublished.accept(nowNs);
         if (isCurrent) {
-            demands.complete(manifest);
+            requests.complete(manifest);
         }
     }
 
-    private void failed(final SnapshotException cause) {
-        history.failed(settings.nanoClock().nanoTime());
+    private void onFailed(final SnapshotException cause) {
+        history.onFailed(settings.nanoClock().nanoTime());
         if (!storage.state().tables().arena().memory().isDamaged()) {
             positions.snapshotsFailing.set(1);
         }
         statistics.onSnapshotFailure(cause);
         compaction.fail(cause);
         finish();
-        demands.fail(cause);
+        requests.fail(cause);
     }
 
     private void finish() {
@@ -249,7 +249,7 @@ final class LocalSnapshots {
                 manifest.index() + ", " + writer.bytesWritten() + " bytes,") + " because " + reason.text());
         }
         writer = null;
-        handover.done();
+        handover.finish();
         state = State.IDLE;
     }
 

@@ -20,7 +20,7 @@ final class PlannedCompaction {
     /** True from {@link #begin} until the compaction ends or a user's compaction takes over. */
     private boolean isRunning;
     /** The newest snapshot's index when the compaction began. */
-    private long index;
+    private long targetIndex;
     /** The index of the last completed compaction. Compacting again at this index would have no effect. */
     private long completedIndex;
     /** The store's count of failed merges when the compaction began. */
@@ -47,8 +47,8 @@ final class PlannedCompaction {
             failedNs = nowNs;
             failedIndex = store.newestIndex();
             final boolean isComplete = store.upkeep().isCompacted();
-            completedIndex = isComplete ? index : completedIndex;
-            if (isComplete || hasFailed || !isWanted || store.newestIndex() < index) {
+            completedIndex = isComplete ? targetIndex : completedIndex;
+            if (isComplete || hasFailed || !isWanted || store.newestIndex() < targetIndex) {
                 isRunning = false;
                 store.upkeep().compact(0);
             }
@@ -61,7 +61,7 @@ final class PlannedCompaction {
         hasFailed &= nowNs - failedNs < RETRY_NS && store.newestIndex() == failedIndex;
         now.isCompacting = isRunning || isRequestRunning;
         final boolean isAlreadyCompacted = !isRunning && store.newestIndex() == completedIndex;
-        now.isCompactionBarred = isRequestRunning || hasFailed || isAlreadyCompacted;
+        now.isCompactionBlocked = isRequestRunning || hasFailed || isAlreadyCompacted;
     }
 
     /** Starts a compaction unless one is running, and returns the amount of work done. */
@@ -70,9 +70,9 @@ final class PlannedCompaction {
             return 0;
         }
         isRunning = true;
-        index = store.newestIndex();
+        targetIndex = store.newestIndex();
         failuresBefore = store.damage().failedMergeCount();
-        store.upkeep().compact(index);
+        store.upkeep().compact(targetIndex);
         statistics.onCompactionBegun(reason);
         return 1;
     }

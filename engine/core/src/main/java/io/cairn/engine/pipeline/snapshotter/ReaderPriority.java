@@ -45,7 +45,7 @@ final class ReaderPriority {
     }
 
     /** Returns true if the next slice of work may start. */
-    boolean allows(final long nowNs) {
+    boolean mayWork(final long nowNs) {
         return !isYielding || nowNs - pauseUntilNs >= 0;
     }
 

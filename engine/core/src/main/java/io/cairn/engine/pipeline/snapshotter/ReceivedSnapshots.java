@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.cluster.transfer.IncrementHeader;
+import io.cairn.engine.cluster.transfer.IncrementalHeader;
 import io.cairn.engine.cluster.transfer.SnapshotReceiver;
 import io.cairn.engine.cluster.transfer.TransferMessage;
 import io.cairn.engine.config.ConfigKeys;
@@ -38,7 +38,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
 
         long term();
 
-        void demandSnapshot();
+        void requestSnapshot();
 
         void syncOutcomes();
 
@@ -65,13 +65,13 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     private final boolean isIncremental;
     private final long transferBytesPerSecond;
     /** Not null while a state is being built from an incremental snapshot. {@link #isInstalling} is then false. */
-    private IncrementAssembly assembly;
+    private IncrementalSnapshotAssembly assembly;
     /** The id of the transfer for which a fresh base snapshot was last requested. */
-    private long baseAskedBy;
+    private long baseTransferId;
     /** True exactly while {@link #installs} is not idle. */
     private boolean isInstalling;
     /** True from the arrival of an incremental snapshot until its installation ends or fails. */
-    private boolean isInstallingIncrement;
+    private boolean isInstallingIncremental;
 
     ReceivedSnapshots(
         final NodeSettings settings,
@@ -99,11 +99,11 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     }
 
     /** Advances the installation by one step. Call it only while {@link #isActive()}. */
-    int doWork(final long nowNs, final Pacer pause) {
+    int doWork(final long nowNs, final Pacer pacer) {
         if (isInstalling) {
             return awaitInstallation(nowNs);
         }
-        return pause.allows(nowNs) ? pause.charge(nowNs, assemble(nowNs)) : 0;
+        return pacer.allows(nowNs) ? pacer.chargeBudget(nowNs, assemble(nowNs)) : 0;
     }
 
     /**
@@ -112,15 +112,15 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
      *
      * @return the newest snapshot's index, 0 if there is none, or -1 if the sender should ask again later.
      */
-    long incrementBase(final TransferMessage question) {
+    long incrementalBase(final TransferMessage request) {
         if (!mayPublish()) {
             return -1;
         }
-        if (positions.stateIndex() == store.newestIndex() || baseAskedBy == question.transferId) {
+        if (positions.stateIndex() == store.newestIndex() || baseTransferId == request.transferId) {
             return store.newestIndex();
         }
-        baseAskedBy = question.transferId;
-        owner.demandSnapshot();
+        baseTransferId = request.transferId;
+        owner.requestSnapshot();
         return -1;
     }
 
@@ -144,7 +144,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         owner.syncOutcomes();
         // Do not overwrite the install intent of a newer snapshot from an earlier, interrupted transfer.
         if (manifest.index() >= store.newestIndex()) {
-            storage.intendInstallation(manifest.index(), manifest.term());
+            storage.writeInstallIntent(manifest.index(), manifest.term());
         }
     }
 
@@ -161,14 +161,14 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     }
 
     @Override
-    public void onIncrement(final IncrementHeader header, final StorageFile file) {
+    public void onIncremental(final IncrementalHeader header, final StorageFile file) {
         owner.onArrived();
         owner.syncOutcomes();
-        isInstallingIncrement = true;
+        isInstallingIncremental = true;
         try {
-            assembly = new IncrementAssembly(storage, epochClock, transferBytesPerSecond, isIncremental, header, file);
+            assembly = new IncrementalSnapshotAssembly(storage, epochClock, transferBytesPerSecond, isIncremental, header, file);
         } catch (final RuntimeException ex) {
-            incrementFailed(ex);
+            onIncrementalFailed(ex);
         }
     }
 
@@ -182,15 +182,15 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
             }
             return work;
         } catch (final RuntimeException ex) {
-            incrementFailed(ex);
+            onIncrementalFailed(ex);
             return 1;
         }
     }
 
     /** Abandons an incremental snapshot, leaving the live state unchanged. */
-    private void incrementFailed(final RuntimeException cause) {
+    private void onIncrementalFailed(final RuntimeException cause) {
         dropAssembly();
-        isInstallingIncrement = false;
+        isInstallingIncremental = false;
         // Keep the install intent, because it may belong to an earlier, interrupted transfer.
         owner.onInstallFailed(new SnapshotException("an incremental snapshot cannot be installed: " + cause.getMessage(), cause));
     }
@@ -208,24 +208,24 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         final NodeState next = installs.next();
         if (WriteAheadLog.index(storage.log().durablePosition()) < next.index()) {
             // The log contains the snapshot's last entry, but not durably. Keep the install intent until an fsync has made it durable.
-            syncerRequests.requestForce(next.index());
+            syncerRequests.requestSnapshotSync(next.index());
             return 0;
         }
         if (progress == InstallHandover.INSTALLED) {
             installs.previous().close();
             store.onStateReplaced(next.manifest());
             owner.onStateReplaced(next, nowNs);
-            final Position installed = isInstallingIncrement ? counts.incrementsInstalled : counts.snapshotsInstalled;
+            final Position installed = isInstallingIncremental ? counts.incrementalsInstalled : counts.snapshotsInstalled;
             installed.set(installed.getPlain() + 1);
             statistics.onSnapshotInstalled(next.index());
         } else {
             next.close();
         }
-        installs.done();
-        isInstallingIncrement = false;
+        installs.finish();
+        isInstallingIncremental = false;
         isInstalling = false;
         try {
-            storage.installationDone();
+            storage.removeInstallIntent();
         } catch (final StorageException ex) {
             // A leftover install intent is harmless while the log contains the newest snapshot's last entry, and the next start deletes it.
             statistics.onError(ex);
@@ -249,6 +249,6 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         } else if (progress != InstallHandover.IDLE) {
             installs.next().close();
         }
-        installs.done();
+        installs.finish();
     }
 }

@@ -33,9 +33,9 @@ final class ReplayEstimate {
     private final long pagesPerTouchedPage;
 
     /** The counters when the state was last restored, or captured for a snapshot that has since been published. A replay would start here. */
-    private volatile Mark covered;
-    /** The counters at the last capture or restore. It becomes {@link #covered} when that snapshot is published. */
-    private Mark frozen;
+    private volatile Mark publishedMark;
+    /** The counters at the last capture or restore. It becomes {@link #publishedMark} when that snapshot is published. */
+    private Mark capturedMark;
 
     /** The Applier's progress counters at one point in time. */
     private record Mark(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes) {
@@ -70,7 +70,7 @@ final class ReplayEstimate {
      * entries is extrapolated from those applied so far. Any thread may call this.
      */
     boolean touchesMuchOfState() {
-        final Mark mark = covered;
+        final Mark mark = publishedMark;
         final long bytesPerEntry = logBytes() / Math.max(1, positions.applied.get() - mark.index);
         final long entries = Math.max(lastIndexAtStart, positions.committed.get()) - mark.index;
         return touchedPages(entries, entries * bytesPerEntry) * pagesPerTouchedPage > mark.livePages;
@@ -78,7 +78,7 @@ final class ReplayEstimate {
 
     /** Returns the bytes of log applied since the newest snapshot. Any thread may call this. */
     long logBytes() {
-        return positions.appliedBytes.get() - covered.logBytes;
+        return positions.appliedBytes.get() - publishedMark.logBytes;
     }
 
     /** Returns the size of the pages that are in no snapshot yet. Any thread may call this. */
@@ -88,7 +88,7 @@ final class ReplayEstimate {
 
     /** Returns the estimated replay time if the node restarted now. Any thread may call this. */
     long replayNs() {
-        return replayNs(covered, dirtyBytes());
+        return replayNs(publishedMark, dirtyBytes());
     }
 
     /**
@@ -96,31 +96,31 @@ final class ReplayEstimate {
      * replay time.
      */
     long nextLogBytes() {
-        return Math.max(0, positions.appliedBytes.get() - frozen.logBytes);
+        return Math.max(0, positions.appliedBytes.get() - capturedMark.logBytes);
     }
 
     long nextDirtyBytes() {
-        return Math.max(0, Math.min(dirtyBytes(), changedBytes() - frozen.changedBytes));
+        return Math.max(0, Math.min(dirtyBytes(), changedBytes() - capturedMark.changedBytes));
     }
 
     long nextReplayNs() {
-        return replayNs(frozen, nextDirtyBytes());
+        return replayNs(capturedMark, nextDirtyBytes());
     }
 
     /** Records the log position at which the state was captured for a snapshot. */
-    void onFrozen(final long index, final long logBytes) {
-        frozen = mark(index, logBytes, counts.livePages.get());
+    void onCaptured(final long index, final long logBytes) {
+        capturedMark = mark(index, logBytes, counts.livePages.get());
     }
 
     void onPublished() {
-        covered = frozen;
+        publishedMark = capturedMark;
     }
 
     /** Resets the estimate after the state has been restored from a snapshot. */
     void onRestored() {
         final SnapshotManifest manifest = storage.state().manifest();
-        covered = mark(positions.applied.get(), positions.appliedBytes.get(), manifest == null ? 0 : manifest.pages().livePages());
-        frozen = covered;
+        publishedMark = mark(positions.applied.get(), positions.appliedBytes.get(), manifest == null ? 0 : manifest.pages().livePages());
+        capturedMark = publishedMark;
     }
 
     private Mark mark(final long index, final long logBytes, final long livePages) {

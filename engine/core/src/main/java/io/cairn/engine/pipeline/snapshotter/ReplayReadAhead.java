@@ -39,7 +39,7 @@ final class ReplayReadAhead implements AutoCloseable {
     /** A reader takes entries until it has this many keys, whose disk reads then overlap. */
     private static final int GROUP_KEYS_MAX = 128;
     private static final int AUTO_THREADS_MAX = 8;
-    private static final int CACHE_SHARE = 32;
+    private static final int CACHE_SHARE_DIVISOR = 32;
     private static final int KEYS_AHEAD_MAX = 64 << 10;
     /** The limit if the state exceeds the cache. A full cache of any size soon evicts a page that was loaded but not used. */
     private static final int KEYS_AHEAD_IN_FULL_CACHE_MAX = 4 << 10;
@@ -84,7 +84,7 @@ final class ReplayReadAhead implements AutoCloseable {
         this.errors = errors;
         entriesMin = Math.max(2, settings.hooks().scaled(ENTRIES_MIN));
         final long cachePages = storage.cache().capacityBytes() / storage.cache().pageSize();
-        keysAheadMax = (int)Math.max(2, Math.min(KEYS_AHEAD_MAX, cachePages / CACHE_SHARE));
+        keysAheadMax = (int)Math.max(2, Math.min(KEYS_AHEAD_MAX, cachePages / CACHE_SHARE_DIVISOR));
         groupKeys = Math.min(GROUP_KEYS_MAX, keysAheadMax / 2);
         groupEnds = new long[keysAheadMax / groupKeys];
         threads = new Thread[threadCount(settings.configuration())];
@@ -109,7 +109,7 @@ final class ReplayReadAhead implements AutoCloseable {
         }
         for (int i = 0; i < threads.length && !isClosed; i++) {
             if (threads[i] == null || !threads[i].isAlive()) {
-                start(i);
+                startReader(i);
             }
         }
         return 0;
@@ -131,14 +131,14 @@ final class ReplayReadAhead implements AutoCloseable {
         return !memory.exceedsCache() && replay.touchesMuchOfState();
     }
 
-    private void start(final int number) {
+    private void startReader(final int number) {
         try {
             final Thread thread = settings.threadFactory().newThread(this::run);
             thread.setName("cairn-read-ahead-" + (number + 1));
             thread.start();
             threads[number] = thread;
         } catch (final RuntimeException | OutOfMemoryError ex) {
-            giveUp(ex);
+            stopAfterFailure(ex);
         }
     }
 
@@ -156,13 +156,13 @@ final class ReplayReadAhead implements AutoCloseable {
                 }
             }
         } catch (final RuntimeException | OutOfMemoryError ex) {
-            giveUp(ex);
+            stopAfterFailure(ex);
         } finally {
             releaseCursor();
         }
     }
 
-    private void giveUp(final Throwable cause) {
+    private void stopAfterFailure(final Throwable cause) {
         isClosed = true;
         if (!(cause instanceof OutOfMemoryError)) {
             errors.accept(cause);
@@ -176,7 +176,7 @@ final class ReplayReadAhead implements AutoCloseable {
             return warm(memory);
         }
         final LiveState live = state.views().live();
-        if (live == null || !take(group, memory.exceedsCache())) {
+        if (live == null || !takeEntries(group, memory.exceedsCache())) {
             return 0;
         }
         settings.hooks().onPagesReadAhead(group.load(live));
@@ -193,7 +193,7 @@ final class ReplayReadAhead implements AutoCloseable {
     }
 
     /** Adds the keys of the next entries to the group. Returns false if there are none, or if the readers are far enough ahead. */
-    private synchronized boolean take(final CommandPages group, final boolean isCacheFull) {
+    private synchronized boolean takeEntries(final CommandPages group, final boolean isCacheFull) {
         final long applied = positions.applied.get();
         final long committed = positions.committed.get();
         // If the Applier has caught up with the readers, they skip ahead, so that both do not read the same pages.

@@ -36,14 +36,14 @@ final class Scrubber {
     private final long intervalNs;
     private final boolean isMember;
     /** The snapshots that this pass has yet to verify. Empty outside the phase SNAPSHOTS. */
-    private final Deque<String> names = new ArrayDeque<>();
+    private final Deque<String> pendingSnapshots = new ArrayDeque<>();
     private Phase phase = Phase.RESTING;
     /** The next pass begins no earlier than this. */
     private long nextRunNs;
     /** The durable index when this pass began. Later entries are left to the next pass. */
     private long lastIndex;
     /** True if damage was found since the last {@link #takeDamaged}. */
-    private boolean damaged;
+    private boolean hasFoundDamage;
 
     /**
      * @param intervalNs the pause between the end of one pass and the start of the next, or 0 to disable scrubbing.
@@ -91,11 +91,11 @@ final class Scrubber {
         try {
             for (int i = 0; i < RECORDS_PER_SLICE; i++) {
                 if (!cursor.next()) {
-                    passFaulty();
+                    skipFaulty();
                     break;
                 }
                 if (cursor.index() > lastIndex) {
-                    endLog();
+                    endLogPhase();
                     break;
                 }
                 if (!cursor.verifyRecord()) {
@@ -120,15 +120,15 @@ final class Scrubber {
             statistics.onError(failure);
         } else {
             statistics.onDamage(failure);
-            damaged = true;
+            hasFoundDamage = true;
         }
-        endLog();
+        endLogPhase();
     }
 
     /** Skips a damaged range of a member's log once its extent is known. The range is repaired from peers. */
-    private void passFaulty() {
+    private void skipFaulty() {
         if (!cursor.isFaulty()) {
-            endLog();
+            endLogPhase();
             return;
         }
         final FaultyRange range = log.repairs().from(cursor.nextIndex());
@@ -136,20 +136,20 @@ final class Scrubber {
             return;
         }
         if (range.last() >= lastIndex || !cursor.seek(range.last() + 1)) {
-            endLog();
+            endLogPhase();
         }
     }
 
-    private void endLog() {
+    private void endLogPhase() {
         cursor.release();
         phase = Phase.SNAPSHOTS;
         for (final SnapshotManifest manifest : snapshots.listWithParts()) {
-            names.add(manifest.name());
+            pendingSnapshots.add(manifest.name());
         }
     }
 
     private int scrubSnapshot(final long nowNs) {
-        final String name = names.poll();
+        final String name = pendingSnapshots.poll();
         if (name == null) {
             phase = Phase.RESTING;
             nextRunNs = nowNs + intervalNs;
@@ -160,7 +160,7 @@ final class Scrubber {
     }
 
     private void verify(final SnapshotManifest manifest) {
-        damaged |= isDamaged(snapshots, manifest, statistics);
+        hasFoundDamage |= isDamaged(snapshots, manifest, statistics);
     }
 
     /**
@@ -187,14 +187,14 @@ final class Scrubber {
     /** Abandons the current pass and releases the log cursor, because a snapshot installation may reset the log. */
     void restart() {
         cursor.release();
-        names.clear();
+        pendingSnapshots.clear();
         phase = Phase.RESTING;
     }
 
     /** Returns true if damage was found since the last call. */
     boolean takeDamaged() {
-        final boolean taken = damaged;
-        damaged = false;
+        final boolean taken = hasFoundDamage;
+        hasFoundDamage = false;
         return taken;
     }
 

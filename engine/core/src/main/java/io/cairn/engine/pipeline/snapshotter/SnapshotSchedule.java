@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
  */
 final class SnapshotSchedule {
     private static final long UNIT_BYTES = 4 << 20;
-    private static final long RATIO_FLOOR_BYTES = 64 << 20;
+    private static final long RATIO_BYTES_MIN = 64 << 20;
     /** A node that logs less than this during {@code snapshot.trigger.idle} is idle. */
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
     private static final long BACKOFF_MIN_NS = TimeUnit.SECONDS.toNanos(1);
@@ -48,7 +48,7 @@ final class SnapshotSchedule {
     private final PlanLimits limits;
     private final NodeStorage storage;
     private final SnapshotStore store;
-    private final VolumeUpkeep volume;
+    private final DiskSpaceController volume;
     private final SpaceGrants grants;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
@@ -58,7 +58,7 @@ final class SnapshotSchedule {
     /** The applied log bytes at the last {@link #replan}. The write limits of the plan are relative to this position. */
     private long logBytes;
     /** When the applied log bytes last grew by more than {@link #idleLogBytesMax}, and their value at that time. */
-    private long activeNs;
+    private long lastActiveNs;
     private long activeLogBytes;
     /** The size of all snapshots when their chains were last measured, or -1. */
     private long measuredBytes = -1;
@@ -74,7 +74,7 @@ final class SnapshotSchedule {
     private boolean wasShortOfSpace;
 
     SnapshotSchedule(
-        final NodeSettings settings, final NodeStorage storage, final VolumeUpkeep volume, final PipelinePositions positions,
+        final NodeSettings settings, final NodeStorage storage, final DiskSpaceController volume, final PipelinePositions positions,
         final PipelineCounts counts) {
         this.storage = storage;
         this.volume = volume;
@@ -85,16 +85,16 @@ final class SnapshotSchedule {
         grants = new SpaceGrants(settings, storage, positions.space);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
         idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
-        activeNs = settings.nanoClock().nanoTime();
+        lastActiveNs = settings.nanoClock().nanoTime();
         replay = new ReplayEstimate(storage, positions, counts);
-        history = new SnapshotHistory(BACKOFF_MIN_NS, BACKOFF_MAX_NS, activeNs);
+        history = new SnapshotHistory(BACKOFF_MIN_NS, BACKOFF_MAX_NS, lastActiveNs);
         final SnapshotManifest restored = storage.restoreReport().loaded().map(LoadedSnapshot::manifest).orElse(null);
         if (restored != null) {
-            history.restored(restored.index(), 0, store.chainBytes(restored), activeNs);
+            history.onRestored(restored.index(), 0, store.chainBytes(restored), lastActiveNs);
         }
         final long sinceMs = restored == null ? storage.firstTimestampMs() : restored.createdMs();
         if (sinceMs != 0) {
-            history.countsSince(sinceMs, settings.epochClock().time(), limits.intervalNs(), activeNs);
+            history.backdate(sinceMs, settings.epochClock().time(), limits.intervalNs(), lastActiveNs);
         }
     }
 
@@ -107,7 +107,7 @@ final class SnapshotSchedule {
             configuration.integer(ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES),
             hooks.scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES)),
             (int)(configuration.decimal(ConfigKeys.SNAPSHOT_TRIGGER_RATIO) * 100),
-            hooks.scaled(RATIO_FLOOR_BYTES),
+            hooks.scaled(RATIO_BYTES_MIN),
             configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL),
             hooks.scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY)),
             hooks.scaled(UNIT_BYTES),
@@ -126,7 +126,7 @@ final class SnapshotSchedule {
         grants.measure(now);
         logBytes = positions.appliedBytes.get();
         measureState(nowNs);
-        history.newest(store.newestIndex());
+        history.lowerNewestIndex(store.newestIndex());
         history.measure(snapshotIndex, logBytes, nowNs, now);
         now.progress = writer == null ? 0 : Math.min(1, (double)writer.bytesWritten() / Math.max(1, writer.bytesExpected()));
         final boolean hasChosenPages = writer != null && writer.state() != SnapshotWriter.State.WALKING;
@@ -136,7 +136,7 @@ final class SnapshotSchedule {
         final long writingBytes = hasChosenPages ? Math.max(1, writer.bytesExpected()) : writer == null ? store.upkeep().copyingBytes() : 0;
         final boolean hasStartedOrEnded = (writingBytes == 0) != (now.writingBytes == 0);
         if (hasStartedOrEnded) {
-            volume.onChanged();
+            volume.requestSample();
         }
         now.writingBytes = writingBytes;
         now.copyingBytes = store.upkeep().copyingBytes();
@@ -159,31 +159,31 @@ final class SnapshotSchedule {
         store.warming(replay.isWorthWarming());
         final WriteLimit limit = positions.writeLimit;
         limit.horizonNs = plan.horizonNs;
-        limit.roomBytesMin = plan.slowRoomBytesMin;
-        limit.untilBytes = logBytes + plan.slowUntilBytes;
-        limit.fromBytes = logBytes + plan.slowAfterBytes;
-        storage.log().allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isReleasing());
+        limit.allowanceBytesMin = plan.allowanceBytesMin;
+        limit.untilBytes = logBytes + plan.throttleUntilBytes;
+        limit.fromBytes = logBytes + plan.throttleAfterBytes;
+        storage.log().allocator().trim(now.isIdle || plan.isShortOfSpace || compaction.isFreeingLog());
         storage.log().allocator().spareMemory(store.exceedsMemory());
     }
 
     /** A page that changes after the capture is written twice: by the snapshot in progress, and by the next. */
     private void measureDirtyPages(final BooleanSupplier isCaptured, final boolean hasChosenPages) {
         now.nextDirtyBytes = now.dirtyBytes;
-        now.unchosenBytes = 0;
+        now.capturedDirtyBytes = 0;
         // The dirty bytes were read first, so they are complete if the state has still not been captured.
         if (isCaptured.getAsBoolean()) {
             final long changedBytes = storage.cache().changedBytes(storage.state().tables().arena()) - positions.space.capturedChangedBytes;
             now.nextDirtyBytes = Math.max(0, Math.min(now.dirtyBytes, changedBytes));
-            now.unchosenBytes = hasChosenPages ? 0 : positions.space.capturedDirtyBytes;
+            now.capturedDirtyBytes = hasChosenPages ? 0 : positions.space.capturedDirtyBytes;
         }
     }
 
     private void measureState(final long nowNs) {
         if (logBytes - activeLogBytes > idleLogBytesMax) {
             activeLogBytes = logBytes;
-            activeNs = nowNs;
+            lastActiveNs = nowNs;
         }
-        now.isIdle = idleNs > 0 && nowNs - activeNs >= idleNs;
+        now.isIdle = idleNs > 0 && nowNs - lastActiveNs >= idleNs;
         now.isCacheDirty = storage.cache().needsSnapshot();
         now.isStarting = replay.isStarting();
         now.isLeading = positions.leading.get() != 0;
@@ -200,13 +200,13 @@ final class SnapshotSchedule {
         if (storage.log().diskBytes() != measuredLogBytes || store.releasableIndex() + store.newestIndex() != measuredIndex) {
             measuredLogBytes = storage.log().diskBytes();
             now.hasNearlyEmptySegment = hasNearlyEmptySegment();
-            volume.onChanged();
+            volume.requestSample();
         }
         // These values require walking the chains, so they are recomputed only when the snapshots or the planner's mode have changed.
         if (store.allBytes() != measuredBytes || store.releasableIndex() + store.newestIndex() != measuredIndex ||
             now.isCompacting != wasCompacting || now.isFallbackDropped != wasFallbackDropped || plan.isShortOfSpace != wasShortOfSpace) {
             if (store.allBytes() != measuredBytes && measuredBytes >= 0) {
-                volume.onReleased(nowNs);
+                volume.onFilesDeleted(nowNs);
             }
             wasShortOfSpace = plan.isShortOfSpace;
             wasCompacting = now.isCompacting;
@@ -218,8 +218,8 @@ final class SnapshotSchedule {
             now.wasteBytes = store.upkeep().wasteBytes();
             now.machineBytes = store.newest().stream().flatMap(newest -> newest.files().stream())
                 .filter(file -> file.name().startsWith(MachineFiles.DIRECTORY + '/') && !file.linked()).mapToLong(SnapshotFile::lengthBytes).sum();
-            now.cycleRoomBytes = limits.hasFallback() && !limits.mayDropFallback() ? cycleRoomBytes() : 0;
-            volume.onChanged();
+            now.cycleSpaceBytes = limits.hasFallback() && !limits.mayDropFallback() ? cycleSpaceBytes() : 0;
+            volume.requestSample();
         }
     }
 
@@ -227,7 +227,7 @@ final class SnapshotSchedule {
      * Returns the free space that a compaction needs for its two cleaning cycles. The first frees only the old fallback, which may be smaller than
      * what the second writes if the state has grown.
      */
-    private long cycleRoomBytes() {
+    private long cycleSpaceBytes() {
         final long liveBytes = now.liveStoredBytes;
         nextFallback = now.isCompacting ? nextFallback : store.newest().orElse(null);
         final long leftBytes = now.isCompacting ? store.upkeep().compactionBytesLeft() : 2 * liveBytes;
@@ -245,7 +245,7 @@ final class SnapshotSchedule {
 
     /** Resets the triggers after the live state has been replaced by a restored or empty one. */
     void onRestored(final NodeState state, final long nowNs) {
-        history.restored(state.index(), positions.appliedBytes.get(), state.manifest() == null ? 0 : store.chainBytes(state.manifest()), nowNs);
+        history.onRestored(state.index(), positions.appliedBytes.get(), state.manifest() == null ? 0 : store.chainBytes(state.manifest()), nowNs);
         replay.onRestored();
     }
 }

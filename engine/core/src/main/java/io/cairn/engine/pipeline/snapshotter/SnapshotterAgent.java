@@ -47,7 +47,7 @@ import java.util.function.LongSupplier;
  * {@link StateRebuild} is active at a time. Compaction, retention and scrubbing run while none is.
  */
 public final class SnapshotterAgent implements Agent {
-    private static final long TIDY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAINTENANCE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     /** A received snapshot is verified and restored at this multiple of the transfer rate, which leaves CPU for the log and other members. */
     private static final int INSTALL_RATE_FACTOR = 4;
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -59,7 +59,7 @@ public final class SnapshotterAgent implements Agent {
     private final SnapshotHistory history;
     private final SnapshotHandover handover;
     /** Captures the state for incremental snapshots that are sent to peers. */
-    private final SnapshotHandover incrementHandover;
+    private final SnapshotHandover incrementalHandover;
     private final WriteAheadLog log;
     private final PipelinePositions positions;
     private final NodeStorage storage;
@@ -73,18 +73,18 @@ public final class SnapshotterAgent implements Agent {
     private final EngineStatistics statistics;
     private final Scrubber scrubber;
     private final OutcomeWriter outcomes;
-    private final VolumeUpkeep volume;
+    private final DiskSpaceController volume;
     private final PlannedCompaction plannedCompaction;
     private final SnapshotSchedule schedule;
     private final ReplayReadAhead readAhead;
     private final Plan plan;
-    private final LogRelease release;
+    private final LogCompaction logCompaction;
     private final Compaction compaction;
-    private final LocalSnapshots local;
+    private final LocalSnapshots localSnapshots;
     private final BooleanSupplier isCaptured;
     private final StateRebuild rebuild;
-    private final Pacer pause;
-    private final ReaderPriority readers;
+    private final Pacer backgroundPacer;
+    private final ReaderPriority readerPriority;
     private final BackgroundPark park;
     private final Wakeup wakeup = new Wakeup(true);
 
@@ -94,20 +94,20 @@ public final class SnapshotterAgent implements Agent {
     private final ReceivedSnapshots received;
 
     /** Null unless the node runs on the system clock. */
-    private final SleepWatch sleepWatch;
+    private final SuspendDetector sleepWatch;
 
     /** True from offering a rebuilt state until the Applier and the Sequencer have both switched to it. */
     private boolean isRebuilding;
     /** True if a transfer has done work since the last {@link #parkNs}. */
     private boolean hasTransferred;
     /** When compaction and retention are polled next. */
-    private long nextTidyNs;
+    private long nextMaintenanceNs;
     /** True while the log does not continue the state, so that a snapshot from a peer is needed. */
-    private volatile boolean isIncomplete;
-    /** Set by {@link #demandLast}, {@link #hurry} and {@link #onClose}, respectively. None of the three is ever cleared. */
+    private volatile boolean hasLogGap;
+    /** Set by {@link #demandLast}, {@link #unthrottle} and {@link #onClose}, respectively. None of the three is ever cleared. */
     private volatile boolean isClosing;
     private volatile boolean isStopping;
-    private volatile boolean closed;
+    private volatile boolean isClosed;
 
     /**
      * @param transport the connection to the other members, or null on a single node.
@@ -128,7 +128,7 @@ public final class SnapshotterAgent implements Agent {
         this.storage = storage;
         this.positions = positions;
         handover = applier.snapshot();
-        incrementHandover = applier.increment();
+        incrementalHandover = applier.incremental();
         final PipelineCounts counts = reports.counts();
         statistics = reports.statistics();
         failure = reports.failure();
@@ -140,18 +140,18 @@ public final class SnapshotterAgent implements Agent {
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
         final long transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
-        isIncomplete = storage.needsSnapshot();
-        nextTidyNs = nanoClock.nanoTime();
+        hasLogGap = storage.needsSnapshot();
+        nextMaintenanceNs = nanoClock.nanoTime();
         scrubber = new Scrubber(
             log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
-        sleepWatch = nanoClock instanceof SystemNanoClock ? new SleepWatch(SleepWatch.UPTIME, counts.sleptNs) : null;
+        sleepWatch = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, counts.sleptNs) : null;
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
-            positions, reports, received, received::incrementBase);
+            positions, reports, received, received::incrementalBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
-        release = new LogRelease(configuration, log, store, syncer, logNeededFrom);
-        volume = new VolumeUpkeep(settings, storage, release, syncer, logNeededFrom, positions, statistics);
+        logCompaction = new LogCompaction(configuration, log, store, syncer, logNeededFrom);
+        volume = new DiskSpaceController(settings, storage, logCompaction, syncer, logNeededFrom, positions, statistics);
         schedule = new SnapshotSchedule(settings, storage, volume, positions, counts);
         readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
         history = schedule.history;
@@ -159,26 +159,26 @@ public final class SnapshotterAgent implements Agent {
         plannedCompaction = new PlannedCompaction(store, statistics);
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
-        compaction = new Compaction(storage, history, release);
-        local = new LocalSnapshots(
-            settings, storage, positions, syncer, applier, statistics, schedule, outcomes, release, compaction, this::onPublished);
-        readers = new ReaderPriority(nanoClock);
+        compaction = new Compaction(storage, history, logCompaction);
+        localSnapshots = new LocalSnapshots(
+            settings, storage, positions, syncer, applier, statistics, schedule, outcomes, logCompaction, compaction, this::onPublished);
+        readerPriority = new ReaderPriority(nanoClock);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
-        pause = new Pacer(0, isYielding ? log.ioBudget() : null, nanoClock);
+        backgroundPacer = new Pacer(0, isYielding ? log.ioBudget() : null, nanoClock);
         if (isYielding) {
             store.ioBudget(log.ioBudget());
         }
         if (transfers != null && settings.backgroundThreads() && transferBytesPerSecond != 0) {
             final Pacer pacer = new Pacer(transferBytesPerSecond * INSTALL_RATE_FACTOR, null, nanoClock);
             final LongPredicate keepWaiting = nowNs -> {
-                transfers.receiver().whileBusy(nowNs);
+                transfers.receiver().sendKeepAlive(nowNs);
                 return !isStopping;
             };
             store.installPace(bytes -> pacer.await(bytes, PARK_BUSY_NS, keepWaiting));
         }
-        isCaptured = local::isCaptured;
+        isCaptured = localSnapshots::isCaptured;
         positions.space.connect(applier.wakeup(), wakeup, storage.state().tables().arena().livePages());
         // The limits on disk space must hold from the first entry on.
         replan(nanoClock.nanoTime());
@@ -192,8 +192,8 @@ public final class SnapshotterAgent implements Agent {
     /**
      * Requests a snapshot now. The future completes with the published manifest, or exceptionally if the snapshot fails. Any thread may call this.
      */
-    public CompletableFuture<SnapshotManifest> demand() {
-        return submit(local.demands);
+    public CompletableFuture<SnapshotManifest> takeSnapshot() {
+        return submit(localSnapshots.requests);
     }
 
     /**
@@ -207,8 +207,8 @@ public final class SnapshotterAgent implements Agent {
     private <T> CompletableFuture<T> submit(final PendingRequests<T> requests) {
         final CompletableFuture<T> future = requests.add();
         wakeup.signal();
-        if (closed) {
-            refuseDemands();
+        if (isClosed) {
+            refuseRequests();
         }
         return future;
     }
@@ -228,18 +228,19 @@ public final class SnapshotterAgent implements Agent {
      * with different code and should have nothing to replay. Any thread may call this.
      */
     public boolean isWorthASnapshot() {
-        return !isIncomplete && (hasCustomMachine ? positions.applied.get() > store.newestIndex() : schedule.isWorthASnapshot());
+        return !hasLogGap && (hasCustomMachine ? positions.applied.get() > store.newestIndex() : schedule.isWorthASnapshot());
     }
 
     /**
-     * Like {@link #demand()}, for the final snapshot of a closing engine. Compactions stop, and the rate limit is lifted. Any thread may call this.
+     * Like {@link #takeSnapshot()}, for the final snapshot of a closing engine. Compactions stop, and the rate limit is lifted. Any thread may call
+     * this.
      */
     public CompletableFuture<SnapshotManifest> demandLast() {
         isClosing = true;
         if (hasCustomMachine) {
-            handover.expectLast();
+            handover.expectFinal();
         }
-        return demand();
+        return takeSnapshot();
     }
 
     /** Returns the signal that unparks this agent's thread. */
@@ -252,12 +253,12 @@ public final class SnapshotterAgent implements Agent {
         final boolean isBusy = !isIdle() || isExchangingSnapshots() || isReclaimingSpace();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
-        final long pauseNs = pause.delayNs(nanoClock.nanoTime());
+        final long pauseNs = backgroundPacer.delayNs(nanoClock.nanoTime());
         return Math.min(isBusy ? PARK_BUSY_NS : parkNs, pauseNs > 0 ? pauseNs : Long.MAX_VALUE);
     }
 
     private boolean isExchangingSnapshots() {
-        if (received.isActive() || isIncomplete || hasTransferred) {
+        if (received.isActive() || hasLogGap || hasTransferred) {
             return true;
         }
         return transfers != null && transfers.isActive();
@@ -270,7 +271,7 @@ public final class SnapshotterAgent implements Agent {
 
     @Override
     public void onStart() {
-        release.request();
+        logCompaction.request();
     }
 
     @Override
@@ -279,37 +280,37 @@ public final class SnapshotterAgent implements Agent {
         if (sleepWatch != null) {
             sleepWatch.doWork(nowNs);
         }
-        final int work = transfers == null ? 0 : transfers.doWork(nowNs, isIncomplete || positions.snapshotWanted.get() != 0);
+        final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
         compaction.updateStatus();
         replan(nowNs);
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
-        final boolean mayRelease = (isReceiving() || received.isActive()) && pause.allows(nowNs);
-        final int released = mayRelease ? pause.charge(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
+        final boolean mayRelease = (isReceiving() || received.isActive()) && backgroundPacer.allows(nowNs);
+        final int released = mayRelease ? backgroundPacer.chargeBudget(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
         return work + released + readAhead.doWork() + outcomes.doWork(log.firstIndex()) +
             storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
     }
 
     private int step(final long nowNs) {
-        if (local.isActive()) {
-            return local.doWork(nowNs, pause);
+        if (localSnapshots.isActive()) {
+            return localSnapshots.doWork(nowNs, backgroundPacer);
         }
         if (isRebuilding) {
             return awaitRebuild(nowNs);
         }
         if (received.isActive()) {
-            return received.doWork(nowNs, pause);
+            return received.doWork(nowNs, backgroundPacer);
         }
-        return rebuild.begin(nowNs) ? awaitRebuild(nowNs) : decide(nowNs);
+        return rebuild.begin(nowNs) ? awaitRebuild(nowNs) : executePlan(nowNs);
     }
 
     private boolean isIdle() {
-        return !local.isActive() && !isRebuilding;
+        return !localSnapshots.isActive() && !isRebuilding;
     }
 
     private void replan(final long nowNs) {
         if (isIdle()) {
-            takeDemands();
+            acceptRequests();
             // Snapshots no longer count as failing once there is nothing left to write.
             if (positions.snapshotsFailing.get() != 0 && positions.applied.get() <= store.newestIndex()) {
                 positions.snapshotsFailing.set(0);
@@ -319,19 +320,19 @@ public final class SnapshotterAgent implements Agent {
         now.isClosing = isClosing;
         now.isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
         now.isFallbackNeeded = isClosing || isReceiving() || store.newestIndex() > positions.applied.get() || volume.hasFailedToVerify(nowNs);
-        now.writingNs = nowNs - local.begunNs();
-        now.hasTooManyCopies = local.writer() != null && exceedsRateToSaveMemory && local.hasTooManyCopies();
+        now.writingNs = nowNs - localSnapshots.begunNs();
+        now.hasTooManyCopies = localSnapshots.writer() != null && exceedsRateToSaveMemory && localSnapshots.hasTooManyCopies();
         plannedCompaction.measure(nowNs, now, plan.continuesCompaction, compaction.isRunning());
-        schedule.replan(nowNs, rebuild.snapshotIndex(), isCaptured, local.writer());
+        schedule.replan(nowNs, rebuild.snapshotIndex(), isCaptured, localSnapshots.writer());
         schedule.applyLimits(nowNs, compaction);
         if (transfers != null) {
-            transfers.limitIncrements(plan.temporaryBytesMax);
+            transfers.limitIncrementalFile(plan.temporaryBytesMax);
             if (plan.isExhausted && now.hasUnfreedFiles && store.upkeep().hasOutdatedLease()) {
                 transfers.abortSnapshots("this member needs the disk space of the snapshot, and will send a newer one");
             }
         }
         if (plan.isUnthrottled) {
-            pause.reset();
+            backgroundPacer.reset();
             storage.snapshotRemoval().hurry();
         }
         if (now.isClosing) {
@@ -339,35 +340,35 @@ public final class SnapshotterAgent implements Agent {
         }
     }
 
-    private void takeDemands() {
-        local.demands.accept();
+    private void acceptRequests() {
+        localSnapshots.requests.accept();
         // Renew the request while callers are waiting. The history drops it if there is nothing to write, for example while a received snapshot is
         // ahead of the state.
-        if (transfers != null && transfers.takeSnapshotWanted() || local.demands.isWaiting()) {
-            history.demand();
+        if (transfers != null && transfers.takeSnapshotWanted() || localSnapshots.requests.isWaiting()) {
+            history.request();
         }
     }
 
     private void onDamage(final SnapshotFinding finding) {
         Scrubber.report(finding, statistics);
-        history.demand();
+        history.request();
     }
 
     private int awaitRebuild(final long nowNs) {
-        final boolean isOver = rebuild.end();
+        final boolean isOver = rebuild.tryFinish();
         if (isOver) {
             schedule.onRestored(storage.state(), nowNs);
         }
         isRebuilding = !isOver;
-        isIncomplete = rebuild.isIncomplete();
+        hasLogGap = rebuild.hasLogGap();
         return isOver ? 1 : 0;
     }
 
-    private int decide(final long nowNs) {
+    private int executePlan(final long nowNs) {
         final long applied = positions.applied.get();
-        if (local.demands.isWaiting() && applied == store.newestIndex()) {
-            store.newest().ifPresentOrElse(local.demands::complete,
-                () -> local.demands.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
+        if (localSnapshots.requests.isWaiting() && applied == store.newestIndex()) {
+            store.newest().ifPresentOrElse(localSnapshots.requests::complete,
+                () -> localSnapshots.requests.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
             return 1;
         }
         if (!isReceiving() && volume.removeDamaged(nowNs) > 0) {
@@ -379,24 +380,24 @@ public final class SnapshotterAgent implements Agent {
                 // Run retention now, because back-to-back snapshots leave no other time for it.
                 store.removeExpendable();
             }
-            local.begin(plan.reason, nowNs);
+            localSnapshots.begin(plan.reason, nowNs);
             return 1;
         }
-        final int reclaimed = isReceiving() || isClosing ? 0 : reclaim(nowNs);
-        readers.update(nowNs, storage.cache().missCount(), isUpkeepOptional());
-        final boolean mayTidy = !isReceiving() && !isClosing && pause.allows(nowNs) && readers.allows(nowNs);
-        return compacted + reclaimed + (mayTidy ? readers.charge(nowNs, pause.charge(nowNs, tidy(nowNs))) : 0);
+        final int reclaimed = isReceiving() || isClosing ? 0 : reclaimSpace(nowNs);
+        readerPriority.update(nowNs, storage.cache().missCount(), isMaintenanceOptional());
+        final boolean mayMaintain = !isReceiving() && !isClosing && backgroundPacer.allows(nowNs) && readerPriority.mayWork(nowNs);
+        return compacted + reclaimed + (mayMaintain ? readerPriority.charge(nowNs, backgroundPacer.chargeBudget(nowNs, runMaintenance(nowNs))) : 0);
     }
 
     /** Returns true if nobody waits for compaction or retention. A state that fits in the cache is excluded, because warming it ends its misses. */
-    private boolean isUpkeepOptional() {
+    private boolean isMaintenanceOptional() {
         return schedule.now.isIdle && !plan.isShortOfSpace && !compaction.isRunning() && storage.state().tables().arena().memory().exceedsCache();
     }
 
-    private int reclaim(final long nowNs) {
+    private int reclaimSpace(final long nowNs) {
         final boolean isLogCurrent = store.newestIndex() <= positions.applied.get();
         if (plan.isShortOfSpace && isLogCurrent) {
-            volume.releaseTrailingLog(nowNs);
+            volume.compactTrailingLog(nowNs);
         }
         if (plan.action == Plan.Action.COMPACT && !compaction.isRunning()) {
             return plannedCompaction.begin(plan.reason);
@@ -407,8 +408,8 @@ public final class SnapshotterAgent implements Agent {
         }
         if (plan.action == Plan.Action.DROP_FALLBACK && volume.tryDropFallback(nowNs, schedule.now.freeBytes)) {
             store.removeExpendable();
-            volume.releaseTrailingLog(nowNs);
-            volume.onReleased(nanoClock.nanoTime());
+            volume.compactTrailingLog(nowNs);
+            volume.onFilesDeleted(nanoClock.nanoTime());
             return 1;
         }
         return 0;
@@ -420,41 +421,41 @@ public final class SnapshotterAgent implements Agent {
     }
 
     /** Runs compaction and retention continuously while they have work, and otherwise polls them every 100 ms and scrubs in between. */
-    private int tidy(final long nowNs) {
+    private int runMaintenance(final long nowNs) {
         final boolean isUrgent = plan.isShortOfSpace && !store.upkeep().isSettled();
-        if (nowNs - nextTidyNs < 0 && !isUrgent) {
+        if (nowNs - nextMaintenanceNs < 0 && !isUrgent) {
             final int scrubbed = scrubber.doWork(nowNs);
             if (scrubber.takeDamaged()) {
-                history.demand();
+                history.request();
             }
             return scrubbed;
         }
         final int work = store.doWork(nowNs);
-        nextTidyNs = work > 0 || store.upkeep().isRewriting() ? nowNs : nowNs + TIDY_INTERVAL_NS;
+        nextMaintenanceNs = work > 0 || store.upkeep().isRewriting() ? nowNs : nowNs + MAINTENANCE_INTERVAL_NS;
         if (store.newestIndex() <= positions.applied.get()) {
-            release.request();
+            logCompaction.request();
         }
         return work;
     }
 
     /** Frees the log and the older snapshots that a newly published snapshot has made unnecessary. */
     private void onPublished(final long nowNs) {
-        release.request();
+        logCompaction.request();
         if (plan.isShortOfSpace && !isReceiving()) {
             store.removeExpendable();
-            volume.releaseTrailingLog(nowNs);
+            volume.compactTrailingLog(nowNs);
         }
-        volume.onReleased(nowNs);
+        volume.onFilesDeleted(nowNs);
     }
 
     /** Stops throttling the reads of a snapshot installation, so that they do not delay shutdown. Any thread may call this. */
-    public void hurry() {
+    public void unthrottle() {
         isStopping = true;
     }
 
     @Override
     public void onClose() {
-        closed = true;
+        isClosed = true;
         try {
             readAhead.close();
             scrubber.close();
@@ -464,19 +465,19 @@ public final class SnapshotterAgent implements Agent {
             if (transfers != null) {
                 transfers.close();
             }
-            local.cancel();
+            localSnapshots.cancel();
         } finally {
-            local.demands.fail(endCause("the snapshot was published"));
-            refuseDemands();
+            localSnapshots.requests.fail(endCause("the snapshot was published"));
+            refuseRequests();
             compaction.fail(endCause("the compaction was done"));
         }
     }
 
     /** Releases any state that the Applier captured after this agent had stopped. Call it after all agents have stopped. */
-    public void abandon() {
+    public void releaseHandovers() {
         rebuild.abandon();
-        IncrementPreparer.release(handover);
-        IncrementPreparer.release(incrementHandover);
+        IncrementalSnapshotPreparer.releaseCapture(handover);
+        IncrementalSnapshotPreparer.releaseCapture(incrementalHandover);
         received.abandon();
     }
 
@@ -491,9 +492,9 @@ public final class SnapshotterAgent implements Agent {
             new SnapshotException("the engine failed before " + what + ": " + fatal, fatal);
     }
 
-    private void refuseDemands() {
+    private void refuseRequests() {
         compaction.requests.refuseQueued(endCause("the compaction began"));
-        local.demands.refuseQueued(endCause("the snapshot was published"));
+        localSnapshots.requests.refuseQueued(endCause("the snapshot was published"));
     }
 
     @Override
@@ -513,8 +514,8 @@ public final class SnapshotterAgent implements Agent {
         }
 
         @Override
-        public void demandSnapshot() {
-            history.demand();
+        public void requestSnapshot() {
+            history.request();
         }
 
         @Override
@@ -530,13 +531,13 @@ public final class SnapshotterAgent implements Agent {
         @Override
         public void onStateReplaced(final NodeState next, final long nowNs) {
             schedule.onRestored(next, nowNs);
-            isIncomplete = false;
+            hasLogGap = false;
         }
 
         @Override
         public void onInstalled() {
             transfers.receiver().onInstalled();
-            release.request();
+            logCompaction.request();
         }
 
         @Override

@@ -16,7 +16,7 @@ final class SpaceGrants {
     /** The ledger's charges before the volume was last measured. The published limits are relative to this value. */
     private long chargedBytes;
     /** The number of the command's request at that time. A refusal applies only to that request. */
-    private long commandNumber;
+    private long requestNumber;
 
     SpaceGrants(final NodeSettings settings, final NodeStorage storage, final SpaceLedger ledger) {
         this.ledger = ledger;
@@ -30,18 +30,18 @@ final class SpaceGrants {
      */
     void measure(final Measurements now) {
         chargedBytes = ledger.chargedBytes.get();
-        commandNumber = ledger.command.number();
-        now.commandBytes = ledger.command.bytes();
-        now.isCommandGrowth = ledger.command.isGrowth();
-        now.entryBytes = ledger.entry.bytes();
+        requestNumber = ledger.commandRequest.number();
+        now.commandBytes = ledger.commandRequest.bytes();
+        now.isCommandGrowth = ledger.commandRequest.isGrowth();
+        now.entryBytes = ledger.entryRequest.bytes();
         now.isLargestDeleteGuessed = ledger.census == null;
-        now.largestDeleteBytes = cost.ofDeletes(deletesMax);
+        now.largestDeleteBytes = cost.deletesBytes(deletesMax);
     }
 
     void publish(final Measurements now, final Plan plan) {
-        ledger.freeBytes = now.isLogApart ? Math.min(now.freeBytes, now.logFreeBytes) : now.freeBytes;
-        ledger.reservedBytes = ledger.freeBytes - plan.growthRoomBytes;
-        ledger.isHeldByViews = plan.isHeldByViews;
+        ledger.freeBytes = now.isLogOnOtherVolume ? Math.min(now.freeBytes, now.logFreeBytes) : now.freeBytes;
+        ledger.reservedBytes = ledger.freeBytes - plan.growthHeadroomBytes;
+        ledger.isPinnedByViews = plan.isPinnedByViews;
         ledger.deleteReserveBytes = plan.deleteReserveBytes;
         ledger.applyLimit = chargedBytes + plan.applyGrantBytes;
         ledger.deleteLimit = chargedBytes + plan.deleteGrantBytes;
@@ -50,7 +50,7 @@ final class SpaceGrants {
             ledger.answerCount++;
         }
         if (plan.refusesCommand) {
-            ledger.command.refuse(commandNumber);
+            ledger.commandRequest.refuse(requestNumber);
         }
         if (plan.isShortOfSpace && now.isLargestDeleteGuessed) {
             ledger.requestCensus();

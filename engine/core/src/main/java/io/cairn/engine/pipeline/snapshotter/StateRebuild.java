@@ -39,9 +39,9 @@ final class StateRebuild {
     private final ApplierRequests applier;
     private final EngineStatistics statistics;
     /** The unreadable page that has made the live state unusable, or null. */
-    private SnapshotFinding unread;
-    /** When the damage was first seen, and the earliest time for the next attempt. Valid while {@link #unread} is not null. */
-    private long unreadSinceNs;
+    private SnapshotFinding unreadablePage;
+    /** When the damage was first seen, and the earliest time for the next attempt. Valid while {@link #unreadablePage} is not null. */
+    private long unreadableSinceNs;
     private long retryNs;
 
     StateRebuild(
@@ -75,27 +75,27 @@ final class StateRebuild {
     boolean begin(final long nowNs) {
         final PageArena arena = storage.state().tables().arena();
         if (!arena.memory().isDamaged()) {
-            unread = null;
+            unreadablePage = null;
             return false;
         }
         for (final SnapshotFinding found : store.takeDamage(arena)) {
-            unreadSinceNs = unread == null ? nowNs : unreadSinceNs;
-            retryNs = unread == null ? nowNs : retryNs;
-            unread = found;
+            unreadableSinceNs = unreadablePage == null ? nowNs : unreadableSinceNs;
+            retryNs = unreadablePage == null ? nowNs : retryNs;
+            unreadablePage = found;
         }
-        if (unread == null || nowNs - retryNs < 0) {
+        if (unreadablePage == null || nowNs - retryNs < 0) {
             return false;
         }
         try {
-            rebuild(unread);
-            unread = null;
+            rebuild(unreadablePage);
+            unreadablePage = null;
             return true;
         } catch (final RuntimeException ex) {
             if (!isReadFailure(ex)) {
                 throw ex;
             }
             final String cause = "the state cannot be read from its snapshot: " + ex.getMessage();
-            if (nowNs - unreadSinceNs >= REBUILD_TIMEOUT_NS) {
+            if (nowNs - unreadableSinceNs >= REBUILD_TIMEOUT_NS) {
                 throw new EngineException(cause + "; check the disk, and start the node again", ex);
             }
             statistics.onError(new EngineException(cause + "; it is tried again", ex));
@@ -113,7 +113,7 @@ final class StateRebuild {
 
     private void rebuild(final SnapshotFinding finding) {
         final boolean isDamage = store.damage().isConfirmed(finding);
-        final long firstIndex = Math.max(storage.log().firstIndex(), syncer.releaseBelow());
+        final long firstIndex = Math.max(storage.log().firstIndex(), syncer.compactBelow());
         final boolean hasPeers = positions.hasPeers.get() != 0;
         if (isDamage && !hasPeers && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
             throw unrecoverable(finding);
@@ -141,11 +141,11 @@ final class StateRebuild {
     }
 
     /** Returns true once the Applier has switched to the rebuilt state. */
-    boolean end() {
+    boolean tryFinish() {
         if (applier.rebuild().state() != RebuildHandover.ADOPTED) {
             return false;
         }
-        applier.rebuild().done();
+        applier.rebuild().finish();
         final NodeState state = storage.state();
         if (state.manifest() != null) {
             store.onStateReplaced(state.manifest());
@@ -154,12 +154,12 @@ final class StateRebuild {
     }
 
     /** Returns true if the log does not continue the rebuilt state, so that a snapshot from a peer is needed. */
-    boolean isIncomplete() {
+    boolean hasLogGap() {
         return !applier.rebuild().isLogContinued();
     }
 
     void abandon() {
-        applier.rebuild().done();
+        applier.rebuild().finish();
     }
 
     private EngineException unrecoverable(final SnapshotFinding finding) {

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.cluster.transfer.IncrementFiles;
+import io.cairn.engine.cluster.transfer.IncrementalFiles;
 import io.cairn.engine.cluster.transfer.SnapshotReceiver;
 import io.cairn.engine.cluster.transfer.SnapshotSender;
 import io.cairn.engine.cluster.transfer.SnapshotTransferSource;
@@ -39,13 +39,13 @@ import java.util.function.ToLongFunction;
 final class Transfers implements TransferOutlet {
     private static final int SENDERS_MAX = 2;
     private static final int POLL_LIMIT = 256;
-    private static final long AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long REQUEST_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REQUEST_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
     /** How long the log after a sent snapshot is retained, so that the receiver can catch up from it. */
     private static final long LOG_KEPT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long CONNECTION_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
     /** How long a snapshot that was verified intact is not verified again, even if a receiver keeps rejecting it. */
-    private static final long TRUSTED_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long REVERIFY_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final TransferChannel channel;
     private final TransferCodec codec;
@@ -57,47 +57,47 @@ final class Transfers implements TransferOutlet {
     private final PipelineCounts counts;
     private final EngineStatistics statistics;
     private final SnapshotReceiver receiver;
-    private final IncrementPreparer increments;
-    private final ToLongFunction<TransferMessage> baseOf;
+    private final IncrementalSnapshotPreparer incrementals;
+    private final ToLongFunction<TransferMessage> baseIndexSource;
     private final SnapshotReceiver.Host host;
     /** For each peer, its running transfer, or null. */
     private final SnapshotSender[] senders = new SnapshotSender[Membership.MEMBERS_MAX];
     /** For each peer, the last full snapshot that a transfer began to send, or null. */
-    private final SnapshotLease[] sent = new SnapshotLease[Membership.MEMBERS_MAX];
+    private final SnapshotLease[] sentSnapshots = new SnapshotLease[Membership.MEMBERS_MAX];
     /** For each peer, true if it requested its last transfer. Such a transfer continues even if this member is not the leader. */
-    private final boolean[] asked = new boolean[Membership.MEMBERS_MAX];
+    private final boolean[] wasRequested = new boolean[Membership.MEMBERS_MAX];
     /** For each peer, the earliest start of its next transfer; 0 for no limit. */
     private final long[] notBeforeNs = new long[Membership.MEMBERS_MAX];
     /** For each peer, the first entry after the last snapshot sent to it, or 0, and until when the log is retained from there. */
     private final long[] logNeededIndex = new long[Membership.MEMBERS_MAX];
     private final long[] logNeededUntilNs = new long[Membership.MEMBERS_MAX];
     /** For each peer, when a transfer message was last sent to it or received from it. */
-    private final long[] usedNs = new long[Membership.MEMBERS_MAX];
+    private final long[] lastMessageNs = new long[Membership.MEMBERS_MAX];
     private final TransferMessage message = new TransferMessage();
-    private final TransferMessage request = new TransferMessage();
+    private final TransferMessage outgoing = new TransferMessage();
     private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[TransferCodec.PREFIX_LENGTH]);
-    private final UnsafeBuffer none = new UnsafeBuffer(0, 0);
+    private final UnsafeBuffer noData = new UnsafeBuffer(0, 0);
     private final TransferChannel.Receiver handler = this::onTransfer;
     /** A bit mask of the peers that were sent a message since their connection was last released. */
-    private long used;
+    private long connectedMask;
     /** The number of {@link #senders} that are not null. */
-    private int sending;
+    private int senderCount;
     /** The last transfer id. It only increases. */
     private long transferCount;
     /** The bytes of the full and of the incremental snapshots whose transfers have ended. */
-    private long sentBefore;
-    private long incrementsSentBefore;
+    private long endedFullBytes;
+    private long endedIncrementalBytes;
     /** When this member last tried to request a snapshot. */
     private long requestedNs;
     /** The peer that was last asked while no leader was known. */
-    private int requestTurn;
+    private int lastRequestedPeer;
     /** True if a new snapshot has become necessary since the last {@link #takeSnapshotWanted}. */
-    private boolean snapshotWanted;
+    private boolean isSnapshotWanted;
     /** A snapshot whose transfer suggested damage and that awaits verification, or null. */
-    private SnapshotLease doubtful;
-    /** The snapshot that the last verification found intact, or null. It is not verified again before {@link #trustedUntilNs}. */
-    private SnapshotManifest trusted;
-    private long trustedUntilNs;
+    private SnapshotLease suspectSnapshot;
+    /** The snapshot that the last verification found intact, or null. It is not verified again before {@link #reverifyAtNs}. */
+    private SnapshotManifest verifiedSnapshot;
+    private long reverifyAtNs;
     /** The time of the last {@link #doWork}. */
     private long nowNs;
 
@@ -105,7 +105,7 @@ final class Transfers implements TransferOutlet {
      * @param mailbox tells which peers need a snapshot, and receives the outcome of each transfer.
      * @param applier captures the state for an incremental snapshot.
      * @param host installs received snapshots.
-     * @param baseOf answers a sender's request for a base index: 0 if there is none, or negative if the answer is not ready yet.
+     * @param baseIndexSource answers a sender's request for a base index: 0 if there is none, or negative if the answer is not ready yet.
      */
     Transfers(
         final NodeSettings node,
@@ -117,24 +117,24 @@ final class Transfers implements TransferOutlet {
         final PipelinePositions positions,
         final AgentReports reports,
         final SnapshotReceiver.Host host,
-        final ToLongFunction<TransferMessage> baseOf) {
+        final ToLongFunction<TransferMessage> baseIndexSource) {
         this.settings = settings;
         this.channel = channel;
         this.storage = storage;
         this.mailbox = mailbox;
         this.positions = positions;
         this.host = host;
-        this.baseOf = baseOf;
+        this.baseIndexSource = baseIndexSource;
         counts = reports.counts();
         statistics = reports.statistics();
         store = storage.snapshots();
         codec = new TransferCodec(positions.clusterId::get);
-        final IncrementFiles files = new IncrementFiles(storage.storageIo(), storage.snapshotDirectory());
+        final IncrementalFiles files = new IncrementalFiles(storage.storageIo(), storage.snapshotDirectory());
         receiver = new SnapshotReceiver(settings, store, files, this, host);
-        increments = new IncrementPreparer(
+        incrementals = new IncrementalSnapshotPreparer(
             settings, node.configuration().bool(ConfigKeys.CLUSTER_SNAPSHOT_INCREMENTS), storage, files, this, mailbox, applier, statistics);
         nowNs = node.nanoClock().nanoTime();
-        requestedNs = nowNs - REQUEST_NS;
+        requestedNs = nowNs - REQUEST_INTERVAL_NS;
         // Derive transfer ids from the wall clock, so that a restarted process does not reuse them.
         transferCount = node.epochClock().time() << 16;
     }
@@ -142,27 +142,27 @@ final class Transfers implements TransferOutlet {
     /**
      * Performs one slice of work, and returns the amount done.
      *
-     * @param isIncomplete true while this member lacks log entries after its state, in which case it requests a snapshot from a peer.
+     * @param needsSnapshot true while this member lacks log entries after its state, in which case it requests a snapshot from a peer.
      */
-    int doWork(final long now, final boolean isIncomplete) {
+    int doWork(final long now, final boolean needsSnapshot) {
         nowNs = now;
         int work = channel.poll(handler, POLL_LIMIT);
         work += receiver.doWork(nowNs);
         counts.snapshotBytesReceived.set(receiver.receivedBytes());
-        counts.incrementBytesReceived.set(receiver.incrementBytes());
-        final long due = mailbox.due();
+        counts.incrementalBytesReceived.set(receiver.incrementalBytes());
+        final long due = mailbox.snapshotDueMask();
         for (long rest = due; rest != 0; rest &= rest - 1) {
             work += send(Long.numberOfTrailingZeros(rest), 0, false);
         }
-        work += prepareIncrements();
-        if (sending != 0) {
+        work += prepareIncremental();
+        if (senderCount != 0) {
             work += driveSenders();
         }
-        if (doubtful != null && host.mayPublish()) {
-            work += examine();
+        if (suspectSnapshot != null && host.mayPublish()) {
+            work += verifySuspect();
         }
-        if (isIncomplete && !receiver.isServed(nowNs) && nowNs - requestedNs >= REQUEST_NS) {
-            work += request();
+        if (needsSnapshot && !receiver.isProgressing(nowNs) && nowNs - requestedNs >= REQUEST_INTERVAL_NS) {
+            work += requestSnapshot();
         }
         releaseConnections();
         return work;
@@ -170,17 +170,17 @@ final class Transfers implements TransferOutlet {
 
     /** Returns true if a transfer is running or due, so that messages must be polled frequently. */
     boolean isActive() {
-        return sending != 0 || mailbox.due() != 0 || receiver.isActive();
+        return senderCount != 0 || mailbox.snapshotDueMask() != 0 || receiver.isActive();
     }
 
-    private int prepareIncrements() {
-        final int work = increments.doWork(nowNs);
-        final int peer = increments.peer();
-        final TransferSource source = increments.takeReady();
+    private int prepareIncremental() {
+        final int work = incrementals.doWork(nowNs);
+        final int peer = incrementals.peer();
+        final TransferSource source = incrementals.takeReady();
         if (source == null) {
             return work;
         }
-        if (sending < SENDERS_MAX && senders[peer] == null) {
+        if (senderCount < SENDERS_MAX && senders[peer] == null) {
             begin(peer, source, false);
         } else {
             // Other transfers have begun meanwhile. If the peer still needs a snapshot after them, another is prepared.
@@ -191,134 +191,134 @@ final class Transfers implements TransferOutlet {
 
     private int driveSenders() {
         int work = 0;
-        long bytes = sentBefore;
-        long incrementBytes = incrementsSentBefore;
+        long bytes = endedFullBytes;
+        long incrementBytes = endedIncrementalBytes;
         for (int peer = 0; peer < senders.length; peer++) {
             final SnapshotSender sender = senders[peer];
             if (sender != null) {
-                if (!asked[peer] && !mailbox.isLeading()) {
+                if (!wasRequested[peer] && !mailbox.isLeading()) {
                     sender.abort("this member leads no more");
                 }
                 work += sender.doWork(nowNs);
-                if (sender.isIncrement()) {
+                if (sender.isIncremental()) {
                     incrementBytes += sender.sentBytes();
                 } else {
                     bytes += sender.sentBytes();
                 }
-                if (sender.isOver()) {
-                    ended(peer, sender);
+                if (sender.isFinished()) {
+                    onSenderEnded(peer, sender);
                     work++;
                 }
             }
         }
         counts.snapshotBytesSent.set(bytes);
-        counts.incrementBytesSent.set(incrementBytes);
+        counts.incrementalBytesSent.set(incrementBytes);
         return work;
     }
 
-    private void ended(final int peer, final SnapshotSender sender) {
+    private void onSenderEnded(final int peer, final SnapshotSender sender) {
         senders[peer] = null;
-        sending--;
+        senderCount--;
         final boolean isDone = sender.state() == SnapshotSender.State.DONE;
-        increments.ended(peer, isDone, sender.isIncrement() && sender.isRefused());
-        notBeforeNs[peer] = nowNs + AGAIN_NS;
+        incrementals.onTransferEnded(peer, isDone, sender.isIncremental() && sender.isRefused());
+        notBeforeNs[peer] = nowNs + RETRY_NS;
         logNeededIndex[peer] = sender.index() + 1;
         logNeededUntilNs[peer] = nowNs + LOG_KEPT_NS;
-        if (sender.isIncrement()) {
-            incrementsSentBefore += sender.sentBytes();
-            counts.incrementsSent.set(counts.incrementsSent.getPlain() + (isDone ? 1 : 0));
+        if (sender.isIncremental()) {
+            endedIncrementalBytes += sender.sentBytes();
+            counts.incrementalsSent.set(counts.incrementalsSent.getPlain() + (isDone ? 1 : 0));
         } else {
-            final boolean isTrusted = sent[peer].top() == trusted && nowNs - trustedUntilNs < 0;
-            doubtful = sender.isDoubtful() && !isTrusted ? sent[peer] : doubtful;
-            sentBefore += sender.sentBytes();
+            final boolean isTrusted = sentSnapshots[peer].top() == verifiedSnapshot && nowNs - reverifyAtNs < 0;
+            suspectSnapshot = sender.mayBeDamaged() && !isTrusted ? sentSnapshots[peer] : suspectSnapshot;
+            endedFullBytes += sender.sentBytes();
             counts.snapshotsSent.set(counts.snapshotsSent.getPlain() + (isDone ? 1 : 0));
         }
-        statistics.onTransferEnded(peer, sender.index(), sender.sentBytes(), sender.isIncrement(), isDone ? null : sender.failure());
-        mailbox.ended(peer);
+        statistics.onTransferEnded(peer, sender.index(), sender.sentBytes(), sender.isIncremental(), isDone ? null : sender.failure());
+        mailbox.onEnded(peer);
     }
 
     /** Verifies a snapshot that a receiver rejected or that could not be read, so that a corrupt one is not resent forever. */
-    private int examine() {
+    private int verifySuspect() {
         boolean isDamaged = false;
-        for (final SnapshotManifest manifest : doubtful.manifests()) {
+        for (final SnapshotManifest manifest : suspectSnapshot.manifests()) {
             isDamaged |= store.contains(manifest) && Scrubber.isDamaged(store, manifest, statistics);
         }
-        trusted = isDamaged ? null : doubtful.top();
-        trustedUntilNs = nowNs + TRUSTED_NS;
-        snapshotWanted |= isDamaged;
-        doubtful = null;
+        verifiedSnapshot = isDamaged ? null : suspectSnapshot.top();
+        reverifyAtNs = nowNs + REVERIFY_NS;
+        isSnapshotWanted |= isDamaged;
+        suspectSnapshot = null;
         return 1;
     }
 
     /** Starts sending a snapshot to a peer, unless a transfer to it is running or no suitable snapshot exists. */
     private int send(final int peer, final long indexMin, final boolean onRequest) {
         final boolean isTooSoon = nowNs - notBeforeNs[peer] < 0 && notBeforeNs[peer] != 0;
-        if (senders[peer] != null || sending == SENDERS_MAX || isTooSoon) {
+        if (senders[peer] != null || senderCount == SENDERS_MAX || isTooSoon) {
             return 0;
         }
-        if (!onRequest && increments.isFor(peer)) {
-            return increments.isIdle() ? increments.prepare(peer, ++transferCount, nowNs) : 0;
+        if (!onRequest && incrementals.isWorthTrying(peer)) {
+            return incrementals.isIdle() ? incrementals.prepare(peer, ++transferCount, nowNs) : 0;
         }
         final SnapshotManifest newest = store.newest().orElse(null);
         if (newest == null || newest.index() < indexMin || newest.index() < storage.log().firstIndex() - 1) {
-            snapshotWanted |= positions.stateIndex() >= indexMin;
+            isSnapshotWanted |= positions.stateIndex() >= indexMin;
             return 0;
         }
         try {
-            sent[peer] = store.lease(newest);
-            begin(peer, new SnapshotTransferSource(storage.storageIo(), sent[peer]), onRequest);
+            sentSnapshots[peer] = store.lease(newest);
+            begin(peer, new SnapshotTransferSource(storage.storageIo(), sentSnapshots[peer]), onRequest);
         } catch (final SnapshotException ex) {
-            notBeforeNs[peer] = nowNs + AGAIN_NS;
+            notBeforeNs[peer] = nowNs + RETRY_NS;
             statistics.onSnapshotFailure(ex);
         }
         return 1;
     }
 
     private void begin(final int peer, final TransferSource source, final boolean onRequest) {
-        notBeforeNs[peer] = nowNs + AGAIN_NS;
+        notBeforeNs[peer] = nowNs + RETRY_NS;
         senders[peer] = new SnapshotSender(settings, source, this, peer, mailbox.term(), ++transferCount, nowNs);
-        asked[peer] = onRequest;
-        sending++;
-        mailbox.begun(peer, source.index());
+        wasRequested[peer] = onRequest;
+        senderCount++;
+        mailbox.onBegun(peer, source.index());
     }
 
     private void answerBase() {
-        final long base = baseOf.applyAsLong(message);
-        request.blank();
-        request.type = TransferMessage.BASE;
-        request.from = settings.selfId();
-        request.to = message.from;
-        request.term = mailbox.term();
-        request.transferId = message.transferId;
-        request.index = Math.max(0, base);
-        request.reason = base < 0 ? TransferMessage.BUSY : 0;
-        send(request, none, 0, 0);
+        final long base = baseIndexSource.applyAsLong(message);
+        outgoing.reset();
+        outgoing.type = TransferMessage.BASE;
+        outgoing.from = settings.selfId();
+        outgoing.to = message.from;
+        outgoing.term = mailbox.term();
+        outgoing.transferId = message.transferId;
+        outgoing.index = Math.max(0, base);
+        outgoing.reason = base < 0 ? TransferMessage.BUSY : 0;
+        send(outgoing, noData, 0, 0);
     }
 
     /**
      * Requests a snapshot from the leader, even if the leader is not in this member's configuration. Without a known leader, it asks the peers in
      * turn.
      */
-    private int request() {
+    private int requestSnapshot() {
         requestedNs = nowNs;
-        final long others = mailbox.others();
+        final long others = mailbox.otherMembers();
         int peer = mailbox.leaderId();
         if (peer < 0 || peer == settings.selfId()) {
             if (others == 0) {
                 return 0;
             }
             do {
-                requestTurn = (requestTurn + 1) % Membership.MEMBERS_MAX;
-            } while ((others & 1L << requestTurn) == 0);
-            peer = requestTurn;
+                lastRequestedPeer = (lastRequestedPeer + 1) % Membership.MEMBERS_MAX;
+            } while ((others & 1L << lastRequestedPeer) == 0);
+            peer = lastRequestedPeer;
         }
-        request.blank();
-        request.type = TransferMessage.REQUEST;
-        request.from = settings.selfId();
-        request.to = peer;
-        request.term = mailbox.term();
-        request.index = Math.max(storage.log().firstIndex() - 1, positions.stateIndex() + 1);
-        return send(request, none, 0, 0) ? 1 : 0;
+        outgoing.reset();
+        outgoing.type = TransferMessage.REQUEST;
+        outgoing.from = settings.selfId();
+        outgoing.to = peer;
+        outgoing.term = mailbox.term();
+        outgoing.index = Math.max(storage.log().firstIndex() - 1, positions.stateIndex() + 1);
+        return send(outgoing, noData, 0, 0) ? 1 : 0;
     }
 
     private void onTransfer(final DirectBuffer buffer, final int offset, final int length) {
@@ -326,17 +326,17 @@ final class Transfers implements TransferOutlet {
             counts.transferMessagesDropped.set(codec.droppedCount());
             return;
         }
-        usedNs[message.from] = nowNs;
+        lastMessageNs[message.from] = nowNs;
         switch (message.type) {
             case TransferMessage.OFFER, TransferMessage.CHUNK -> receive(buffer);
             case TransferMessage.REQUEST -> send(message.from, message.index, true);
-            case TransferMessage.ASK -> answerBase();
-            case TransferMessage.BASE -> increments.onBase(message, nowNs);
+            case TransferMessage.BASE_REQUEST -> answerBase();
+            case TransferMessage.BASE -> incrementals.onBase(message, nowNs);
             case TransferMessage.ABORT -> {
-                toSender();
+                forwardToSender();
                 receive(buffer);
             }
-            default -> toSender();
+            default -> forwardToSender();
         }
     }
 
@@ -344,7 +344,7 @@ final class Transfers implements TransferOutlet {
         receiver.onMessage(message, buffer, codec.dataOffset(), codec.dataLength(), nowNs);
     }
 
-    private void toSender() {
+    private void forwardToSender() {
         if (senders[message.from] != null) {
             senders[message.from].onMessage(message, nowNs);
         }
@@ -353,17 +353,17 @@ final class Transfers implements TransferOutlet {
     @Override
     public boolean send(final TransferMessage out, final DirectBuffer data, final int offset, final int length) {
         codec.encodePrefix(out, length, prefix, 0);
-        used |= 1L << out.to;
-        usedNs[out.to] = nowNs;
+        connectedMask |= 1L << out.to;
+        lastMessageNs[out.to] = nowNs;
         return channel.send(out.to, prefix, TransferCodec.PREFIX_LENGTH, data, offset, length);
     }
 
     private void releaseConnections() {
-        for (long rest = used; rest != 0; rest &= rest - 1) {
+        for (long rest = connectedMask; rest != 0; rest &= rest - 1) {
             final int peer = Long.numberOfTrailingZeros(rest);
-            if (nowNs - usedNs[peer] > CONNECTION_KEPT_NS) {
+            if (nowNs - lastMessageNs[peer] > CONNECTION_KEPT_NS) {
                 channel.release(peer);
-                used &= ~(1L << peer);
+                connectedMask &= ~(1L << peer);
             }
         }
     }
@@ -371,14 +371,14 @@ final class Transfers implements TransferOutlet {
     /** Aborts the transfers that read stored snapshots, which releases their leases. */
     void abortSnapshots(final String reason) {
         for (final SnapshotSender sender : senders) {
-            if (sender != null && !sender.isIncrement()) {
+            if (sender != null && !sender.isIncremental()) {
                 sender.abort(reason);
             }
         }
     }
 
-    void limitIncrements(final long bytesMax) {
-        increments.limitFile(bytesMax);
+    void limitIncrementalFile(final long bytesMax) {
+        incrementals.limitFile(bytesMax);
     }
 
     SnapshotReceiver receiver() {
@@ -387,8 +387,8 @@ final class Transfers implements TransferOutlet {
 
     /** Returns true if, since the last call, a peer needed a snapshot and none was suitable. */
     boolean takeSnapshotWanted() {
-        final boolean taken = snapshotWanted;
-        snapshotWanted = false;
+        final boolean taken = isSnapshotWanted;
+        isSnapshotWanted = false;
         return taken;
     }
 
@@ -396,7 +396,7 @@ final class Transfers implements TransferOutlet {
      * Returns the lowest log index that a current or recent recipient of a snapshot needs to catch up, or {@link Long#MAX_VALUE} if there is none.
      */
     long logNeededFrom() {
-        long from = increments.logNeededFrom();
+        long from = incrementals.logNeededFrom();
         for (int peer = 0; peer < senders.length; peer++) {
             if (senders[peer] != null) {
                 from = Math.min(from, senders[peer].index() + 1);
@@ -409,7 +409,7 @@ final class Transfers implements TransferOutlet {
 
     void close() {
         receiver.close();
-        increments.close();
+        incrementals.close();
         for (final SnapshotSender sender : senders) {
             if (sender != null) {
                 sender.abort("this member is closing");

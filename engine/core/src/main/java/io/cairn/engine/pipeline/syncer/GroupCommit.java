@@ -19,9 +19,9 @@ import java.util.function.IntSupplier;
  */
 final class GroupCommit {
     /** The longest delay, in typical fsync durations. It keeps the delay short on a fast device. */
-    private static final int FORCES_MAX = 3;
+    private static final int DELAY_SYNCS_MAX = 3;
     /** The typical fsync duration is a moving average over about this many samples. An outlier counts as at most twice the average. */
-    private static final int MEMORY = 16;
+    private static final int AVERAGE_SAMPLES = 16;
     private static final int QUEUED_GROUP_MIN = 8;
     /** This many new entries in one duty cycle suggest that the Sequencer stopped at its batch limit and has more requests queued. */
     private static final int BACKLOG_ENTRIES = 128;
@@ -29,16 +29,16 @@ final class GroupCommit {
     private final long waitMaxNs;
     private final IntSupplier blockedCallers;
     /** The moving average of the fsync duration; 0 before the first fsync. */
-    private long usualForceNs;
-    /** With {@link #endedNs} and {@link #lastEntries}, describes the last fsync: when it ran and how many entries it covered. */
-    private long beganNs;
-    private long lastEntries;
-    private long endedNs;
-    /** The waiting entries at the last call of {@link #isComplete}; 0 if there was no call since the last fsync. */
+    private long typicalSyncNs;
+    /** With {@link #syncEndNs} and {@link #lastGroupEntries}, describes the last fsync: when it ran and how many entries it covered. */
+    private long syncStartNs;
+    private long lastGroupEntries;
+    private long syncEndNs;
+    /** The waiting entries at the last call of {@link #isSyncDue}; 0 if there was no call since the last fsync. */
     private long seenEntries;
     /** True if at least {@link #QUEUED_GROUP_MIN} entries were waiting at the first call after the last fsync. */
     private boolean hasQueuedUp;
-    /** True if the last call of {@link #isComplete} found that the Sequencer was still appending a backlog. */
+    /** True if the last call of {@link #isSyncDue} found that the Sequencer was still appending a backlog. */
     private boolean isDraining;
 
     /**
@@ -55,15 +55,15 @@ final class GroupCommit {
      *
      * @param waiting the number of entries that are not yet durable; at least 1.
      */
-    boolean isComplete(final long waiting, final long nowNs) {
+    boolean isSyncDue(final long waiting, final long nowNs) {
         hasQueuedUp |= seenEntries == 0 && waiting >= QUEUED_GROUP_MIN;
-        isDraining = waitMaxNs > 0 && waiting - seenEntries >= BACKLOG_ENTRIES && nowNs - endedNs < endedNs - beganNs;
+        isDraining = waitMaxNs > 0 && waiting - seenEntries >= BACKLOG_ENTRIES && nowNs - syncEndNs < syncEndNs - syncStartNs;
         seenEntries = waiting;
-        if (nowNs - endedNs < Math.min(waitMaxNs, usualForceNs) && lastEntries > 0 && waiting < blockedCallers.getAsInt()) {
+        if (nowNs - syncEndNs < Math.min(waitMaxNs, typicalSyncNs) && lastGroupEntries > 0 && waiting < blockedCallers.getAsInt()) {
             return false;
         }
-        final boolean isGathered = hasQueuedUp || waiting >= lastEntries;
-        final boolean isOverdue = nowNs - beganNs >= Math.min(waitMaxNs, FORCES_MAX * usualForceNs);
+        final boolean isGathered = hasQueuedUp || waiting >= lastGroupEntries;
+        final boolean isOverdue = nowNs - syncStartNs >= Math.min(waitMaxNs, DELAY_SYNCS_MAX * typicalSyncNs);
         return !isDraining && (isGathered || isOverdue);
     }
 
@@ -73,17 +73,17 @@ final class GroupCommit {
     }
 
     /** Records a completed fsync and the number of entries that it covered. */
-    void forced(final long startNs, final long endNs, final long entries) {
+    void onSynced(final long startNs, final long endNs, final long entries) {
         final long tookNs = endNs - startNs;
-        usualForceNs += usualForceNs == 0 ? tookNs : (Math.min(tookNs, 2 * usualForceNs) - usualForceNs) / MEMORY;
-        beganNs = startNs;
-        lastEntries = entries;
-        endedNs = endNs;
+        typicalSyncNs += typicalSyncNs == 0 ? tookNs : (Math.min(tookNs, 2 * typicalSyncNs) - typicalSyncNs) / AVERAGE_SAMPLES;
+        syncStartNs = startNs;
+        lastGroupEntries = entries;
+        syncEndNs = endNs;
         seenEntries = 0;
         hasQueuedUp = false;
     }
 
-    long usualForceNs() {
-        return usualForceNs;
+    long typicalSyncNs() {
+        return typicalSyncNs;
     }
 }

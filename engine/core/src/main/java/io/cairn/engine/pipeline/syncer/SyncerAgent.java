@@ -37,36 +37,36 @@ import java.util.function.IntSupplier;
  * Recover from fsync Failures?</i>, ATC'20). The exception propagates from {@link #doWork()} and stops the node.
  */
 public final class SyncerAgent implements Agent {
-    private static final long PARK_GATHERING_NS = TimeUnit.MICROSECONDS.toNanos(1);
+    private static final long PARK_GROUP_COMMIT_NS = TimeUnit.MICROSECONDS.toNanos(1);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final WriteAheadLog log;
     private final LogRepair repairs;
     private final StableStore stableStore;
-    private final BootstrapFile foundingFile;
+    private final BootstrapFile bootstrapFile;
     private final ClockFile clockFile;
     private final SyncerRequests requests;
-    private final Durability level;
+    private final Durability durability;
     private final long intervalNs;
     private final Wakeup sequencerWakeup;
     private final NanoClock clock;
     private final EngineStatistics statistics;
 
-    private final GroupCommit gathering;
+    private final GroupCommit groupCommit;
     private final BackgroundPark park;
     private final Backoff backoff = new Backoff();
     private final Span hardStateSpan = new Span(Operation.FSYNC);
     /** Told about each fsync, so that background I/O can yield to commits. Null if commits wait for no fsync, or the engine is simulated. */
     private final IoBudget budget;
-    /** When the last call of {@link #force} ended, or else when the agent was created. The interval of durability counts from here. */
-    private long lastForceNs;
+    /** When the last call of {@link #sync} ended, or else when the agent was created. The interval of durability counts from here. */
+    private long lastSyncNs;
 
     /**
      * Creates the Syncer.
      *
      * @param sequencerWakeup is signalled after each request and each fsync.
-     * @param isForcedInline true if the Sequencer's thread runs this agent.
+     * @param isInline true if the Sequencer's thread runs this agent.
      * @param blockedCallers supplies the number of callers that group commit waits for.
      */
     public SyncerAgent(
@@ -75,7 +75,7 @@ public final class SyncerAgent implements Agent {
         final SyncerRequests requests,
         final Wakeup sequencerWakeup,
         final EngineStatistics statistics,
-        final boolean isForcedInline,
+        final boolean isInline,
         final IntSupplier blockedCallers) {
         this.requests = requests;
         this.sequencerWakeup = sequencerWakeup;
@@ -83,19 +83,19 @@ public final class SyncerAgent implements Agent {
         log = storage.log();
         repairs = log.repairs();
         stableStore = log.stableStore();
-        foundingFile = storage.founding();
+        bootstrapFile = storage.bootstrapFile();
         clockFile = new ClockFile(settings.storageIo(), settings.dataDirectory());
         clock = settings.nanoClock();
-        lastForceNs = clock.nanoTime();
+        lastSyncNs = clock.nanoTime();
         final EffectiveConfiguration configuration = settings.configuration();
-        level = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
+        durability = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
         intervalNs = configuration.durationNs(ConfigKeys.DURABILITY_INTERVAL);
         park = new BackgroundPark(log, PARK_BUSY_NS, PARK_IDLE_NS);
-        budget = level == Durability.GROUP && settings.backgroundThreads() && clock instanceof SystemNanoClock ? log.ioBudget() : null;
+        budget = durability == Durability.GROUP && settings.backgroundThreads() && clock instanceof SystemNanoClock ? log.ioBudget() : null;
         // Delay fsyncs only if they run inline. A Syncer thread blocks no appends, and without background threads the time between cycles is
         // arbitrary.
-        gathering = new GroupCommit(
-            isForcedInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0, blockedCallers);
+        groupCommit = new GroupCommit(
+            isInline && settings.backgroundThreads() ? configuration.durationNs(ConfigKeys.DURABILITY_GATHER) : 0, blockedCallers);
     }
 
     @Override
@@ -124,38 +124,38 @@ public final class SyncerAgent implements Agent {
             work += complete(requests.reset);
         }
         if (requests.bootstrap.isDue()) {
-            foundingFile.write(requests.bootstrap.request());
+            bootstrapFile.write(requests.bootstrap.request());
             work += complete(requests.bootstrap);
         }
         if (requests.storeClock(clockFile)) {
             sequencerWakeup.signal();
             work++;
         }
-        work += mend();
-        if (isForceDue()) {
-            work += force();
-        } else if (level != Durability.GROUP) {
+        work += repairDamage();
+        if (isSyncDue()) {
+            work += sync();
+        } else if (durability != Durability.GROUP) {
             work += log.forceFull();
         } else if (log.appendedPosition() != log.durablePosition()) {
             // Group commit is waiting for more commands. Report work, because a full park would overshoot its deadline.
-            if (!gathering.isDraining() && !backoff.tryYield()) {
-                LockSupport.parkNanos(PARK_GATHERING_NS);
+            if (!groupCommit.isDraining() && !backoff.tryYield()) {
+                LockSupport.parkNanos(PARK_GROUP_COMMIT_NS);
             }
             work++;
         }
-        final long releaseBelow = requests.releaseBelow();
-        if (releaseBelow > requests.releasedBelow()) {
-            log.releasePrefix(releaseBelow);
-            requests.released(releaseBelow);
+        final long compactBelow = requests.compactBelow();
+        if (compactBelow > requests.compactedBelow()) {
+            log.releasePrefix(compactBelow);
+            requests.onCompacted(compactBelow);
             work++;
         }
-        return work + log.sealShortened(requests.releasedBelow()) + relieve();
+        return work + log.sealShortened(requests.compactedBelow()) + compactIfDiskFull();
     }
 
     /** Returns the park timeout of the Syncer's thread after an idle cycle. A request ends the park early. */
     public long parkNs() {
         final long parkNs = park.nextNs(log.allocator().isOutOfSpace());
-        if (level != Durability.INTERVAL) {
+        if (durability != Durability.INTERVAL) {
             return parkNs;
         }
         final long durable = log.durablePosition();
@@ -164,17 +164,17 @@ public final class SyncerAgent implements Agent {
     }
 
     /** On a full disk, compacts one segment per cycle until the allocator has a segment to recycle. */
-    private int relieve() {
+    private int compactIfDiskFull() {
         final long firstIndex = log.firstIndex();
-        if (!log.allocator().isOutOfSpace() || requests.relieveBelow() <= firstIndex) {
+        if (!log.allocator().isOutOfSpace() || requests.compactIfFullBelow() <= firstIndex) {
             return 0;
         }
-        log.relievePrefix(requests.relieveBelow());
+        log.relievePrefix(requests.compactIfFullBelow());
         return log.firstIndex() == firstIndex ? 0 : 1;
     }
 
     /** Examines records that are suspected to be damaged, and writes the intact copies that peers have sent. */
-    private int mend() {
+    private int repairDamage() {
         int work = 0;
         if (repairs.isAnySuspect()) {
             if (repairs.examineSuspect()) {
@@ -187,14 +187,14 @@ public final class SyncerAgent implements Agent {
             requests.repair.complete(repair(requests.repair.request()));
             work++;
         }
-        if (requests.endFound.isDue()) {
+        if (requests.endRecovered.isDue()) {
             repairs.endFound();
-            requests.endFound.complete(null);
+            requests.endRecovered.complete(null);
             work++;
         }
-        if (requests.verified.isDue()) {
+        if (requests.logVerified.isDue()) {
             repairs.verified();
-            requests.verified.complete(null);
+            requests.logVerified.complete(null);
             work++;
         }
         if (work > 0) {
@@ -221,32 +221,32 @@ public final class SyncerAgent implements Agent {
         return 1;
     }
 
-    private boolean isForceDue() {
+    private boolean isSyncDue() {
         final long durable = log.durablePosition();
         if (log.appendedPosition() == durable) {
             return false;
         }
-        return switch (level) {
-            case GROUP -> gathering.isComplete(
+        return switch (durability) {
+            case GROUP -> groupCommit.isSyncDue(
                 WriteAheadLog.index(log.appendedPosition()) - WriteAheadLog.index(durable), clock.nanoTime());
-            case INTERVAL -> clock.nanoTime() - lastForceNs >= intervalNs ||
-                requests.forceUpTo() > WriteAheadLog.index(durable);
-            case OS -> requests.forceUpTo() > WriteAheadLog.index(durable);
+            case INTERVAL -> clock.nanoTime() - lastSyncNs >= intervalNs ||
+                requests.syncRequestedUpTo() > WriteAheadLog.index(durable);
+            case OS -> requests.syncRequestedUpTo() > WriteAheadLog.index(durable);
         };
     }
 
-    private int force() {
+    private int sync() {
         final long startNs = clock.nanoTime();
         final int entries = log.force();
         final long endNs = clock.nanoTime();
-        lastForceNs = endNs;
-        gathering.forced(startNs, endNs, entries);
+        lastSyncNs = endNs;
+        groupCommit.onSynced(startNs, endNs, entries);
         sequencerWakeup.signal();
         if (budget != null) {
-            budget.onLogSynced(endNs, gathering.usualForceNs());
+            budget.onLogSynced(endNs, groupCommit.typicalSyncNs());
         }
         if (entries > 0) {
-            statistics.onForce(endNs - startNs, entries);
+            statistics.onSync(endNs - startNs, entries);
         }
         return entries;
     }

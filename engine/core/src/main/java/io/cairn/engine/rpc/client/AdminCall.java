@@ -11,24 +11,25 @@ final class AdminCall implements ClientTask {
     private final String target;
     private final AdminChannel<byte[]> channel;
     private final byte[] request;
-    private final boolean isOwnCluster;
+    private final boolean requiresOwnCluster;
     private final long deadlineNs;
     private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
     private String explanation;
 
     /**
      * @param context {@code ClientMessage.TO_APPLICATION} or {@code ClientMessage.TO_ENGINE}.
-     * @param isOwnCluster true if the member must belong to the client's cluster.
+     * @param requiresOwnCluster true if the member must belong to the client's cluster.
      */
     AdminCall(
-        final RemoteAgent agent, final String target, final long context, final byte[] request, final boolean isOwnCluster, final long deadlineNs) {
-        this.isOwnCluster = isOwnCluster;
+        final RemoteAgent agent, final String target, final long context, final byte[] request, final boolean requiresOwnCluster,
+        final long deadlineNs) {
+        this.requiresOwnCluster = requiresOwnCluster;
         this.agent = agent;
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
         channel = new AdminChannel<>(agent, target, context, body -> AdminFrames.copy(body, body.capacity()));
-        explanation = "member " + target + " " + RemoteAgent.SILENCE;
+        explanation = "member " + target + " " + RemoteAgent.NO_RESPONSE_TEXT;
     }
 
     CompletableFuture<byte[]> answer() {
@@ -39,14 +40,14 @@ final class AdminCall implements ClientTask {
     @Override
     public int doWork(final long nowNs) {
         try {
-            return pursue(nowNs);
+            return advance(nowNs);
         } catch (final RuntimeException ex) {
             answer.completeExceptionally(new EngineException("member " + target + " cannot be reached: " + ex.getMessage(), ex));
             return 1;
         }
     }
 
-    private int pursue(final long nowNs) {
+    private int advance(final long nowNs) {
         int work = channel.doWork(nowNs);
         if (channel.isOpen() && agent.historyId() == 0) {
             agent.onHistory(channel.connection().historyId());
@@ -54,7 +55,7 @@ final class AdminCall implements ClientTask {
         final byte[] reply = channel.takeReply();
         if (reply != null) {
             answer.complete(reply);
-        } else if (channel.canSend() && isOwnCluster && !agent.survey().admits(channel.connection())) {
+        } else if (channel.canSend() && requiresOwnCluster && !agent.survey().isOwnCluster(channel.connection())) {
             if (!agent.survey().isPending(nowNs)) {
                 answer.completeExceptionally(new EngineException("member " + target + " does not belong to this client's cluster"));
             }
@@ -69,7 +70,7 @@ final class AdminCall implements ClientTask {
         }
         if (!answer.isDone() && nowNs - deadlineNs > 0) {
             final String last = channel.connection() == null ? explanation : channel.connection().explanation();
-            answer.completeExceptionally(new EngineException(last.endsWith(RemoteAgent.SILENCE) ? explanation : last));
+            answer.completeExceptionally(new EngineException(last.endsWith(RemoteAgent.NO_RESPONSE_TEXT) ? explanation : last));
         }
         return work;
     }
@@ -98,13 +99,13 @@ final class AdminCall implements ClientTask {
     }
 
     /** Fails the call because the client is closed. Any thread may call this. */
-    void refuse() {
+    void failAsClosed() {
         answer.completeExceptionally(new EngineException("the client is closed"));
     }
 
     @Override
     public void close() {
         channel.close();
-        refuse();
+        failAsClosed();
     }
 }

@@ -21,7 +21,7 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     private final long context;
     private final Function<UnsafeBuffer, R> decoder;
     private MemberConnection connection;
-    private long leftNs;
+    private long disconnectedNs;
     private boolean isPaused;
     private boolean isWaiting;
     private R reply;
@@ -42,7 +42,7 @@ final class AdminChannel<R> implements MemberConnection.Listener {
      * it.
      */
     int doWork(final long nowNs) {
-        if (connection == null && !(isPaused && nowNs - leftNs < PAUSE_NS)) {
+        if (connection == null && !(isPaused && nowNs - disconnectedNs < PAUSE_NS)) {
             isPaused = false;
             connection = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
         }
@@ -100,10 +100,10 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     }
 
     /** Drops the connection and its request. The next connection is opened after a pause. */
-    void leave(final long nowNs) {
+    void disconnect(final long nowNs) {
         close();
         isPaused = true;
-        leftNs = nowNs;
+        disconnectedNs = nowNs;
     }
 
     void close() {

@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Owned by the client's network thread, except for the methods that the reader (the application's thread) calls.
  */
 final class ChangeFeed {
-    private static final long DRIVEN_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long INVOKER_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     final WatchRefusals refusals = new WatchRefusals();
 
@@ -27,28 +27,28 @@ final class ChangeFeed {
     MemberWatches member;
     /** The member that this watch is moving to, and the time at which it moves. */
     String target;
-    long moveNs;
+    long reassignAtNs;
     /** True if the last reply reached the end of the member's log. */
     boolean isCaughtUp;
     /** True if the member's outstanding long poll includes this watch. */
-    boolean isInTail;
+    boolean isInLongPoll;
     /** True if the next request must not be shared. A shared request was refused, and another watch may have been the cause. */
-    boolean isAlone;
+    boolean needsOwnRequest;
     /** The number of the last catch-up request that served this watch, for round-robin scheduling. */
-    long turn;
+    long lastServedRound;
 
     private final Watches watches;
     private final KeyFilter filter;
-    private final Queue<WatchedEntry> ready = new ConcurrentLinkedQueue<>();
+    private final Queue<WatchedEntry> bufferedEntries = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
-    /** Every selected entry before this one has been added to {@link #ready}. */
+    /** Every selected entry before this one has been added to {@link #bufferedEntries}. */
     private volatile long nextIndex;
     private volatile boolean wantsDetails;
     private volatile boolean isStarted;
     private volatile boolean isFull;
     private volatile boolean isEnded;
-    private volatile boolean isOver;
+    private volatile boolean isFinished;
     private volatile WatchRefusals.Refusal failure;
     /** The history id of a member that was skipped for having another history since the last reply, or 0 if there was none. */
     private volatile long otherHistoryId;
@@ -73,8 +73,8 @@ final class ChangeFeed {
     }
 
     /** Removes and returns the next buffered entry, or null if there is none. Called by the reader. */
-    WatchedEntry take() {
-        final WatchedEntry entry = ready.poll();
+    WatchedEntry poll() {
+        final WatchedEntry entry = bufferedEntries.poll();
         if (entry != null && bufferedBytes.addAndGet(-entry.sizeBytes()) <= watches.bufferBytes() / 2 && isFull) {
             isFull = false;
             watches.wake();
@@ -85,8 +85,8 @@ final class ChangeFeed {
     /** Parks the reader until an entry arrives or the timeout passes. Parks only briefly if the reader's thread must run the network itself. */
     void await(final long timeoutNs) {
         waiter = Thread.currentThread();
-        if (ready.isEmpty() && !isOver) {
-            LockSupport.parkNanos(this, watches.isRunByAnotherThread() ? timeoutNs : Math.min(timeoutNs, DRIVEN_PAUSE_NS));
+        if (bufferedEntries.isEmpty() && !isFinished) {
+            LockSupport.parkNanos(this, watches.isRunByAnotherThread() ? timeoutNs : Math.min(timeoutNs, INVOKER_PAUSE_NS));
         }
         waiter = null;
     }
@@ -94,13 +94,13 @@ final class ChangeFeed {
     /** Cancels the watch and discards its buffered entries. Called by the reader. */
     void end() {
         isEnded = true;
-        ready.clear();
+        bufferedEntries.clear();
         watches.wake();
     }
 
     /** Returns true once no more entries will be added. Called by the reader. */
-    boolean isOver() {
-        return isOver;
+    boolean isFinished() {
+        return isFinished;
     }
 
     /** Returns the refusal that ended the watch, or null if the client was closed. Called by the reader. */
@@ -143,16 +143,16 @@ final class ChangeFeed {
     }
 
     boolean isDone() {
-        return isOver || isEnded;
+        return isFinished || isEnded;
     }
 
     /** Binds the watch to the first member's history, unless the reader has already chosen one. */
-    void bind(final long memberHistoryId) {
+    void bindHistory(final long memberHistoryId) {
         historyId.compareAndSet(0, memberHistoryId);
     }
 
     /** Returns true if the buffer has room for another request. If not, the reader wakes the network thread once it has made room. */
-    boolean hasRoom() {
+    boolean hasBufferSpace() {
         if (bufferedBytes.get() <= watches.bufferBytes() / 2) {
             return true;
         }
@@ -173,7 +173,7 @@ final class ChangeFeed {
             return false;
         }
         bufferedBytes.addAndGet(entry.sizeBytes());
-        ready.add(entry);
+        bufferedEntries.add(entry);
         nextIndex = entry.index() + 1;
         return true;
     }
@@ -186,7 +186,7 @@ final class ChangeFeed {
     }
 
     void wakeReader() {
-        if (waiter != null && !ready.isEmpty()) {
+        if (waiter != null && !bufferedEntries.isEmpty()) {
             LockSupport.unpark(waiter);
         }
     }
@@ -194,7 +194,7 @@ final class ChangeFeed {
     void onServed() {
         otherHistoryId = 0;
         refusals.clear();
-        isAlone = false;
+        needsOwnRequest = false;
     }
 
     void onOtherHistory(final long id) {
@@ -202,7 +202,7 @@ final class ChangeFeed {
     }
 
     /** Records that a member cannot serve this watch, and ends the watch if no other will. */
-    void skip(final String failed, final WatchRefusals.Refusal why, final List<String> targets, final long timeoutNs, final long nowNs) {
+    void skipMember(final String failed, final WatchRefusals.Refusal why, final List<String> targets, final long timeoutNs, final long nowNs) {
         final WatchRefusals.Refusal last = refusals.add(failed, why, targets, timeoutNs, nowNs);
         if (last != null) {
             failure = last;
@@ -212,7 +212,7 @@ final class ChangeFeed {
 
     /** Ends the watch and wakes its reader. Any thread may call this. */
     void close() {
-        isOver = true;
+        isFinished = true;
         LockSupport.unpark(waiter);
     }
 }

@@ -27,7 +27,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     private static final long REFRESH_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long CONFLICT_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
     /** A conflict stops being reported as the cause of failures if the other cluster is not met again for this long. */
-    private static final long CONFLICT_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long CONFLICT_EXPIRY_NS = TimeUnit.SECONDS.toNanos(10);
 
     /**
      * The outcome of a survey.
@@ -43,15 +43,15 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     private final RemoteAgent agent;
     private final ClusterView view;
     private final List<MemberConnection> probes = new ArrayList<>();
-    private final List<MemberConnection> answered = new ArrayList<>();
+    private final List<MemberConnection> answeredProbes = new ArrayList<>();
     private final Map<String, Long> clusterIds = new TreeMap<>();
-    private final List<CompletableFuture<Result>> waiting = new ArrayList<>();
+    private final List<CompletableFuture<Result>> pendingResults = new ArrayList<>();
     private boolean isRunning;
     /** True once the client uses the cluster. A client that only administers single members needs no survey. */
-    private boolean isWanted;
+    private boolean isEnabled;
     /** The first probe connection that reported a cluster id. */
-    private MemberConnection first;
-    private long firstNs;
+    private MemberConnection firstProbe;
+    private long firstAnswerNs;
     private boolean isAdmitted;
     private boolean isAnyDown;
     private long contactCount;
@@ -70,26 +70,26 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     /** Requests a survey. An endpoint that has not answered by {@code deadlineNs} counts as down. */
     void request(final CompletableFuture<Result> result, final long deadlineNs) {
         this.deadlineNs = deadlineNs;
-        waiting.add(result);
+        pendingResults.add(result);
     }
 
     /** Returns true if the member on this open connection belongs to the client's cluster. */
-    boolean admits(final MemberConnection connection) {
+    boolean isOwnCluster(final MemberConnection connection) {
         return connection.historyId() == view.clusterId();
     }
 
-    /** Returns true if a survey is running or due, which may change the result of {@link #admits}. */
+    /** Returns true if a survey is running or due, which may change the result of {@link #isOwnCluster}. */
     boolean isPending(final long nowNs) {
         return isRunning || isDue(nowNs);
     }
 
     /** Enables automatic surveys, because the client has started to use the cluster. */
-    void want() {
-        isWanted = true;
+    void enable() {
+        isEnabled = true;
     }
 
     private boolean isDue(final long nowNs) {
-        if (!isWanted || !view.isSurveyDue()) {
+        if (!isEnabled || !view.isSurveyDue()) {
             return false;
         }
         return conflict == null || nowNs - endedNs > CONFLICT_PAUSE_NS;
@@ -101,8 +101,8 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     }
 
     int doWork(final long nowNs) {
-        if (!isRunning && waiting.isEmpty() && !isDue(nowNs) && !isListStale(nowNs)) {
-            if (conflict != null && nowNs - endedNs > CONFLICT_KEPT_NS) {
+        if (!isRunning && pendingResults.isEmpty() && !isDue(nowNs) && !isListStale(nowNs)) {
+            if (conflict != null && nowNs - endedNs > CONFLICT_EXPIRY_NS) {
                 conflict = null;
             }
             return 0;
@@ -111,7 +111,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         for (int i = probes.size() - 1; i >= 0; i--) {
             work += poll(i, nowNs);
         }
-        if (probes.isEmpty() || isDecided(nowNs) && probes.stream().noneMatch(MemberConnection::isSecuring)) {
+        if (probes.isEmpty() || isDecided(nowNs) && probes.stream().noneMatch(MemberConnection::isInTlsHandshake)) {
             end(nowNs);
             work++;
         }
@@ -130,10 +130,10 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     private int begin(final long nowNs) {
         isRunning = true;
         isAdmitted = false;
-        first = null;
+        firstProbe = null;
         explanation = null;
         clusterIds.clear();
-        answered.clear();
+        answeredProbes.clear();
         isAnyDown = false;
         for (final String target : view.targets()) {
             final MemberConnection probe = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
@@ -149,7 +149,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         try {
             final int work = probe.doWork(nowNs);
             final boolean isConnecting = !probe.isOpen() && !probe.isClosed();
-            if (isConnecting && (waiting.isEmpty() || nowNs - deadlineNs < 0)) {
+            if (isConnecting && (pendingResults.isEmpty() || nowNs - deadlineNs < 0)) {
                 return work;
             }
             onAnswer(probe, nowNs);
@@ -166,13 +166,13 @@ public final class ClusterSurvey implements MemberConnection.Listener {
             agent.onRefused(probe);
             isAnyDown |= !CloseReason.isFinal(probe.closeReason());
             // Prefer a member's stated reason to a timeout.
-            explanation = explanation == null || explanation.endsWith(RemoteAgent.SILENCE) ? probe.explanation() : explanation;
+            explanation = explanation == null || explanation.endsWith(RemoteAgent.NO_RESPONSE_TEXT) ? probe.explanation() : explanation;
         }
         if (probe.members() != null && probe.historyId() != 0 && !view.isFixed()) {
             clusterIds.put(probe.target(), probe.historyId());
-            answered.add(probe);
-            firstNs = first == null ? nowNs : firstNs;
-            first = first == null ? probe : first;
+            answeredProbes.add(probe);
+            firstAnswerNs = firstProbe == null ? nowNs : firstAnswerNs;
+            firstProbe = firstProbe == null ? probe : firstProbe;
         }
     }
 
@@ -180,32 +180,32 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         if (!isAdmitted) {
             return false;
         }
-        final boolean isGraceOver = nowNs - firstNs > GRACE_NS;
+        final boolean isGraceOver = nowNs - firstAnswerNs > GRACE_NS;
         if (view.isFixed() || clusterIds.containsValue(view.clusterId())) {
             return view.isFixed() || isConflict() || isGraceOver;
         }
-        return first != null && !isConflict() && isGraceOver && probes.stream().allMatch(this::isListed);
+        return firstProbe != null && !isConflict() && isGraceOver && probes.stream().allMatch(this::isListed);
     }
 
     private boolean isConflict() {
-        return clusterIds.values().stream().anyMatch(id -> id != first.historyId());
+        return clusterIds.values().stream().anyMatch(id -> id != firstProbe.historyId());
     }
 
     private boolean isListed(final MemberConnection probe) {
-        return first.members().entrySet().stream()
+        return firstProbe.members().entrySet().stream()
             .anyMatch(member -> probe.target().equals(member.getValue()) || probe.target().equals(member.getKey().toString()));
     }
 
     private void end(final long nowNs) {
         conflict = ClusterConflict.describe(clusterIds);
-        if (first != null && conflict == null) {
-            final boolean isNew = first.historyId() != view.clusterId();
-            view.onSurveyed(first.historyId());
+        if (firstProbe != null && conflict == null) {
+            final boolean isNew = firstProbe.historyId() != view.clusterId();
+            view.onSurveyed(firstProbe.historyId());
             if (isNew) {
                 // The view ignored these lists when they arrived, because they were not from its cluster yet.
-                answered.forEach(probe -> view.learn(probe.historyId(), probe.members(), probe.leaderTerm(), false));
+                answeredProbes.forEach(probe -> view.updateMembers(probe.historyId(), probe.members(), probe.leaderTerm(), false));
             }
-            view.leader(first.leaderId());
+            view.leader(firstProbe.leaderId());
         } else {
             view.onSurveyed(view.clusterId());
         }
@@ -216,8 +216,8 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         contactNs = nowNs;
         onNetworkLost();
         final Result result = new Result(isAdmitted, isAnyDown, explanation == null ? "this client has no network" : explanation, conflict);
-        waiting.forEach(future -> future.complete(result));
-        waiting.clear();
+        pendingResults.forEach(future -> future.complete(result));
+        pendingResults.clear();
     }
 
     /** Abandons the running survey. It restarts if it is still needed. */

@@ -16,17 +16,17 @@ import java.util.TreeMap;
  * that it is gone. Configured endpoints are never forgotten.
  */
 final class ClusterView {
-    private static final int FORMER_MAX = 64;
+    private static final int FORMER_ENDPOINTS_MAX = 64;
 
     private final RemoteSettings settings;
     private final Map<Integer, String> endpoints = new TreeMap<>();
 
     /** The endpoints that were in an earlier list but are not in the latest, oldest first. */
-    private final Set<String> former = new LinkedHashSet<>();
+    private final Set<String> formerEndpoints = new LinkedHashSet<>();
     private volatile List<String> targets;
 
     /** The configured endpoints and those of the current members: {@link #targets} without the endpoints of former members. */
-    private List<String> current;
+    private List<String> currentTargets;
 
     /** The highest term whose leader has sent its list. Lists from earlier terms are ignored. */
     private long listTerm;
@@ -40,7 +40,7 @@ final class ClusterView {
         this.settings = settings;
         clusterId = settings.clusterId();
         targets = List.copyOf(settings.targets());
-        current = targets;
+        currentTargets = targets;
     }
 
     /** Returns the id of the cluster that this client uses, or 0 until a {@link ClusterSurvey} has chosen one. */
@@ -70,25 +70,25 @@ final class ClusterView {
      *
      * @param term the member's term, or 0 if it runs a release that does not report it.
      */
-    boolean learn(final long ofCluster, final Map<Integer, String> listed, final long term, final boolean isFromLeader) {
+    boolean updateMembers(final long ofCluster, final Map<Integer, String> listed, final long term, final boolean isFromLeader) {
         if (ofCluster != clusterId) {
             isSurveyDue |= ofCluster != 0 && !isFixed();
             return false;
         }
         if (!listed.isEmpty() && (term >= listTerm || term == 0)) {
             listTerm = isFromLeader ? Math.max(term, listTerm) : listTerm;
-            adopt(listed, isFromLeader);
+            replaceEndpoints(listed, isFromLeader);
         }
         return true;
     }
 
-    private void adopt(final Map<Integer, String> listed, final boolean isFromLeader) {
-        former.addAll(listedTargets());
+    private void replaceEndpoints(final Map<Integer, String> listed, final boolean isFromLeader) {
+        formerEndpoints.addAll(listedTargets());
         endpoints.clear();
         endpoints.putAll(listed);
-        listedTargets().forEach(former::remove);
-        for (final Iterator<String> oldest = former.iterator(); oldest.hasNext();) {
-            if (!settings.targets().contains(oldest.next()) && (isFromLeader || former.size() > FORMER_MAX)) {
+        listedTargets().forEach(formerEndpoints::remove);
+        for (final Iterator<String> oldest = formerEndpoints.iterator(); oldest.hasNext();) {
+            if (!settings.targets().contains(oldest.next()) && (isFromLeader || formerEndpoints.size() > FORMER_ENDPOINTS_MAX)) {
                 oldest.remove();
             }
         }
@@ -96,9 +96,9 @@ final class ClusterView {
 
         final Set<String> all = new LinkedHashSet<>(settings.targets());
         all.addAll(listedTargets());
-        all.removeAll(former);
-        current = List.copyOf(all);
-        all.addAll(former);
+        all.removeAll(formerEndpoints);
+        currentTargets = List.copyOf(all);
+        all.addAll(formerEndpoints);
         targets = List.copyOf(all);
     }
 
@@ -152,11 +152,11 @@ final class ClusterView {
 
     /** Returns the endpoints to try after this many failures in a row. Former members get their turn only after the current ones. */
     List<String> candidates(final int failureCount) {
-        return failureCount < current.size() ? current : targets;
+        return failureCount < currentTargets.size() ? currentTargets : targets;
     }
 
     /** Returns the endpoint to try after the one that has failed. */
-    String after(final String failed, final int failureCount) {
+    String targetAfter(final String failed, final int failureCount) {
         final List<String> candidates = candidates(failureCount);
         return candidates.get((candidates.indexOf(failed) + 1) % candidates.size());
     }

@@ -69,7 +69,7 @@ final class ConnectionStreams {
         requests.media(CommonContext.UDP_MEDIA).endpoint(Endpoints.of(host.getHostAddress(), member.getPort()))
             .mtu(Datagrams.length(settings.mtuLength(), host)).alias(sharesSocket ? SharedSockets.requestAlias(host) : null);
         subscriptionId = aeron.asyncAddSubscription(sharesSocket ? SharedSockets.replyChannel(host) : separateReplyChannel(), responseStream);
-        publicationId = aeron.asyncAddExclusivePublication(TransportChannels.withDrawnSession(requests.build()), TransportChannels.CLIENT_STREAM);
+        publicationId = aeron.asyncAddExclusivePublication(TransportChannels.withRandomSessionId(requests.build()), TransportChannels.CLIENT_STREAM);
     }
 
     /** Returns a reply channel with an ephemeral port, on the local address that routes to the member. */

@@ -48,8 +48,8 @@ final class Handshake {
     /** Returns the body of CONNECT, which is empty unless the secret is used. Every call returns the same bytes. */
     byte[] hello() {
         if (usesSecret() && hello == null) {
-            macKeys = ConnectionMac.keysOf(settings.authenticator());
-            hello = macKeys.isEmpty() ? settings.authenticator().hello() : ConnectionMac.mark(settings.authenticator().hello());
+            macKeys = ConnectionMac.deriveKeys(settings.authenticator());
+            hello = macKeys.isEmpty() ? settings.authenticator().hello() : ConnectionMac.markMacSupport(settings.authenticator().hello());
         }
         return usesSecret() ? hello : new byte[0];
     }
@@ -58,7 +58,7 @@ final class Handshake {
     void onChallenge(final DirectBuffer body, final int flags) {
         challenge = new byte[body.capacity()];
         body.getBytes(0, challenge);
-        if (!macKeys.isEmpty() && ConnectionMac.isMarked(challenge)) {
+        if (!macKeys.isEmpty() && ConnectionMac.hasMacSupport(challenge)) {
             authenticated = new AuthenticatedCodec(new ConnectionMac(macKeys.get(0), true, connectionId, flags, hello, challenge), connectionId);
             writer.authenticate(authenticated);
         }
@@ -68,7 +68,7 @@ final class Handshake {
         return settings.authenticator().answer(hello, challenge);
     }
 
-    boolean isProofGood(final byte[] proof) {
+    boolean isMemberAuthentic(final byte[] proof) {
         return settings.authenticator().isProofGood(hello, challenge, proof);
     }
 
@@ -85,7 +85,7 @@ final class Handshake {
                 new TlsFrame(TlsEnd.CLIENT, 0, 0, 0, connectionId), TlsSession.MESSAGE_BYTES_MAX, wake);
         }
         tls.poll(decryptedHandler);
-        return !tls.isComputing();
+        return !tls.isHandshakeBusy();
     }
 
     void onTlsFrame(final DirectBuffer buffer, final int offset, final int length) {

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class LeaderSearch {
     private static final long PAUSE_FIRST_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final int SHIFT_MAX = 6;
+    private static final int BACKOFF_DOUBLINGS_MAX = 6;
     /** A link asks for standby connections after this many replies, or {@code STANDBY_NS} after its first connection. */
     private static final int STANDBY_REPLIES = 16;
     private static final long STANDBY_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -34,11 +34,11 @@ final class LeaderSearch {
     private final Standbys standbys;
     private final ReadFrom readFrom;
     private final long livenessNs;
-    private int next;
+    private int nextTargetIndex;
     private int failuresInRow;
     private String lastFailed = "";
     private long notBeforeNs;
-    private boolean pausing;
+    private boolean isBackingOff;
     /** The member of the current connection, or -1 if there is none or its id is unknown. */
     private int memberId = -1;
     private long historyId;
@@ -47,7 +47,7 @@ final class LeaderSearch {
     private boolean wasConnected;
     private long firstConnectedNs;
     private long replyCount;
-    private long watchedNs;
+    private long measuredNs;
     private long silentNs;
     /** How many members this link has left for being silent since its last reply. */
     private int silentCount;
@@ -55,7 +55,7 @@ final class LeaderSearch {
     /** How long queries have been outstanding on the current connection without any reply. */
     private long unansweredNs;
     private String leaderAtConnect = "";
-    private String avoided = "";
+    private String avoidedTarget = "";
     private long avoidedUntilNs;
 
     LeaderSearch(final RemoteAgent agent, final ClusterView view, final Standbys standbys, final RemoteSettings settings) {
@@ -68,7 +68,7 @@ final class LeaderSearch {
 
     /** Returns a new connection to the next member, or an open standby connection to the leader. Returns null during backoff or without a network. */
     MemberConnection connect(final MemberConnection.Listener listener, final long nowNs) {
-        final String target = next(nowNs);
+        final String target = nextTarget(nowNs);
         if (target.isEmpty()) {
             return null;
         }
@@ -91,19 +91,19 @@ final class LeaderSearch {
         };
     }
 
-    private String next(final long nowNs) {
-        if (pausing && nowNs - notBeforeNs < 0) {
+    private String nextTarget(final long nowNs) {
+        if (isBackingOff && nowNs - notBeforeNs < 0) {
             return "";
         }
-        pausing = false;
+        isBackingOff = false;
         final String leader = view.leader();
         if (readFrom == ReadFrom.LEADER && !leader.isEmpty() && !leader.equals(lastFailed)) {
             return leader;
         }
         final List<String> targets = view.candidates(failuresInRow);
         for (int i = 0; i < targets.size(); i++) {
-            final String target = targets.get(next++ % targets.size());
-            final boolean isAvoided = target.equals(avoided) && nowNs - avoidedUntilNs < 0;
+            final String target = targets.get(nextTargetIndex++ % targets.size());
+            final boolean isAvoided = target.equals(avoidedTarget) && nowNs - avoidedUntilNs < 0;
             if (!target.equals(lastFailed) && !isAvoided || targets.size() == 1) {
                 return target;
             }
@@ -112,16 +112,16 @@ final class LeaderSearch {
     }
 
     /** Measures the member's silence. Call this once per duty cycle while there is a connection, open or not. */
-    void watch(final MemberConnection connection, final boolean awaitsReplies, final long nowNs) {
-        final long cycleNs = Math.min(CYCLE_MAX_NS, nowNs - watchedNs);
-        silentNs = connection.lastHeardNs() == nowNs ? 0 : silentNs + cycleNs;
+    void measureSilence(final MemberConnection connection, final boolean awaitsReplies, final long nowNs) {
+        final long cycleNs = Math.min(CYCLE_MAX_NS, nowNs - measuredNs);
+        silentNs = connection.lastReceivedNs() == nowNs ? 0 : silentNs + cycleNs;
         unansweredNs = awaitsReplies ? unansweredNs + cycleNs : 0;
-        watchedNs = nowNs;
+        measuredNs = nowNs;
     }
 
     /** Returns true if a read-only link with pending queries should try another member. */
     boolean isMemberSilent() {
-        final int shift = Math.min(silentCount, SHIFT_MAX);
+        final int shift = Math.min(silentCount, BACKOFF_DOUBLINGS_MAX);
         final boolean mayChangeMember = readFrom != ReadFrom.LEADER && wasConnected && view.targets().size() > 1;
         final boolean isSilent = silentNs >> shift > Math.max(SILENCE_MIN_NS, livenessNs / SILENCE_SHARE);
         final boolean isReplyOverdue = unansweredNs >> shift > livenessNs;
@@ -129,30 +129,30 @@ final class LeaderSearch {
     }
 
     /** Records that the link is leaving a member for which {@link #isMemberSilent} returned true. */
-    void leaveSilent(final MemberConnection connection, final long nowNs) {
+    void onLeavingSilentMember(final MemberConnection connection, final long nowNs) {
         silentCount++;
         avoid(connection.target(), nowNs);
-        failed(connection, nowNs);
+        onFailed(connection, nowNs);
     }
 
     private void avoid(final String target, final long nowNs) {
-        avoided = target;
+        avoidedTarget = target;
         avoidedUntilNs = nowNs + AVOID_NS;
     }
 
     /** Returns true if a standby reports that another member is the leader of a newer term. */
     boolean hasNewLeader() {
-        final MemberConnection news = news();
+        final MemberConnection news = newerLeaderConnection();
         return news != null && news.leaderId() != memberId;
     }
 
-    private MemberConnection news() {
+    private MemberConnection newerLeaderConnection() {
         return standbys.newerLeader(wasConnected ? historyId : agent.historyId(), term);
     }
 
     /** Directs the next connection to the new leader, without backoff. Call this only after {@link #hasNewLeader} returned true. */
     void followNewLeader() {
-        final MemberConnection news = news();
+        final MemberConnection news = newerLeaderConnection();
         term = news.leaderTerm();
         view.leader(news.leaderId());
         memberId = -1;
@@ -163,7 +163,7 @@ final class LeaderSearch {
      * Records a refused or lost connection, and sets the backoff. If the leader is unknown and standbys are open, it waits for them, because they
      * report an election's result sooner than trying each member would.
      */
-    void failed(final MemberConnection connection, final long nowNs) {
+    void onFailed(final MemberConnection connection, final long nowNs) {
         final String target = connection.target();
         if (readFrom != ReadFrom.LEADER && connection.closeReason() == CloseReason.NOT_LEADER && !leaderAtConnect.isEmpty()) {
             // The member has lost its leader, so that leader is probably down.
@@ -180,17 +180,17 @@ final class LeaderSearch {
         if (view.leader().isEmpty() && standbys.isAnyOpen()) {
             pause(nowNs + PAUSE_MAX_NS);
         } else if (rounds > 0) {
-            pause(nowNs + Math.min(PAUSE_MAX_NS, PAUSE_FIRST_NS << Math.min(rounds - 1, SHIFT_MAX)));
+            pause(nowNs + Math.min(PAUSE_MAX_NS, PAUSE_FIRST_NS << Math.min(rounds - 1, BACKOFF_DOUBLINGS_MAX)));
         }
     }
 
     private void pause(final long untilNs) {
-        pausing = true;
+        isBackingOff = true;
         notBeforeNs = untilNs;
     }
 
     /** Records that the connection is open, and resets the backoff. */
-    void succeeded(final MemberConnection connection, final long nowNs) {
+    void onConnected(final MemberConnection connection, final long nowNs) {
         term = Math.max(connection.historyId() == historyId ? term : 0, connection.leaderTerm());
         historyId = connection.historyId();
         memberId = connection.memberId();
@@ -203,7 +203,7 @@ final class LeaderSearch {
     private void reset() {
         failuresInRow = 0;
         lastFailed = "";
-        pausing = false;
+        isBackingOff = false;
     }
 
     void onReply() {

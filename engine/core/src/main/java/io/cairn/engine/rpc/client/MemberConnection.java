@@ -56,7 +56,7 @@ final class MemberConnection {
 
     private static final int FRAGMENTS_LIMIT = 64;
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 13;
-    private static final long FINDING_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CONNECT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(2);
     /** Extra connect timeout per byte of term length, about a second for 16 MiB. Both media drivers allocate the term buffers before they answer. */
     private static final long ALLOCATION_NS_PER_BYTE = 60;
@@ -92,7 +92,7 @@ final class MemberConnection {
     private int memberId = -1;
     private int leaderId = -1;
     private long leaderTerm;
-    private boolean takesUnorderedQueries;
+    private boolean supportsUnorderedQueries;
     private int inFlightMax;
     private int requestBytesMax;
     private int frameBytesMax;
@@ -100,8 +100,8 @@ final class MemberConnection {
     private String explanation;
     private boolean isPathFaulty;
     private long nowNs;
-    private long stateNs;
-    private long lastHeardNs;
+    private long stateSinceNs;
+    private long lastReceivedNs;
     private long lastSentNs;
 
     MemberConnection(
@@ -128,14 +128,14 @@ final class MemberConnection {
         this.listener = listener;
         this.nowNs = nowNs;
         startNs = nowNs;
-        stateNs = nowNs;
-        lastHeardNs = nowNs;
+        stateSinceNs = nowNs;
+        lastReceivedNs = nowNs;
         lastSentNs = nowNs;
-        explanation = silence();
+        explanation = timeoutText();
     }
 
-    private String silence() {
-        return "member " + target + " " + RemoteAgent.SILENCE;
+    private String timeoutText() {
+        return "member " + target + " " + RemoteAgent.NO_RESPONSE_TEXT;
     }
 
     /** Requests the Aeron streams, unless the member's name is still being resolved or the TLS ClientHello is not ready. */
@@ -148,18 +148,18 @@ final class MemberConnection {
         }
         isAttemptBegun = true;
         if (!settings.isSharedMemory() && Endpoints.port(target) < 1) {
-            fail("'" + target + "' is not a valid member: write HOST:PORT" + Endpoints.hint(target));
+            fail("'" + target + "' is not a valid member: write HOST:PORT" + Endpoints.ipv6Hint(target));
             return;
         }
-        final String place = settings.isSharedMemory() ? target : settings.addresses().place(target);
+        final String place = settings.isSharedMemory() ? target : settings.addresses().resolve(target);
         if (place == null) {
             explanation = "member " + target + " cannot be reached: its name is not known, or the name server is silent";
             return;
         }
-        explanation = silence();
+        explanation = timeoutText();
         if (settings.tls() != null) {
             // A JVM's first handshake is slow, so prepare the ClientHello before a stream occupies one of the member's slots.
-            stateNs = nowNs - startNs < BUSY_MEMBER_NS ? nowNs : stateNs;
+            stateSinceNs = nowNs - startNs < BUSY_MEMBER_NS ? nowNs : stateSinceNs;
             if (!handshake.prepareTls(target, wake)) {
                 return;
             }
@@ -178,7 +178,7 @@ final class MemberConnection {
         if (streams.subscription() != null) {
             final int fragments = streams.subscription().controlledPoll(assembler, FRAGMENTS_LIMIT);
             if (fragments > 0) {
-                lastHeardNs = nowNs;
+                lastReceivedNs = nowNs;
                 work += fragments;
                 if (state == State.OPEN) {
                     view.onContact(clusterId);
@@ -189,17 +189,17 @@ final class MemberConnection {
             work += runTls();
         }
         switch (state) {
-            case FINDING -> work += find();
-            case GREETING -> work += greet();
-            case ANSWERING -> work += answer();
-            case OPEN -> work += keepOpen();
+            case FINDING -> work += awaitStreams();
+            case GREETING -> work += sendConnect();
+            case ANSWERING -> work += sendAnswer();
+            case OPEN -> work += keepAlive();
             default -> {
                 // The connection is waiting for the member, or is closed.
             }
         }
-        final long limitNs = (state == State.FINDING ? FINDING_NS : state == State.SECURING ? TLS_HANDSHAKE_NS : HANDSHAKE_NS) +
+        final long limitNs = (state == State.FINDING ? CONNECT_TIMEOUT_NS : state == State.SECURING ? TLS_HANDSHAKE_NS : HANDSHAKE_NS) +
             ALLOCATION_NS_PER_BYTE * (settings.tls() == null ? settings.termLength() : TransportChannels.CLIENT_TERM_LENGTH);
-        if (state != State.OPEN && state != State.CLOSED && nowNs - stateNs > limitNs) {
+        if (state != State.OPEN && state != State.CLOSED && nowNs - stateSinceNs > limitNs) {
             fail(explanation);
         }
         return work;
@@ -216,12 +216,12 @@ final class MemberConnection {
                 fail(failure.text());
             }
         } else if (state == State.SECURING && handshake.tryEncrypt()) {
-            enter(State.GREETING);
+            enterState(State.GREETING);
         }
         return work;
     }
 
-    private int find() {
+    private int awaitStreams() {
         if (!streams.isRequested()) {
             requestStreams();
         }
@@ -235,17 +235,17 @@ final class MemberConnection {
             return 1;
         }
         if (!streams.isConnected()) {
-            if (nowNs - stateNs > FINDING_NS / 2 && nowNs - startNs < BUSY_MEMBER_NS && streams.isMemberBusy()) {
+            if (nowNs - stateSinceNs > CONNECT_TIMEOUT_NS / 2 && nowNs - startNs < BUSY_MEMBER_NS && streams.isMemberBusy()) {
                 explanation = "member " + target + " is busy with unauthenticated connections: try again, or see its datagrams-refused counter";
-                stateNs = nowNs;
+                stateSinceNs = nowNs;
             }
             return 0;
         }
-        enter(State.GREETING);
-        return 1 + greet();
+        enterState(State.GREETING);
+        return 1 + sendConnect();
     }
 
-    private int greet() {
+    private int sendConnect() {
         final boolean beginsTls = settings.tls() != null && !isTlsBegun;
         final byte[] hello = handshake.hello();
         out.reset(ClientMessage.CONNECT, connectionId);
@@ -257,36 +257,36 @@ final class MemberConnection {
             return 0;
         }
         isTlsBegun |= beginsTls;
-        enter(beginsTls ? State.SECURING : State.GREETED);
+        enterState(beginsTls ? State.SECURING : State.GREETED);
         return 1;
     }
 
-    private int answer() {
+    private int sendAnswer() {
         final byte[] answer = handshake.answer();
         if (!send(ClientMessage.ANSWER, 0, new UnsafeBuffer(answer), 0, answer.length)) {
             return 0;
         }
-        enter(State.ANSWERED);
+        enterState(State.ANSWERED);
         return 1;
     }
 
-    private int keepOpen() {
+    private int keepAlive() {
         final String pathFault = streams.pathFault(startNs);
         if (pathFault != null) {
             isPathFaulty = true;
             fail(pathFault);
             return 1;
         }
-        if (nowNs - lastHeardNs > settings.livenessNs()) {
+        if (nowNs - lastReceivedNs > settings.livenessNs()) {
             fail("member " + target + " has fallen silent");
             return 1;
         }
         return nowNs - lastSentNs > HEARTBEAT_NS && send(ClientMessage.HEARTBEAT, 0, NO_BODY, 0, 0) ? 1 : 0;
     }
 
-    private void enter(final State newState) {
+    private void enterState(final State newState) {
         state = newState;
-        stateNs = nowNs;
+        stateSinceNs = nowNs;
     }
 
     private Action onMessage(final DirectBuffer buffer, final int offset, final int length, final Header header) {
@@ -337,16 +337,16 @@ final class MemberConnection {
 
     private void onDecoded() {
         if (in.type != ClientMessage.PART) {
-            onWhole();
-        } else if (state != State.OPEN || !parts.fits(in)) {
+            onCompleteMessage();
+        } else if (state != State.OPEN || !parts.isValidPart(in)) {
             fail("member " + target + " sent fragments that cannot be reassembled");
         } else if (parts.add(in)) {
-            onWhole();
+            onCompleteMessage();
         }
     }
 
     /** Handles a complete message, and ignores one that is not expected in the current state. */
-    private void onWhole() {
+    private void onCompleteMessage() {
         if (in.type == ClientMessage.CLOSED) {
             onClosed(!handshake.usesSecret() || state == State.ANSWERED || state == State.OPEN);
         } else if (state == State.OPEN && in.type == ClientMessage.REPLIES) {
@@ -366,7 +366,7 @@ final class MemberConnection {
         leaderId = in.leaderId;
         leaderTerm = in.term;
         if (in.body.capacity() > 0 && in.clusterId == clusterId) {
-            learn();
+            updateClusterView();
         }
     }
 
@@ -377,11 +377,11 @@ final class MemberConnection {
         }
         clusterId = in.clusterId;
         handshake.onChallenge(in.body, flags);
-        enter(State.ANSWERING);
+        enterState(State.ANSWERING);
     }
 
     private void onConnected() {
-        if (handshake.usesSecret() && (state != State.ANSWERED || !handshake.isProofGood(ConnectionBody.first(in.body)))) {
+        if (handshake.usesSecret() && (state != State.ANSWERED || !handshake.isMemberAuthentic(ConnectionBody.prefix(in.body)))) {
             refuse("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
             return;
         }
@@ -390,30 +390,30 @@ final class MemberConnection {
         memberId = in.memberId;
         leaderId = in.leaderId;
         leaderTerm = in.term;
-        takesUnorderedQueries = (in.flags & ClientMessage.FLAG_UNORDERED_QUERIES) != 0;
+        supportsUnorderedQueries = (in.flags & ClientMessage.FLAG_UNORDERED_QUERIES) != 0;
         inFlightMax = in.inFlightMax;
         requestBytesMax = in.requestBytesMax;
-        if (learn()) {
+        if (updateClusterView()) {
             view.leader(in.leaderId);
         }
-        enter(State.OPEN);
+        enterState(State.OPEN);
     }
 
     /** Adopts the cluster id and member list in the message. Returns false if the member does not belong to this client's cluster. */
-    private boolean learn() {
+    private boolean updateClusterView() {
         clusterId = in.clusterId;
         members = ConnectionBody.members(in.body);
-        return view.learn(clusterId, members, in.term, in.leaderId >= 0 && in.leaderId == in.memberId);
+        return view.updateMembers(clusterId, members, in.term, in.leaderId >= 0 && in.leaderId == in.memberId);
     }
 
     /** @param isTrusted true if the member list and leader in the message may be used. */
     private void onClosed(final boolean isTrusted) {
         closeReason = in.status;
         final boolean isRedirect = in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING;
-        if (isTrusted && learn() && isRedirect) {
+        if (isTrusted && updateClusterView() && isRedirect) {
             view.leader(in.leaderId == in.memberId ? -1 : in.leaderId);
         }
-        fail(new String(ConnectionBody.first(in.body), StandardCharsets.UTF_8));
+        fail(new String(ConnectionBody.prefix(in.body), StandardCharsets.UTF_8));
     }
 
     /** Sends a message to the member. Returns false if it was not sent; retry in a later cycle unless the connection has closed. */
@@ -464,7 +464,7 @@ final class MemberConnection {
             refusals.onFailed(refusalKey(), new RefusedTargets.Refusal(closeReason, why));
         }
         explanation = why;
-        enter(State.CLOSED);
+        enterState(State.CLOSED);
     }
 
     /** Notifies the member if the connection is open, and releases the streams and the TLS session. */
@@ -488,7 +488,7 @@ final class MemberConnection {
      * Returns true while the TLS handshake with the member is under way. Closing the connection now would leave one of its slots occupied for a
      * while.
      */
-    boolean isSecuring() {
+    boolean isInTlsHandshake() {
         return isTlsBegun && state != State.OPEN && state != State.CLOSED;
     }
 
@@ -537,8 +537,8 @@ final class MemberConnection {
         return members;
     }
 
-    long lastHeardNs() {
-        return lastHeardNs;
+    long lastReceivedNs() {
+        return lastReceivedNs;
     }
 
     /** Returns the member's id, or -1 until the connection is open. */
@@ -568,12 +568,12 @@ final class MemberConnection {
         return streams.pathFault(startNs - RECENT_NS);
     }
 
-    boolean takesUnorderedQueries() {
-        return takesUnorderedQueries;
+    boolean supportsUnorderedQueries() {
+        return supportsUnorderedQueries;
     }
 
     /** Returns true if the {@link #explanation} names a problem to fix, and not just a timeout or a redirect. */
-    boolean hasCause() {
+    boolean hasSpecificCause() {
         return isPathFaulty || closeReason == CloseReason.FULL || closeReason == CloseReason.VIOLATION || CloseReason.isFinal(closeReason);
     }
 }

@@ -18,17 +18,17 @@ import java.util.concurrent.locks.LockSupport;
  * Queries a version that a member pins for an iterator or backup. It uses the first member that agrees to pin one, and the version is lost if that
  * member is.
  *
- * <p>Two threads exchange one request at a time. The reader sets {@code asked} and waits for {@code answer}. The client's network thread, which owns
- * all other state, sends the request and sets the answer. While the reader is idle, the network thread sends keep-alives so that the member keeps the
- * version.
+ * <p>Two threads exchange one request at a time. The reader sets {@code pendingRequest} and waits for {@code answer}. The client's network thread,
+ * which owns all other state, sends the request and sets the answer. While the reader is idle, the network thread sends keep-alives so that the
+ * member keeps the version.
  */
 final class MemberVersion implements ClientTask, SharedChannel.Caller {
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] NO_QUERY = new byte[0];
     private static final int UNKNOWN = -1;
     private static final int DENIED = -2;
     /** The start of the refusal text that members in invoker mode send, in every release. */
     private static final String INVOKER_REFUSAL = "this member is driven by its application";
-    private static final long KEEP_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
@@ -37,24 +37,24 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     /** The history that the minimum index belongs to, or 0 for the history of the client's cluster. */
     private final long historyId;
     private final long timeoutNs;
-    private volatile VersionRequest asked;
+    private volatile VersionRequest pendingRequest;
     private volatile VersionReply answer;
-    private volatile boolean isOver;
+    private volatile boolean isEnded;
     private volatile long versionId;
     private volatile long otherHistoryId;
     private volatile String explanation = "no member answers";
 
-    private VersionRequest current;
-    private boolean isKeeping;
+    private VersionRequest currentRequest;
+    private boolean isKeepAlive;
     private boolean isQueued;
     /** The member that holds the version, or that is being asked for one. */
     private String target;
     private int failureCount;
-    private long askedNs;
+    private long lastRequestNs;
     private boolean isPaused;
     /** The members that cannot pin a version, because they run an older release or are in invoker mode. */
-    private final Set<String> withoutVersions = new HashSet<>();
-    private final Set<String> ofOtherHistory = new HashSet<>();
+    private final Set<String> unsupportedMembers = new HashSet<>();
+    private final Set<String> otherHistoryMembers = new HashSet<>();
 
     MemberVersion(final RemoteAgent agent, final int kind, final long historyId, final long timeoutNs) {
         this.agent = agent;
@@ -70,13 +70,13 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
      * @param query the query, or empty for none.
      * @param driver runs repeatedly during the wait.
      */
-    VersionReply ask(final long leastIndex, final byte[] query, final Runnable driver) {
+    VersionReply execute(final long leastIndex, final byte[] query, final Runnable driver) {
         final long startNs = System.nanoTime();
         answer = null;
-        asked = new VersionRequest(versionId, kind, leastIndex, false, query);
+        pendingRequest = new VersionRequest(versionId, kind, leastIndex, false, query);
         agent.signal();
         while (true) {
-            final boolean wasOver = isOver;
+            final boolean wasOver = isEnded;
             final VersionReply reply = answer;
             if (reply != null && reply.code() == VersionReply.OK) {
                 return reply;
@@ -93,7 +93,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             final boolean isLate = System.nanoTime() - startNs > timeoutNs;
             final boolean hasGivenUp = wasOver || isLate;
             if (hasGivenUp && versionId == 0 && otherHistoryId != 0) {
-                isOver = true;
+                isEnded = true;
                 throw new HistoryChangedException("this read", historyId, otherHistoryId);
             }
             if (reply != null || wasOver) {
@@ -101,11 +101,11 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             }
             if (isLate) {
                 // End the version, so that a late reply is not mistaken for the reply to the next request.
-                isOver = true;
+                isEnded = true;
                 throw new KeyValueException(ReplyStatus.UNAVAILABLE, "no member holds the state for this reader: " + explanation);
             }
             if (Thread.currentThread().isInterrupted()) {
-                isOver = true;
+                isEnded = true;
                 throw new EngineException("the thread was interrupted while it waited for a member");
             }
             driver.run();
@@ -115,7 +115,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     /** Releases the version without waiting. Called by the reader. If the request is lost, the member's idle timeout releases it. */
     void end() {
-        asked = new VersionRequest(versionId, kind, 0, true, NOTHING);
+        pendingRequest = new VersionRequest(versionId, kind, 0, true, NO_QUERY);
         agent.signal();
     }
 
@@ -124,21 +124,21 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         if (isQueued) {
             return 0;
         }
-        final VersionRequest next = asked;
+        final VersionRequest next = pendingRequest;
         if (next != null && next.isLast() && versionId == 0) {
-            isOver = true;
+            isEnded = true;
             return 1;
         }
-        if (next != null && current == null) {
-            asked = null;
-            current = next;
-            isKeeping = false;
-        } else if (current == null && versionId != 0 && nowNs - askedNs > KEEP_NS) {
-            current = new VersionRequest(versionId, kind, 0, false, NOTHING);
-            isKeeping = true;
+        if (next != null && currentRequest == null) {
+            pendingRequest = null;
+            currentRequest = next;
+            isKeepAlive = false;
+        } else if (currentRequest == null && versionId != 0 && nowNs - lastRequestNs > KEEP_ALIVE_NS) {
+            currentRequest = new VersionRequest(versionId, kind, 0, false, NO_QUERY);
+            isKeepAlive = true;
         }
-        final boolean isBackingOff = isPaused && nowNs - askedNs < RETRY_NS;
-        if (current == null || isOver || isBackingOff) {
+        final boolean isBackingOff = isPaused && nowNs - lastRequestNs < RETRY_NS;
+        if (currentRequest == null || isEnded || isBackingOff) {
             return 0;
         }
         target = target == null ? agent.targets().get(0) : target;
@@ -150,20 +150,20 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     @Override
     public byte[] request(final MemberConnection connection, final long nowNs) {
-        askedNs = nowNs;
-        if (isOver) {
+        lastRequestNs = nowNs;
+        if (isEnded) {
             return null;
         }
         if (historyId != 0 && connection.historyId() != historyId) {
             onOtherHistory(connection.historyId(), nowNs);
             return null;
         }
-        if (historyId == 0 && versionId == 0 && !agent.survey().admits(connection)) {
+        if (historyId == 0 && versionId == 0 && !agent.survey().isOwnCluster(connection)) {
             final String conflict = agent.conflict();
             onLost(conflict != null ? conflict : "member " + target + " does not belong to this cluster", false, nowNs);
             return null;
         }
-        return current.encode();
+        return currentRequest.encode();
     }
 
     @Override
@@ -178,11 +178,11 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private void onOtherHistory(final long id, final long nowNs) {
         if (id != 0) {
             otherHistoryId = id;
-            ofOtherHistory.add(target);
+            otherHistoryMembers.add(target);
         }
         onLost("member " + target + " does not belong to this cluster", false, nowNs);
-        if (ofOtherHistory.containsAll(agent.targets())) {
-            isOver = true;
+        if (otherHistoryMembers.containsAll(agent.targets())) {
+            isEnded = true;
         }
     }
 
@@ -190,25 +190,25 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     public void onReply(final DirectBuffer bytes, final long nowNs) {
         isQueued = false;
         final VersionReply decoded = VersionReply.decode(bytes);
-        final VersionReply reply = decoded != null ? decoded : VersionReply.without(UNKNOWN, "member " + target + " is of an older version");
+        final VersionReply reply = decoded != null ? decoded : VersionReply.empty(UNKNOWN, "member " + target + " is of an older version");
         if (reply.code() == UNKNOWN || kind == VersionRequest.STATE && reply.text().startsWith(INVOKER_REFUSAL)) {
-            withoutVersions.add(target);
+            unsupportedMembers.add(target);
         }
-        if (current.isLast()) {
-            isOver = true;
+        if (currentRequest.isLast()) {
+            isEnded = true;
         } else if (reply.code() == VersionReply.OK) {
             versionId = reply.versionId();
-            give(reply);
-        } else if (withoutVersions.containsAll(agent.targets())) {
-            give(reply);
+            deliverReply(reply);
+        } else if (unsupportedMembers.containsAll(agent.targets())) {
+            deliverReply(reply);
         } else {
             onLost(reply.text(), false, nowNs);
         }
     }
 
-    private void give(final VersionReply reply) {
-        final boolean isForReader = !isKeeping || reply.code() != VersionReply.OK;
-        current = null;
+    private void deliverReply(final VersionReply reply) {
+        final boolean isForReader = !isKeepAlive || reply.code() != VersionReply.OK;
+        currentRequest = null;
         if (isForReader) {
             answer = reply;
         }
@@ -220,12 +220,12 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         explanation = why;
         isQueued = false;
         if (versionId != 0) {
-            isKeeping = false;
-            give(VersionReply.without(VersionReply.GONE, why));
-            isOver = true;
+            isKeepAlive = false;
+            deliverReply(VersionReply.empty(VersionReply.GONE, why));
+            isEnded = true;
         } else {
-            target = agent.view().after(target, ++failureCount);
-            askedNs = nowNs;
+            target = agent.view().targetAfter(target, ++failureCount);
+            lastRequestNs = nowNs;
             isPaused = true;
         }
     }
@@ -233,18 +233,18 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     @Override
     public void onDenied(final String reason, final long nowNs) {
         isQueued = false;
-        give(VersionReply.without(DENIED, reason));
-        isOver = true;
+        deliverReply(VersionReply.empty(DENIED, reason));
+        isEnded = true;
     }
 
     @Override
     public boolean isDone() {
-        return isOver;
+        return isEnded;
     }
 
     @Override
     public void close() {
-        isOver = true;
+        isEnded = true;
     }
 
     @Override

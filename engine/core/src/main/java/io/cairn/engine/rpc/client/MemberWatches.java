@@ -36,7 +36,7 @@ final class MemberWatches {
     private final Request catchUp = new Request(SharedChannel.Purpose.CATCH_UP);
     /** The history in which the member has accepted a key filter, which shows that its commands have keys; 0 if there is none. */
     private long keyedHistoryId;
-    private long turn;
+    private long round;
     private boolean hasWatches = true;
 
     MemberWatches(final RemoteAgent agent, final Watches watches, final String target) {
@@ -55,17 +55,17 @@ final class MemberWatches {
 
     /** Starts a long poll and a catch-up request, if they are needed and not already outstanding. */
     void schedule(final long nowNs) {
-        final List<ChangeFeed> feeds = watches.of(this);
+        final List<ChangeFeed> feeds = watches.feedsOf(this);
         hasWatches = !feeds.isEmpty();
         if (tail.group == null) {
-            final List<ChangeFeed> current = feeds.stream().filter(feed -> feed.isCaughtUp && feed.hasRoom()).toList();
+            final List<ChangeFeed> current = feeds.stream().filter(feed -> feed.isCaughtUp && feed.hasBufferSpace()).toList();
             if (!current.isEmpty()) {
-                current.forEach(feed -> feed.isInTail = true);
+                current.forEach(feed -> feed.isInLongPoll = true);
                 tail.begin(current, TAIL_WAIT_MS, nowNs);
             }
         }
         if (catchUp.group == null) {
-            final List<ChangeFeed> others = feeds.stream().filter(feed -> feed.isStarted() && !feed.isInTail && feed.hasRoom()).toList();
+            final List<ChangeFeed> others = feeds.stream().filter(feed -> feed.isStarted() && !feed.isInLongPoll && feed.hasBufferSpace()).toList();
             if (!others.isEmpty()) {
                 catchUp.begin(nextGroup(others), others.stream().allMatch(feed -> feed.isCaughtUp) ? JOINING_WAIT_MS : 0, nowNs);
             } else if (feeds.stream().anyMatch(feed -> feed.historyId() == 0)) {
@@ -77,18 +77,19 @@ final class MemberWatches {
 
     /** Returns the watch that has waited longest, together with those that can share its request. */
     private List<ChangeFeed> nextGroup(final List<ChangeFeed> feeds) {
-        final ChangeFeed first = Collections.min(feeds, Comparator.<ChangeFeed>comparingLong(feed -> feed.turn).thenComparing(ChangeFeed::nextIndex));
+        final ChangeFeed first = Collections.min(
+            feeds, Comparator.<ChangeFeed>comparingLong(feed -> feed.lastServedRound).thenComparing(ChangeFeed::nextIndex));
         final List<ChangeFeed> group = !mayShare(first) ? List.of(first) : feeds.stream()
             .filter(feed -> mayShare(feed) && feed.nextIndex() >= first.nextIndex() && feed.nextIndex() - first.nextIndex() <= SHARED_ENTRIES)
             .toList();
-        turn++;
+        round++;
         // A watch that is further ahead may gain nothing from this request, so it keeps its place in the queue.
-        group.stream().filter(feed -> feed.nextIndex() == first.nextIndex()).forEach(feed -> feed.turn = turn);
+        group.stream().filter(feed -> feed.nextIndex() == first.nextIndex()).forEach(feed -> feed.lastServedRound = round);
         return group;
     }
 
     private boolean mayShare(final ChangeFeed feed) {
-        if (feed.isAlone) {
+        if (feed.needsOwnRequest) {
             return false;
         }
         if (!feed.filter().isSelective()) {
@@ -106,19 +107,19 @@ final class MemberWatches {
     private void checkHistory(final MemberConnection connection, final long nowNs) {
         final long historyId = connection.historyId();
         keyedHistoryId = keyedHistoryId == historyId ? historyId : 0;
-        for (final ChangeFeed feed : watches.of(this)) {
-            if (agent.survey().admits(connection)) {
-                feed.bind(historyId);
+        for (final ChangeFeed feed : watches.feedsOf(this)) {
+            if (agent.survey().isOwnCluster(connection)) {
+                feed.bindHistory(historyId);
             }
             if (historyId == 0) {
-                watches.skip(feed, Refusal.DOWN, nowNs);
+                watches.skipMember(feed, Refusal.DOWN, nowNs);
             } else if (feed.historyId() == 0 && agent.survey().isPending(nowNs)) {
                 watches.postpone(feed, nowNs);
             } else if (feed.historyId() == 0) {
-                watches.skip(feed, agent.conflict() == null ? Refusal.DOWN : refused(agent.conflict()), nowNs);
+                watches.skipMember(feed, agent.conflict() == null ? Refusal.DOWN : refused(agent.conflict()), nowNs);
             } else if (feed.historyId() != historyId && feed.isStarted()) {
                 feed.onOtherHistory(historyId);
-                watches.skip(feed, refused(""), nowNs);
+                watches.skipMember(feed, refused(""), nowNs);
             }
         }
     }
@@ -149,14 +150,14 @@ final class MemberWatches {
             agent.channels().enqueue(target, purpose, this, nowNs);
         }
 
-        private List<ChangeFeed> present() {
+        private List<ChangeFeed> activeFeeds() {
             return group.stream().filter(feed -> feed.member == MemberWatches.this && !feed.isDone()).toList();
         }
 
         @Override
         public byte[] request(final MemberConnection connection, final long nowNs) {
             checkHistory(connection, nowNs);
-            group = present();
+            group = activeFeeds();
             if (group.isEmpty() || group.size() > 1 && !group.stream().allMatch(MemberWatches.this::mayShare)) {
                 group.forEach(feed -> feed.isCaughtUp &= mayShare(feed));
                 end();
@@ -190,18 +191,18 @@ final class MemberWatches {
             } else {
                 keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
                 watches.onServed(target);
-                delivery = new ReplyDelivery(reply, sent, present());
+                delivery = new ReplyDelivery(reply, sent, activeFeeds());
             }
         }
 
         /** Handles a failed request. A refusal counts against a watch only if the request was exactly what that watch would have sent alone. */
         private void fail(final Refusal why, final long nowNs) {
             final boolean isAboutMember = why.cause() == Cause.BUSY || why.cause() == Cause.LAGGING;
-            for (final ChangeFeed feed : present()) {
+            for (final ChangeFeed feed : activeFeeds()) {
                 if (isAboutMember || !isShared && feed.nextIndex() == sent.fromIndex()) {
-                    watches.skip(feed, why, nowNs);
+                    watches.skipMember(feed, why, nowNs);
                 } else {
-                    feed.isAlone = true;
+                    feed.needsOwnRequest = true;
                     feed.isCaughtUp = false;
                 }
             }
@@ -214,7 +215,7 @@ final class MemberWatches {
                 fail(refused(reason), nowNs);
             } else {
                 final Refusal why = isRejected ? new Refusal(Cause.REJECTED, reason) : Refusal.DOWN;
-                watches.of(MemberWatches.this).forEach(feed -> watches.skip(feed, why, nowNs));
+                watches.feedsOf(MemberWatches.this).forEach(feed -> watches.skipMember(feed, why, nowNs));
                 end();
             }
         }
@@ -231,7 +232,7 @@ final class MemberWatches {
 
         private void end() {
             if (this == tail) {
-                group.stream().filter(feed -> feed.member == MemberWatches.this).forEach(feed -> feed.isInTail = false);
+                group.stream().filter(feed -> feed.member == MemberWatches.this).forEach(feed -> feed.isInLongPoll = false);
             }
             group = null;
             sent = null;

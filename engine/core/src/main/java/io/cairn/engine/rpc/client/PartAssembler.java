@@ -10,28 +10,30 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class PartAssembler {
     /** Aeron's maximum message length, which no member's reply exceeds. */
-    private static final int WHOLE_BYTES_MAX = 16 << 20;
+    private static final int MESSAGE_BYTES_MAX = 16 << 20;
 
-    private UnsafeBuffer whole = new UnsafeBuffer(0, 0);
+    private UnsafeBuffer assembled = new UnsafeBuffer(0, 0);
     private int length;
 
     /** Returns true if the part's lengths are valid and consistent with the bytes received so far. */
-    boolean fits(final ClientMessage part) {
-        return part.wholeLength >= 0 && part.wholeLength <= WHOLE_BYTES_MAX && part.body.capacity() <= part.wholeLength - length;
+    boolean isValidPart(final ClientMessage part) {
+        return part.totalLength >= 0 && part.totalLength <= MESSAGE_BYTES_MAX && part.body.capacity() <= part.totalLength - length;
     }
 
-    /** Adds a part that {@link #fits}. Returns true if it was the last one; {@code part} then has the type and body of the complete message. */
+    /**
+     * Adds a part that {@link #isValidPart}. Returns true if it was the last one; {@code part} then has the type and body of the complete message.
+     */
     boolean add(final ClientMessage part) {
-        if (whole.capacity() < part.wholeLength) {
-            whole = new UnsafeBuffer(NativeMemory.allocate(part.wholeLength));
+        if (assembled.capacity() < part.totalLength) {
+            assembled = new UnsafeBuffer(NativeMemory.allocate(part.totalLength));
         }
-        whole.putBytes(length, part.body, 0, part.body.capacity());
+        assembled.putBytes(length, part.body, 0, part.body.capacity());
         length += part.body.capacity();
-        if (length < part.wholeLength) {
+        if (length < part.totalLength) {
             return false;
         }
         part.type = part.partType;
-        part.body.wrap(whole, 0, length);
+        part.body.wrap(assembled, 0, length);
         length = 0;
         return true;
     }

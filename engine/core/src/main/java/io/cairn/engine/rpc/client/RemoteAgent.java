@@ -6,7 +6,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.embedded.ClientLink;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.driver.AeronNetwork;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.node.changes.Changes;
@@ -41,14 +41,14 @@ import java.util.function.Supplier;
  */
 public final class RemoteAgent implements Agent {
     /** The ending of the error text for a member that did not respond. */
-    public static final String SILENCE = "does not answer";
+    public static final String NO_RESPONSE_TEXT = "does not answer";
 
     /** Driver duty cycles per call. Each cycle reads only one datagram from each socket. */
-    private static final int DRIVER_TURNS = 4;
+    private static final int DRIVER_CYCLES_MAX = 4;
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final RemoteSettings settings;
-    private final RemoteSettings narrowSettings;
+    private final RemoteSettings shortTermSettings;
     /** The settings for new connections. Their term buffers stay short until a request needs longer ones. */
     private RemoteSettings connectionSettings;
     private final ErrorHandler errorHandler;
@@ -58,7 +58,7 @@ public final class RemoteAgent implements Agent {
     private final RefusedTargets refusals;
     private final Queue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final List<RemoteLink> links = new ArrayList<>();
-    private final List<ClientTask> conversations = new ArrayList<>();
+    private final List<ClientTask> tasks = new ArrayList<>();
     private final AeronNetwork network;
     private final Standbys standbys;
     private final ClusterSurvey survey;
@@ -84,13 +84,13 @@ public final class RemoteAgent implements Agent {
         final ErrorHandler errorHandler,
         final NanoClock clock) {
         this.settings = settings;
-        narrowSettings = settings.withTermLength(Math.min(settings.termLength(), TransportChannels.CLIENT_TERM_LENGTH));
-        connectionSettings = settings.tls() == null ? narrowSettings : settings;
+        shortTermSettings = settings.withTermLength(Math.min(settings.termLength(), TransportChannels.CLIENT_TERM_LENGTH));
+        connectionSettings = settings.tls() == null ? shortTermSettings : settings;
         this.errorHandler = errorHandler;
         this.clock = clock;
         view = new ClusterView(settings);
         refusals = new RefusedTargets(settings.tls());
-        network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, Gate.ofClient(settings.authenticator()), errorHandler);
+        network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, AdmissionControl.ofClient(settings.authenticator()), errorHandler);
         aeron = network.current();
         lastWorkNs = clock.nanoTime();
         standbys = new Standbys(this, view, lastWorkNs);
@@ -133,7 +133,7 @@ public final class RemoteAgent implements Agent {
         }
         final boolean interrupted = Thread.interrupted();
         try {
-            return work();
+            return runDutyCycle();
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -141,7 +141,7 @@ public final class RemoteAgent implements Agent {
         }
     }
 
-    private int work() {
+    private int runDutyCycle() {
         int work = runNetwork();
         for (Runnable command = commands.poll(); command != null; command = commands.poll()) {
             command.run();
@@ -152,10 +152,10 @@ public final class RemoteAgent implements Agent {
         for (int i = 0; i < links.size(); i++) {
             work += links.get(i).doWork(nowNs);
         }
-        for (int i = conversations.size() - 1; i >= 0; i--) {
-            work += conversations.get(i).doWork(nowNs);
-            if (conversations.get(i).isDone()) {
-                conversations.remove(i).close();
+        for (int i = tasks.size() - 1; i >= 0; i--) {
+            work += tasks.get(i).doWork(nowNs);
+            if (tasks.get(i).isDone()) {
+                tasks.remove(i).close();
             }
         }
         work += watches.doWork(nowNs) + channels.doWork(nowNs);
@@ -179,7 +179,7 @@ public final class RemoteAgent implements Agent {
     private int runNetwork() {
         int work = 0;
         try {
-            work = network.invoke(DRIVER_TURNS);
+            work = network.invoke(DRIVER_CYCLES_MAX);
         } catch (final EngineException ex) {
             // A member would stop here. A client keeps trying, and its failing requests inform the application.
             errorHandler.onError(ex);
@@ -191,7 +191,7 @@ public final class RemoteAgent implements Agent {
             for (final RemoteLink link : links) {
                 link.onNetworkLost();
             }
-            for (final ClientTask conversation : conversations) {
+            for (final ClientTask conversation : tasks) {
                 conversation.onNetworkLost();
             }
             aeron = network.current();
@@ -201,7 +201,7 @@ public final class RemoteAgent implements Agent {
 
     /** Starts a connection to a member. A standby connection always has short term buffers. Returns null while there is no network. */
     MemberConnection connect(final String target, final int flags, final MemberConnection.Listener listener, final long nowNs) {
-        final RemoteSettings chosen = flags == ClientMessage.FLAG_STANDBY ? narrowSettings : connectionSettings;
+        final RemoteSettings chosen = flags == ClientMessage.FLAG_STANDBY ? shortTermSettings : connectionSettings;
         return aeron == null ? null : new MemberConnection(network, chosen, codec, view, refusals, target, flags, listener, nowNs);
     }
 
@@ -209,7 +209,7 @@ public final class RemoteAgent implements Agent {
      * Gives new connections the full configured term length, because a request does not fit. They start smaller because a connection holds three term
      * buffers at each end.
      */
-    void widen() {
+    void useFullTermLength() {
         connectionSettings = settings;
     }
 
@@ -294,7 +294,7 @@ public final class RemoteAgent implements Agent {
     public ClientLink newLink(final Runnable driver, final boolean isInvoker) {
         final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings), new SendDelay(isInvoker));
         submit(() -> {
-            survey.want();
+            survey.enable();
             links.add(link);
         });
         return new ClientLink(
@@ -322,21 +322,21 @@ public final class RemoteAgent implements Agent {
      * @param context {@link ClientMessage#TO_APPLICATION} or {@link ClientMessage#TO_ENGINE}.
      * @return a future that completes with the reply, or with an {@link EngineException} that says why there is none.
      */
-    public CompletableFuture<byte[]> ask(final String target, final long context, final byte[] request, final long timeoutNs) {
+    public CompletableFuture<byte[]> sendAdmin(final String target, final long context, final byte[] request, final long timeoutNs) {
         return submit(new AdminCall(this, target, context, request, false, clock.nanoTime() + timeoutNs));
     }
 
-    /** Like {@link #ask}, for a request to the engine that only a member of this client's cluster may answer. Any thread may call this. */
-    public CompletableFuture<byte[]> askOwnCluster(final String target, final byte[] request, final long timeoutNs) {
-        submit(survey::want);
+    /** Like {@link #sendAdmin}, for a request to the engine that only a member of this client's cluster may answer. Any thread may call this. */
+    public CompletableFuture<byte[]> sendAdminToOwnCluster(final String target, final byte[] request, final long timeoutNs) {
+        submit(survey::enable);
         return submit(new AdminCall(this, target, ClientMessage.TO_ENGINE, request, true, clock.nanoTime() + timeoutNs));
     }
 
     private CompletableFuture<byte[]> submit(final AdminCall call) {
-        submit(() -> conversations.add(call));
+        submit(() -> tasks.add(call));
         if (closed) {
             // The agent is closed, and its last drain of the queue may have missed this call.
-            call.refuse();
+            call.failAsClosed();
         }
         return call.answer();
     }
@@ -351,7 +351,7 @@ public final class RemoteAgent implements Agent {
      */
     public Changes watch(final long fromIndex, final int tableId, final byte[] prefix, final Runnable driver) {
         final ChangeFeed feed = new ChangeFeed(watches, fromIndex, new KeyFilter(tableId, prefix));
-        submit(survey::want);
+        submit(survey::enable);
         submit(() -> watches.add(feed));
         if (closed) {
             feed.close();
@@ -369,8 +369,8 @@ public final class RemoteAgent implements Agent {
      */
     public Version version(final int kind, final long leastIndex, final long timeoutNs, final Runnable driver) {
         final MemberVersion held = new MemberVersion(this, kind, leastIndex > 0 ? historyId : 0, timeoutNs);
-        submit(survey::want);
-        submit(() -> conversations.add(held));
+        submit(survey::enable);
+        submit(() -> tasks.add(held));
         if (closed) {
             held.close();
         }
@@ -405,8 +405,8 @@ public final class RemoteAgent implements Agent {
         links.clear();
         watches.close();
         try {
-            while (!conversations.isEmpty()) {
-                conversations.remove(conversations.size() - 1).close();
+            while (!tasks.isEmpty()) {
+                tasks.remove(tasks.size() - 1).close();
             }
             channels.close();
             runNetwork();

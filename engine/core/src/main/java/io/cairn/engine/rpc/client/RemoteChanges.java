@@ -16,7 +16,7 @@ final class RemoteChanges implements Changes {
     private WatchedEntry entry;
     private long nextIndex;
     private long sessionId;
-    private long serial;
+    private long sequenceNumber;
     private boolean isClosed;
     private boolean isStarted;
     private boolean hasDetails;
@@ -28,36 +28,36 @@ final class RemoteChanges implements Changes {
     }
 
     @Override
-    public int poll(final Taker taker, final int limit) {
+    public int poll(final Handler handler, final int limit) {
         if (isClosed) {
             return CLOSED;
         }
         if (!isStarted) {
             isStarted = true;
-            hasDetails = taker.wantsDetails();
+            hasDetails = handler.wantsDetails();
             feed.start(hasDetails);
-        } else if (taker.wantsDetails() && !hasDetails) {
+        } else if (handler.wantsDetails() && !hasDetails) {
             throw new IllegalStateException("this stream was first polled without all events; subscribe again from nextIndex()");
         }
-        final int count = handOver(taker, limit);
+        final int count = deliverBuffered(handler, limit);
         if (count != 0 || limit <= 0) {
             return count;
         }
         driver.run();
-        return handOver(taker, limit);
+        return deliverBuffered(handler, limit);
     }
 
-    private int handOver(final Taker taker, final int limit) {
+    private int deliverBuffered(final Handler handler, final int limit) {
         // Read these before the queue. If the queue is then empty, every entry before this index has been delivered.
-        final boolean isOver = feed.isOver();
+        final boolean isOver = feed.isFinished();
         final long feedIndex = feed.nextIndex();
         int count = 0;
         while (count < limit && !isClosed) {
-            entry = entry == null ? feed.take() : entry;
+            entry = entry == null ? feed.poll() : entry;
             if (entry == null) {
                 return onEmpty(count, isOver, feedIndex);
             }
-            pass(taker);
+            deliverEntry(handler);
             nextIndex = entry.index() + 1;
             entry = null;
             count++;
@@ -84,16 +84,16 @@ final class RemoteChanges implements Changes {
     }
 
     /** Delivers the details and the command of one entry together. If the taker throws, both are delivered again. */
-    private void pass(final Taker taker) {
-        if (entry.details() != null && taker.wantsDetails()) {
+    private void deliverEntry(final Handler handler) {
+        if (entry.details() != null && handler.wantsDetails()) {
             details.wrap(entry.details());
-            taker.takeDetails(entry.index(), entry.timestampMs(), details, 0, entry.details().length);
+            handler.onDetails(entry.index(), entry.timestampMs(), details, 0, entry.details().length);
         }
         if (entry.command() != null) {
             sessionId = entry.sessionId();
-            serial = entry.serial();
+            sequenceNumber = entry.sequenceNumber();
             command.wrap(entry.command());
-            taker.take(entry.index(), entry.term(), entry.timestampMs(), command, 0, entry.command().length);
+            handler.onCommand(entry.index(), entry.term(), entry.timestampMs(), command, 0, entry.command().length);
         }
     }
 
@@ -118,8 +118,8 @@ final class RemoteChanges implements Changes {
     }
 
     @Override
-    public long serial() {
-        return serial;
+    public long sequenceNumber() {
+        return sequenceNumber;
     }
 
     @Override

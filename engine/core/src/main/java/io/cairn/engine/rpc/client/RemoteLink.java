@@ -44,12 +44,12 @@ import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
  * <p>Order is preserved across connections, because a member accepts no request of a connection after its first NOT_LEADER, and retries are sent in
  * their original order.
  *
- * <p>{@link RequestStore#doom} covers this interleaving: commands 5, 6 and 7 are sent. 5 is refused, so the client reuses sequence number 5 for its
- * next command. The member skips 6 and 7 because of the gap, but those replies are lost with the connection. If the old 6 were resent after the new
- * 5, it would take effect, and the client's new 6 would be treated as its duplicate.
+ * <p>{@link RequestStore#markToFail} covers this interleaving: commands 5, 6 and 7 are sent. 5 is refused, so the client reuses sequence number 5 for
+ * its next command. The member skips 6 and 7 because of the gap, but those replies are lost with the connection. If the old 6 were resent after the
+ * new 5, it would take effect, and the client's new 6 would be treated as its duplicate.
  */
 final class RemoteLink implements ControlledMessageHandler, MemberConnection.Listener {
-    private static final int TAKE_LIMIT = 256;
+    private static final int INGRESS_POLL_LIMIT = 256;
     private static final int FRAMES_LIMIT = 32;
     private static final int NO_INDEX = -1;
     private static final long KEEP_ALIVE_ID = -1;
@@ -69,9 +69,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private final RequestStore store;
     private final UnsafeBuffer keepAlive = new UnsafeBuffer(BufferUtil.allocateDirectAligned(RequestEntry.alignedLength(Long.BYTES), 64));
     private MemberConnection connection;
-    private boolean connected;
-    private boolean redirecting;
-    private long next;
+    private boolean isConnected;
+    private boolean isRedirecting;
+    private long nextToSend;
     private int outstanding;
     private long nowNs;
     private long sessionId = NO_SESSION;
@@ -108,7 +108,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     /** Returns the id of the member that this link has an open connection to, or -1 if there is none. */
     int memberId() {
-        return connected ? connection.memberId() : -1;
+        return isConnected ? connection.memberId() : -1;
     }
 
     ClientChannel channel() {
@@ -118,23 +118,23 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     /** Maintains the connection, sends requests and expires those that have timed out. Returns the amount of work done. */
     int doWork(final long timeNs) {
         nowNs = timeNs;
-        int work = connection == null ? 0 : converse();
+        int work = connection == null ? 0 : pollConnection();
         if (search.hasNewLeader() && !isDraining()) {
             if (connection != null) {
-                leave();
+                disconnect();
             }
             search.followNewLeader();
             work++;
         }
         if (connection == null) {
             connection = search.connect(this, nowNs);
-            work += connection == null ? 0 : 1 + converse();
+            work += connection == null ? 0 : 1 + pollConnection();
         }
-        work += ingress.controlledRead(this, TAKE_LIMIT);
-        if (connected && !redirecting && !delay.holds(outstanding, store.tail() - next, nowNs)) {
+        work += ingress.controlledRead(this, INGRESS_POLL_LIMIT);
+        if (isConnected && !isRedirecting && !delay.shouldDelay(outstanding, store.tail() - nextToSend, nowNs)) {
             work += send();
         }
-        if (connected && !redirecting) {
+        if (isConnected && !isRedirecting) {
             work += keepSessionAlive();
         }
         work += expire();
@@ -145,41 +145,41 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     }
 
     private boolean isDraining() {
-        return connected && nowNs - connection.lastHeardNs() < DRAIN_NS && store.hasUnrepeatable();
+        return isConnected && nowNs - connection.lastReceivedNs() < DRAIN_NS && store.hasUnrepeatable();
     }
 
-    private int converse() {
+    private int pollConnection() {
         final int work = connection.doWork(nowNs);
-        if (!connected && connection.isOpen()) {
-            if (!isAdmitted()) {
+        if (!isConnected && connection.isOpen()) {
+            if (!isOwnCluster()) {
                 return work + rejectMember();
             }
-            connected = true;
+            isConnected = true;
             agent.onAdmitted();
-            search.succeeded(connection, nowNs);
+            search.onConnected(connection, nowNs);
             // Connecting needs only short datagrams, so keep reporting a path MTU fault until a reply arrives.
             channel.cause(connection.recentPathFault());
-            redirecting = false;
+            isRedirecting = false;
             outstanding = 0;
             enterHistory(connection.historyId());
-            next = store.head();
+            nextToSend = store.head();
         }
         if (connection.isClosed()) {
             onLost();
             return work + 1;
         }
-        search.watch(connection, connected && outstanding > 0, nowNs);
+        search.measureSilence(connection, isConnected && outstanding > 0, nowNs);
         if (store.head() < store.tail() && search.isMemberSilent()) {
-            search.leaveSilent(connection, nowNs);
-            leave();
+            search.onLeavingSilentMember(connection, nowNs);
+            disconnect();
             return work + 1;
         }
         return work;
     }
 
     /** Returns true if the member belongs to the client's cluster. Local reads also accept a member that has not joined a cluster yet. */
-    private boolean isAdmitted() {
-        return agent.survey().admits(connection) || connection.historyId() == 0 && settings.readFrom() == ReadFrom.LOCAL;
+    private boolean isOwnCluster() {
+        return agent.survey().isOwnCluster(connection) || connection.historyId() == 0 && settings.readFrom() == ReadFrom.LOCAL;
     }
 
     /** Leaves a member of another cluster without sending it anything. Keeps the connection while a survey may still choose that cluster. */
@@ -188,8 +188,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             return 0;
         }
         channel.cause(agent.survey().conflict());
-        search.failed(connection, nowNs);
-        leave();
+        search.onFailed(connection, nowNs);
+        disconnect();
         return 1;
     }
 
@@ -209,7 +209,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             sessionId = NO_SESSION;
         }
         for (long sequence = store.head(), tail = store.tail(); sequence < tail; sequence++) {
-            if (store.state(sequence) != RequestStore.DONE && namesSession(sequence)) {
+            if (store.state(sequence) != RequestStore.DONE && usesSession(sequence)) {
                 endWithSession(sequence);
             } else if (store.state(sequence) != RequestStore.DONE && store.type(sequence) == IngressDescriptor.KEEP_ALIVE_SESSION) {
                 // This is a sync, and the writes that it should cover are in the old history.
@@ -218,7 +218,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
     }
 
-    private boolean namesSession(final long sequence) {
+    private boolean usesSession(final long sequence) {
         return store.isSessionCommand(sequence) || store.type(sequence) == IngressDescriptor.CLOSE_SESSION;
     }
 
@@ -229,36 +229,36 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private void onLost() {
         agent.onRefused(connection);
-        if (connection.hasCause()) {
+        if (connection.hasSpecificCause()) {
             channel.cause(connection.explanation());
         } else if (agent.survey().conflict() != null) {
             channel.cause(agent.survey().conflict());
         }
-        search.failed(connection, nowNs);
-        leave();
+        search.onFailed(connection, nowNs);
+        disconnect();
     }
 
-    private void leave() {
+    private void disconnect() {
         connection.close();
         connection = null;
-        connected = false;
+        isConnected = false;
         for (long sequence = store.head(), tail = store.tail(); sequence < tail; sequence++) {
             if (store.state(sequence) != RequestStore.DONE) {
-                settle(sequence);
+                retryOrFail(sequence);
             }
         }
     }
 
     /** Decides whether a request left unanswered by a lost connection is retried or fails. */
-    private void settle(final long sequence) {
-        if (store.isDoomed(sequence)) {
+    private void retryOrFail(final long sequence) {
+        if (store.mustFail(sequence)) {
             fail(sequence, ApplyStatus.SESSION_GAP);
         } else if (store.state(sequence) == RequestStore.SENT) {
             if (store.isUnrepeatable(sequence)) {
                 fail(sequence, ReplyStatus.UNKNOWN);
             } else {
-                store.attempted(sequence);
-                store.waits(sequence);
+                store.markAttempted(sequence);
+                store.markWaiting(sequence);
             }
         }
     }
@@ -272,7 +272,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
         if (settings.readFrom() != ReadFrom.LEADER && typeId != IngressDescriptor.QUERY) {
             refuse(store.tail() - 1, ReplyStatus.READ_ONLY);
-        } else if (lostSessionId != NO_SESSION && namesSession(store.tail() - 1) && store.sessionId(store.tail() - 1) == lostSessionId) {
+        } else if (lostSessionId != NO_SESSION && usesSession(store.tail() - 1) && store.sessionId(store.tail() - 1) == lostSessionId) {
             endWithSession(store.tail() - 1);
         }
         return Action.CONTINUE;
@@ -280,18 +280,18 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private int send() {
         int work = 0;
-        for (int i = 0; i < FRAMES_LIMIT && next < store.tail(); i++) {
-            next = Math.max(next, store.head());
-            while (next < store.tail() && store.state(next) != RequestStore.WAITING) {
-                next++;
+        for (int i = 0; i < FRAMES_LIMIT && nextToSend < store.tail(); i++) {
+            nextToSend = Math.max(nextToSend, store.head());
+            while (nextToSend < store.tail() && store.state(nextToSend) != RequestStore.WAITING) {
+                nextToSend++;
             }
-            if (next >= store.tail() || outstanding >= connection.inFlightMax()) {
+            if (nextToSend >= store.tail() || outstanding >= connection.inFlightMax()) {
                 break;
             }
-            if (isTooLong(next)) {
-                refuse(next, ReplyStatus.TOO_LARGE);
-            } else if (store.entryLength(next) > connection.messageBytesMax()) {
-                widen();
+            if (isTooLong(nextToSend)) {
+                refuse(nextToSend, ReplyStatus.TOO_LARGE);
+            } else if (store.entryLength(nextToSend) > connection.messageBytesMax()) {
+                reconnectWithLongerTerms();
                 break;
             } else if (!sendRun()) {
                 break;
@@ -306,38 +306,38 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     }
 
     /** Reconnects with longer term buffers, once all requests on the current connection are answered. */
-    private void widen() {
-        agent.widen();
+    private void reconnectWithLongerTerms() {
+        agent.useFullTermLength();
         if (outstanding == 0) {
-            leave();
+            disconnect();
         }
     }
 
     /** Sends as many contiguous waiting requests as fit in a datagram. A request that is longer than a datagram is sent alone. */
     private boolean sendRun() {
-        final int from = store.offset(next);
-        int length = store.entryLength(next);
-        long to = next + 1;
+        final int from = store.offset(nextToSend);
+        int length = store.entryLength(nextToSend);
+        long to = nextToSend + 1;
         while (to < store.tail() && store.state(to) == RequestStore.WAITING && store.offset(to) == from + length &&
-            outstanding + (to - next) < connection.inFlightMax() && length + store.entryLength(to) <= connection.frameBytesMax()) {
+            outstanding + (to - nextToSend) < connection.inFlightMax() && length + store.entryLength(to) <= connection.frameBytesMax()) {
             length += store.entryLength(to);
             to++;
         }
-        for (long sequence = next; sequence < to && !connection.takesUnorderedQueries(); sequence++) {
-            store.order(sequence);
+        for (long sequence = nextToSend; sequence < to && !connection.supportsUnorderedQueries(); sequence++) {
+            store.clearUnorderedFlag(sequence);
         }
         if (!connection.send(ClientMessage.REQUESTS, 0, store.bytes(), from, length)) {
             return false;
         }
-        for (long sequence = next; sequence < to; sequence++) {
-            store.sent(sequence);
+        for (long sequence = nextToSend; sequence < to; sequence++) {
+            store.markSent(sequence);
             if (store.isSessionCommand(sequence) && store.sessionId(sequence) == sessionId) {
                 sessionSentNs = nowNs;
             }
         }
         delay.onSent(nowNs);
-        outstanding += (int)(to - next);
-        next = to;
+        outstanding += (int)(to - nextToSend);
+        nextToSend = to;
         return true;
     }
 
@@ -362,7 +362,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             channel.cause(null);
         }
         int at = 0;
-        while (at < body.capacity() && ReplyEntry.isWhole(body, at)) {
+        while (at < body.capacity() && ReplyEntry.isInBounds(body, at)) {
             final int length = ReplyEntry.length(body, at);
             onReply(
                 ReplyDescriptor.correlationId(body, at),
@@ -390,12 +390,12 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         final boolean isRetry = store.isAttempted(sequence);
         final boolean isRefused = index < 0 || status == ApplyStatus.SESSION_EXPIRED;
         if (index < 0 && (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED)) {
-            redirecting = true;
-            store.waits(sequence);
+            isRedirecting = true;
+            store.markWaiting(sequence);
         } else if (status == ReplyStatus.UNKNOWN && store.isSessionCommand(sequence)) {
-            redirecting = true;
-            store.attempted(sequence);
-            store.waits(sequence);
+            isRedirecting = true;
+            store.markAttempted(sequence);
+            store.markWaiting(sequence);
         } else if (isRetry && store.type(sequence) == IngressDescriptor.COMMAND && isRefused) {
             // The retry was refused, but the earlier attempt may still have taken effect.
             fail(sequence, ReplyStatus.UNKNOWN);
@@ -418,27 +418,27 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             sessionId = NO_SESSION;
         }
         if (store.isSessionCommand(sequence) && EmbeddedClient.isPassedOver(status, index)) {
-            doomBehind(sequence);
+            failLaterCommands(sequence);
         }
         deliver(sequence, status, index, body, offset, length);
     }
 
     private void refuse(final long sequence, final int status) {
         if (store.isSessionCommand(sequence)) {
-            doomBehind(sequence);
+            failLaterCommands(sequence);
         }
         fail(sequence, status);
     }
 
     /** Prevents the session's later commands from being sent again. The client will reuse the refused sequence number, so they follow a gap. */
-    private void doomBehind(final long refused) {
+    private void failLaterCommands(final long refused) {
         final long session = store.sessionId(refused);
         for (long sequence = refused + 1, tail = store.tail(); sequence < tail; sequence++) {
             if (store.state(sequence) != RequestStore.DONE && store.isSessionCommand(sequence) && store.sessionId(sequence) == session) {
                 if (store.state(sequence) == RequestStore.WAITING) {
                     fail(sequence, ApplyStatus.SESSION_GAP);
                 } else {
-                    store.doom(sequence);
+                    store.markToFail(sequence);
                 }
             }
         }
@@ -474,7 +474,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             bodyLength = 0;
         }
         final long correlationId = store.correlationId(sequence);
-        store.done(sequence);
+        store.markDone(sequence);
         final RingBuffer replies = channel.replies();
         final int claim = replies.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + bodyLength);
         if (claim < 0) {
@@ -507,7 +507,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         if (connection != null) {
             connection.close();
             connection = null;
-            connected = false;
+            isConnected = false;
         }
     }
 }

@@ -5,19 +5,19 @@ import io.cairn.engine.versions.Version;
 
 /** A point-in-time view that a member of a remote cluster pins for this client. Not thread-safe. */
 final class RemoteVersion implements Version {
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] NO_QUERY = new byte[0];
 
-    private final MemberVersion held;
+    private final MemberVersion memberVersion;
     private final Runnable driver;
     private final long index;
 
-    RemoteVersion(final MemberVersion held, final long leastIndex, final Runnable driver) {
-        this.held = held;
+    RemoteVersion(final MemberVersion memberVersion, final long leastIndex, final Runnable driver) {
+        this.memberVersion = memberVersion;
         this.driver = driver;
         try {
-            index = held.ask(leastIndex, NOTHING, driver).index();
+            index = memberVersion.execute(leastIndex, NO_QUERY, driver).index();
         } catch (final RuntimeException ex) {
-            held.end();
+            memberVersion.end();
             throw ex;
         }
     }
@@ -29,12 +29,12 @@ final class RemoteVersion implements Version {
 
     @Override
     public Answer query(final byte[] query) {
-        final VersionReply reply = held.ask(0, query, driver);
+        final VersionReply reply = memberVersion.execute(0, query, driver);
         return new Answer(reply.status(), reply.body());
     }
 
     @Override
     public void close() {
-        held.end();
+        memberVersion.end();
     }
 }

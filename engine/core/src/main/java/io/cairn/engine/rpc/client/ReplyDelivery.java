@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class ReplyDelivery {
     /** Limit on entries times watches in one slice. */
-    private static final int SLICE = 1 << 13;
+    private static final int SLICE_WORK_MAX = 1 << 13;
     /**
      * A small reply that spans fewer entries than this has reached the end of the log. A member stops earlier only if the reply is full or has
      * scanned more entries.
@@ -27,11 +27,11 @@ final class ReplyDelivery {
     /** The receiving watches. An element becomes null when that watch's buffer is full. */
     private final ChangeFeed[] feeds;
     private final boolean isAnySelective;
-    private final boolean[] byCommand;
-    private final boolean[] byDetails;
+    private final boolean[] isSelectedByCommand;
+    private final boolean[] isSelectedByDetails;
     private final CommandChanges operations = new CommandChanges();
     private final Bytes bytes = new Bytes();
-    private int at;
+    private int position;
 
     /** @param group the watches that shared the request. None may be at an index before the request's. */
     ReplyDelivery(final ChangesReply reply, final ChangesRequest request, final List<ChangeFeed> group) {
@@ -39,21 +39,21 @@ final class ReplyDelivery {
         isShort = reply.entries().capacity() < request.replyBytes() / 4 && reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
         feeds = group.toArray(new ChangeFeed[0]);
         isAnySelective = group.stream().anyMatch(feed -> feed.filter().isSelective());
-        byCommand = new boolean[feeds.length];
-        byDetails = new boolean[feeds.length];
+        isSelectedByCommand = new boolean[feeds.length];
+        isSelectedByDetails = new boolean[feeds.length];
         group.forEach(ChangeFeed::onServed);
     }
 
     /** Delivers one slice of the reply. Returns true if it was the last. */
     boolean advance() {
-        for (int count = 0; count < SLICE && at < reply.entries().capacity(); count += 1 + feeds.length) {
+        for (int count = 0; count < SLICE_WORK_MAX && position < reply.entries().capacity(); count += 1 + feeds.length) {
             deliver(nextEntry());
         }
-        final boolean isDone = at == reply.entries().capacity();
+        final boolean isDone = position == reply.entries().capacity();
         for (final ChangeFeed feed : feeds) {
             if (feed != null && isDone) {
                 feed.advance(reply.nextIndex());
-                feed.isCaughtUp |= isShort && feed.member != null && !feed.isAlone;
+                feed.isCaughtUp |= isShort && feed.member != null && !feed.needsOwnRequest;
             }
             if (feed != null) {
                 feed.wakeReader();
@@ -64,16 +64,16 @@ final class ReplyDelivery {
 
     /** Reads the next log entry, joining its details with its command. The details come first in the reply. */
     private WatchedEntry nextEntry() {
-        ChangesReply.Entry entry = reply.entry(at);
+        ChangesReply.Entry entry = reply.entry(position);
         byte[] details = null;
         if (entry.term() == ChangesReply.Entry.DETAILS_TERM) {
             details = copy(entry);
             final ChangesReply.Entry next = reply.entry(entry.end());
             entry = next != null && next.index() == entry.index() ? next : entry;
         }
-        at = entry.end();
+        position = entry.end();
         final byte[] command = entry.term() == ChangesReply.Entry.DETAILS_TERM ? null : copy(entry);
-        return new WatchedEntry(entry.index(), entry.term(), entry.timestampMs(), entry.sessionId(), entry.serial(), details, command);
+        return new WatchedEntry(entry.index(), entry.term(), entry.timestampMs(), entry.sessionId(), entry.sequenceNumber(), details, command);
     }
 
     private byte[] copy(final ChangesReply.Entry entry) {
@@ -85,9 +85,10 @@ final class ReplyDelivery {
     /** Offers an entry to each watch that selects it, by the same rules that {@code ChangesWriter} applies on the member. */
     private void deliver(final WatchedEntry entry) {
         if (isAnySelective) {
-            select(entry.command() == null ? null : operations.wrap(new UnsafeBuffer(entry.command()), 0, entry.command().length), byCommand);
+            select(entry.command() == null ? null : operations.wrap(
+                new UnsafeBuffer(entry.command()), 0, entry.command().length), isSelectedByCommand);
             select(entry.details() == null ? null :
-                operations.wrap(bytes.clear(), new Bytes().wrap(new UnsafeBuffer(entry.details()), 0, entry.details().length)), byDetails);
+                operations.wrap(bytes.clear(), new Bytes().wrap(new UnsafeBuffer(entry.details()), 0, entry.details().length)), isSelectedByDetails);
         }
         for (int i = 0; i < feeds.length; i++) {
             final ChangeFeed feed = feeds[i];
@@ -95,8 +96,8 @@ final class ReplyDelivery {
                 continue;
             }
             final boolean isAll = !feed.filter().isSelective();
-            final boolean hasCommand = entry.command() != null && (isAll || byCommand[i]);
-            final boolean hasDetails = entry.details() != null && (isAll || byDetails[i]) && feed.wantsDetails();
+            final boolean hasCommand = entry.command() != null && (isAll || isSelectedByCommand[i]);
+            final boolean hasDetails = entry.details() != null && (isAll || isSelectedByDetails[i]) && feed.wantsDetails();
             if ((hasCommand || hasDetails) && !feed.offer(hasCommand ? entry : entry.withoutCommand())) {
                 feed.wakeReader();
                 feeds[i] = null;

@@ -27,7 +27,7 @@ final class RequestStore {
     private final long[] deadlinesNs;
     private final byte[] states;
     private final boolean[] attempted;
-    private final boolean[] doomed;
+    private final boolean[] mustFail;
     private final long[] sequenceOfSlot;
     private long head;
     private long tail;
@@ -47,7 +47,7 @@ final class RequestStore {
         deadlinesNs = new long[entries];
         states = new byte[entries];
         attempted = new boolean[entries];
-        doomed = new boolean[entries];
+        mustFail = new boolean[entries];
         sequenceOfSlot = new long[inFlightMax];
     }
 
@@ -75,7 +75,7 @@ final class RequestStore {
         deadlinesNs[entry] = deadlineNs;
         states[entry] = WAITING;
         attempted[entry] = false;
-        doomed[entry] = false;
+        mustFail[entry] = false;
         sequenceOfSlot[slot] = tail;
         tail++;
         writeOffset = at + entryLength;
@@ -118,18 +118,18 @@ final class RequestStore {
             state(sequence) != DONE ? sequence : -1;
     }
 
-    void done(final long sequence) {
+    void markDone(final long sequence) {
         states[(int)sequence & mask] = DONE;
         while (head < tail && states[(int)head & mask] == DONE) {
             head++;
         }
     }
 
-    void waits(final long sequence) {
+    void markWaiting(final long sequence) {
         states[(int)sequence & mask] = WAITING;
     }
 
-    void sent(final long sequence) {
+    void markSent(final long sequence) {
         states[(int)sequence & mask] = SENT;
     }
 
@@ -138,7 +138,7 @@ final class RequestStore {
     }
 
     /** Marks a request whose earlier attempt may have taken effect. */
-    void attempted(final long sequence) {
+    void markAttempted(final long sequence) {
         attempted[(int)sequence & mask] = true;
     }
 
@@ -147,12 +147,12 @@ final class RequestStore {
     }
 
     /** Marks a command that must not be sent again. An earlier command of its session was refused, so the member cannot have executed this one. */
-    void doom(final long sequence) {
-        doomed[(int)sequence & mask] = true;
+    void markToFail(final long sequence) {
+        mustFail[(int)sequence & mask] = true;
     }
 
-    boolean isDoomed(final long sequence) {
-        return doomed[(int)sequence & mask];
+    boolean mustFail(final long sequence) {
+        return mustFail[(int)sequence & mask];
     }
 
     long head() {
@@ -196,7 +196,7 @@ final class RequestStore {
     }
 
     /** Clears a query's unordered flag, for an older member that supports only queries that wait for earlier commands. */
-    void order(final long sequence) {
+    void clearUnorderedFlag(final long sequence) {
         if (type(sequence) == IngressDescriptor.QUERY) {
             RequestEntry.flags(bytes, offset(sequence), 0);
         }

@@ -22,7 +22,7 @@ final class SendDelay {
         this.isEnabled = isEnabled;
     }
 
-    boolean holds(final int outstanding, final long waiting, final long nowNs) {
+    boolean shouldDelay(final int outstanding, final long waiting, final long nowNs) {
         return isEnabled && outstanding >= OUTSTANDING_MIN && waiting < BATCH_REQUESTS && nowNs - sentNs < DELAY_NS;
     }
 

@@ -57,7 +57,7 @@ final class SharedChannel {
     /** The current caller's request, until the connection has accepted it. */
     private byte[] unsent;
     private boolean wasOpen;
-    private long usedNs;
+    private long lastUsedNs;
 
     SharedChannel(final RemoteAgent agent, final String target, final Purpose purpose) {
         survey = agent.survey();
@@ -72,7 +72,7 @@ final class SharedChannel {
 
     void enqueue(final Caller caller, final long nowNs) {
         waiting.add(caller);
-        usedNs = current == null ? nowNs : usedNs;
+        lastUsedNs = current == null ? nowNs : lastUsedNs;
     }
 
     int doWork(final long nowNs) {
@@ -83,7 +83,7 @@ final class SharedChannel {
             return exchange(nowNs);
         } catch (final RuntimeException ex) {
             // An invalid target must not stop the network thread, which serves all other requests too.
-            lose("member " + target + " cannot be reached: " + ex.getMessage(), true, nowNs);
+            onConnectionLost("member " + target + " cannot be reached: " + ex.getMessage(), true, nowNs);
             return 1;
         }
     }
@@ -93,27 +93,27 @@ final class SharedChannel {
         wasOpen |= channel.isOpen();
         final DirectBuffer reply = channel.takeReply();
         if (reply != null && current != null) {
-            endTurn(nowNs).onReply(reply, nowNs);
+            finishRequest(nowNs).onReply(reply, nowNs);
         }
         if (channel.isClosed()) {
             if (channel.isDenied() && current != null) {
-                endTurn(nowNs).onDenied(channel.connection().explanation(), nowNs);
+                finishRequest(nowNs).onDenied(channel.connection().explanation(), nowNs);
             }
-            lose(channel.connection().explanation(), channel.isRejected(), nowNs);
+            onConnectionLost(channel.connection().explanation(), channel.isRejected(), nowNs);
             return work + 1;
         }
-        if (current != null && nowNs - usedNs > current.replyTimeoutNs()) {
-            lose("member " + target + " is too slow", false, nowNs);
+        if (current != null && nowNs - lastUsedNs > current.replyTimeoutNs()) {
+            onConnectionLost("member " + target + " is too slow", false, nowNs);
             return work + 1;
         }
         if (current == null && channel.isOpen() && !waiting.isEmpty()) {
             current = waiting.remove();
-            usedNs = nowNs;
+            lastUsedNs = nowNs;
             unsent = current.request(channel.connection(), nowNs);
             current = unsent == null ? null : current;
             work++;
             if (current == null && isOutdated(channel.connection(), nowNs)) {
-                channel.leave(nowNs);
+                channel.disconnect(nowNs);
                 wasOpen = false;
             }
         }
@@ -128,14 +128,14 @@ final class SharedChannel {
      * another survey if it belongs to a different one.
      */
     private boolean isOutdated(final MemberConnection connection, final long nowNs) {
-        return connection.historyId() == 0 || !survey.admits(connection) && !survey.isPending(nowNs);
+        return connection.historyId() == 0 || !survey.isOwnCluster(connection) && !survey.isPending(nowNs);
     }
 
-    private Caller endTurn(final long nowNs) {
+    private Caller finishRequest(final long nowNs) {
         final Caller caller = current;
         current = null;
         unsent = null;
-        usedNs = nowNs;
+        lastUsedNs = nowNs;
         return caller;
     }
 
@@ -143,12 +143,12 @@ final class SharedChannel {
      * Drops the connection and fails the current request. If the connection had opened, that request may have been the cause, so the waiting callers
      * get a new connection. Otherwise they fail too.
      */
-    void lose(final String reason, final boolean isRejected, final long nowNs) {
-        channel.leave(nowNs);
+    void onConnectionLost(final String reason, final boolean isRejected, final long nowNs) {
+        channel.disconnect(nowNs);
         final int failedCount = wasOpen ? 0 : waiting.size();
         wasOpen = false;
         if (current != null) {
-            endTurn(nowNs).onLost(reason, isRejected, nowNs);
+            finishRequest(nowNs).onLost(reason, isRejected, nowNs);
         }
         for (int i = 0; i < failedCount; i++) {
             waiting.remove().onLost(reason, isRejected, nowNs);
@@ -156,7 +156,7 @@ final class SharedChannel {
     }
 
     boolean isIdle(final long nowNs) {
-        return current == null && waiting.isEmpty() && nowNs - usedNs > IDLE_NS;
+        return current == null && waiting.isEmpty() && nowNs - lastUsedNs > IDLE_NS;
     }
 
     void close() {

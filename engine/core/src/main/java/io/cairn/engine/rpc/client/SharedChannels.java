@@ -37,7 +37,7 @@ final class SharedChannels {
 
     void onNetworkLost(final long nowNs) {
         for (int i = channels.size() - 1; i >= 0; i--) {
-            channels.get(i).lose("the network of this client was restarted", false, nowNs);
+            channels.get(i).onConnectionLost("the network of this client was restarted", false, nowNs);
         }
     }
 

@@ -27,7 +27,7 @@ final class Standbys implements MemberConnection.Listener {
     private final long[] retryAtNs = new long[Long.SIZE];
     private final long[] retryNs = new long[Long.SIZE];
     /** Bit set of the members that have a standby connection, open or not. */
-    private long present;
+    private long connectedMembers;
 
     Standbys(final RemoteAgent agent, final ClusterView view, final long nowNs) {
         this.agent = agent;
@@ -44,16 +44,16 @@ final class Standbys implements MemberConnection.Listener {
     int doWork(final boolean isWanted, final long serving, final long nowNs) {
         final long wanted = isWanted ? view.members() : 0;
         int work = 0;
-        for (long rest = wanted | present; rest != 0; rest &= rest - 1) {
+        for (long rest = wanted | connectedMembers; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if ((wanted & ~serving & 1L << id) == 0) {
                 drop(id);
                 retryAtNs[id] = nowNs + RETRY_MIN_NS;
             } else if (connections[id] != null) {
                 work += poll(id, nowNs);
-            } else if (nowNs - retryAtNs[id] >= 0 && Long.bitCount(present) < CONNECTIONS_MAX) {
+            } else if (nowNs - retryAtNs[id] >= 0 && Long.bitCount(connectedMembers) < CONNECTIONS_MAX) {
                 connections[id] = agent.connect(view.targetOf(id), ClientMessage.FLAG_STANDBY, this, nowNs);
-                present |= connections[id] == null ? 0 : 1L << id;
+                connectedMembers |= connections[id] == null ? 0 : 1L << id;
             }
         }
         return work;
@@ -65,7 +65,7 @@ final class Standbys implements MemberConnection.Listener {
         if (connection.isOpen()) {
             retryNs[id] = 0;
         } else if (connection.isClosed()) {
-            final boolean isRefused = connection.closeReason() == CloseReason.NOT_LEADER || connection.hasCause();
+            final boolean isRefused = connection.closeReason() == CloseReason.NOT_LEADER || connection.hasSpecificCause();
             retryNs[id] = Math.max(RETRY_MIN_NS, Math.min(RETRY_MAX_NS, 2 * retryNs[id]));
             retryAtNs[id] = nowNs + (isRefused ? RETRY_REFUSED_NS : retryNs[id]);
             drop(id);
@@ -79,7 +79,7 @@ final class Standbys implements MemberConnection.Listener {
      */
     MemberConnection newerLeader(final long historyId, final long term) {
         MemberConnection newest = null;
-        for (long rest = present; rest != 0; rest &= rest - 1) {
+        for (long rest = connectedMembers; rest != 0; rest &= rest - 1) {
             final MemberConnection connection = connections[Long.numberOfTrailingZeros(rest)];
             if (connection.isOpen() && connection.historyId() == historyId && connection.leaderId() >= 0 &&
                 connection.leaderTerm() > (newest == null ? term : newest.leaderTerm())) {
@@ -95,7 +95,7 @@ final class Standbys implements MemberConnection.Listener {
     }
 
     boolean isAnyOpen() {
-        for (long rest = present; rest != 0; rest &= rest - 1) {
+        for (long rest = connectedMembers; rest != 0; rest &= rest - 1) {
             if (isOpen(Long.numberOfTrailingZeros(rest))) {
                 return true;
             }
@@ -104,13 +104,13 @@ final class Standbys implements MemberConnection.Listener {
     }
 
     private boolean isOpen(final int id) {
-        return (present & ClusterView.maskOf(id)) != 0 && connections[id].isOpen();
+        return (connectedMembers & ClusterView.maskOf(id)) != 0 && connections[id].isOpen();
     }
 
     private MemberConnection remove(final int id) {
         final MemberConnection connection = connections[id];
         connections[id] = null;
-        present &= ~(1L << id);
+        connectedMembers &= ~(1L << id);
         return connection;
     }
 
@@ -122,8 +122,8 @@ final class Standbys implements MemberConnection.Listener {
 
     /** Closes all standby connections. {@link #doWork} reopens them. */
     void close() {
-        while (present != 0) {
-            drop(Long.numberOfTrailingZeros(present));
+        while (connectedMembers != 0) {
+            drop(Long.numberOfTrailingZeros(connectedMembers));
         }
     }
 }

@@ -78,32 +78,32 @@ final class WatchRefusals {
         }
         byTarget.put(target, refusal);
         byTarget.keySet().retainAll(targets);
-        final Refusal worst = hasTried(targets) ? worst() : null;
+        final Refusal worst = hasTried(targets) ? mostDefinite() : null;
         if (worst == null) {
             isTimerRunning = false;
             return null;
         }
         timerStartNs = isTimerRunning ? timerStartNs : nowNs;
         isTimerRunning = true;
-        final boolean isFinal = worst.cause == Cause.COMPACTED || worst.cause == Cause.REFUSED && !isAdmitted();
+        final boolean isFinal = worst.cause == Cause.COMPACTED || worst.cause == Cause.REFUSED && !isAnyReachable();
         return isFinal || nowNs - timerStartNs > timeoutNs ? worst : null;
     }
 
     /** Returns the most definite reason to give up, or null if there is none. */
-    private Refusal worst() {
+    private Refusal mostDefinite() {
         Refusal worst = null;
         for (final Refusal refusal : byTarget.values()) {
-            final boolean isReason = refusal.cause == Cause.REJECTED ? !isAdmitted() : refusal.cause.compareTo(Cause.LAGGING) >= 0;
+            final boolean isReason = refusal.cause == Cause.REJECTED ? !isAnyReachable() : refusal.cause.compareTo(Cause.LAGGING) >= 0;
             worst = isReason && (worst == null || refusal.cause.compareTo(worst.cause) > 0) ? refusal : worst;
         }
         return worst;
     }
 
-    private boolean isAdmitted() {
-        return has(Cause.BUSY) || has(Cause.LAGGING);
+    private boolean isAnyReachable() {
+        return hasCause(Cause.BUSY) || hasCause(Cause.LAGGING);
     }
 
-    private boolean has(final Cause cause) {
+    private boolean hasCause(final Cause cause) {
         return byTarget.values().stream().anyMatch(refusal -> refusal.cause == cause);
     }
 }

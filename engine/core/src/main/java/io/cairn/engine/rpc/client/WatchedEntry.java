@@ -7,12 +7,12 @@ package io.cairn.engine.rpc.client;
  * @param details the entry's details, or null if it has none or they were not requested.
  * @param command the entry's command, or null if it has none that took effect.
  */
-record WatchedEntry(long index, long term, long timestampMs, long sessionId, long serial, byte[] details, byte[] command) {
+record WatchedEntry(long index, long term, long timestampMs, long sessionId, long sequenceNumber, byte[] details, byte[] command) {
     /** Approximate heap overhead of an entry's objects, in bytes. */
     private static final int OVERHEAD_BYTES = 128;
 
     WatchedEntry withoutCommand() {
-        return new WatchedEntry(index, term, timestampMs, sessionId, serial, details, null);
+        return new WatchedEntry(index, term, timestampMs, sessionId, sequenceNumber, details, null);
     }
 
     long sizeBytes() {

@@ -20,7 +20,7 @@ final class Watches {
     private final long timeoutNs;
     private final List<ChangeFeed> feeds = new ArrayList<>();
     private final List<MemberWatches> members = new ArrayList<>();
-    private final Queue<ChangeFeed> moving = new PriorityQueue<>((first, second) -> Long.signum(first.moveNs - second.moveNs));
+    private final Queue<ChangeFeed> reassigning = new PriorityQueue<>((first, second) -> Long.signum(first.reassignAtNs - second.reassignAtNs));
     /** The member that last served a watch. New watches start there. */
     private String servingTarget;
     private volatile long bufferBytes = BUFFER_BYTES_MAX;
@@ -70,8 +70,8 @@ final class Watches {
         if (thread != Thread.currentThread()) {
             thread = Thread.currentThread();
         }
-        while (!moving.isEmpty() && nowNs - moving.peek().moveNs >= 0) {
-            final ChangeFeed feed = moving.remove();
+        while (!reassigning.isEmpty() && nowNs - reassigning.peek().reassignAtNs >= 0) {
+            final ChangeFeed feed = reassigning.remove();
             assign(feed, feed.target);
         }
         int work = 0;
@@ -94,7 +94,7 @@ final class Watches {
     }
 
     /** Returns the active watches that are assigned to the member. */
-    List<ChangeFeed> of(final MemberWatches member) {
+    List<ChangeFeed> feedsOf(final MemberWatches member) {
         return feeds.stream().filter(feed -> feed.member == member && !feed.isDone()).toList();
     }
 
@@ -108,33 +108,33 @@ final class Watches {
     }
 
     /** Moves a watch to the next member, or ends it if no member will serve it. */
-    void skip(final ChangeFeed feed, final WatchRefusals.Refusal why, final long nowNs) {
+    void skipMember(final ChangeFeed feed, final WatchRefusals.Refusal why, final long nowNs) {
         final List<String> targets = agent.targets();
         final String failed = feed.member.target();
         // A paused watch has not really tried this member, so do not count it as failed. It may be back when the watch resumes.
-        final boolean isUntried = why.cause().compareTo(WatchRefusals.Cause.BUSY) <= 0 && !(feed.isStarted() && feed.hasRoom());
+        final boolean isUntried = why.cause().compareTo(WatchRefusals.Cause.BUSY) <= 0 && !(feed.isStarted() && feed.hasBufferSpace());
         if (!isUntried) {
-            feed.skip(failed, why, targets, timeoutNs, nowNs);
+            feed.skipMember(failed, why, targets, timeoutNs, nowNs);
         }
         final boolean isLongPause = isUntried || feed.refusals.hasTried(targets);
-        final String next = agent.view().after(failed, isUntried ? targets.size() : feed.refusals.count());
-        move(feed, next, nowNs + (isLongPause ? ROUND_PAUSE_NS : PAUSE_NS));
+        final String next = agent.view().targetAfter(failed, isUntried ? targets.size() : feed.refusals.count());
+        reassign(feed, next, nowNs + (isLongPause ? ROUND_PAUSE_NS : PAUSE_NS));
     }
 
     /** Retries the watch on the same member after a pause. */
     void postpone(final ChangeFeed feed, final long nowNs) {
-        move(feed, feed.member.target(), nowNs + PAUSE_NS);
+        reassign(feed, feed.member.target(), nowNs + PAUSE_NS);
     }
 
-    private void move(final ChangeFeed feed, final String target, final long moveNs) {
+    private void reassign(final ChangeFeed feed, final String target, final long moveNs) {
         feed.member = null;
         feed.target = target;
-        feed.moveNs = moveNs;
+        feed.reassignAtNs = moveNs;
         feed.isCaughtUp = false;
-        feed.isInTail = false;
+        feed.isInLongPoll = false;
         isChanged = true;
         if (!feed.isDone()) {
-            moving.add(feed);
+            reassigning.add(feed);
         }
     }
 

@@ -43,10 +43,10 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
      * One command in a reply's entries.
      *
      * @param sessionId the command's session, or 0 if it has none.
-     * @param serial the command's sequence number in its session, or 0.
+     * @param sequenceNumber the command's sequence number in its session, or 0.
      * @param commandOffset where the command starts in the reply's entries.
      */
-    public record Entry(long index, long term, long timestampMs, long sessionId, long serial, int commandOffset, int commandLength) {
+    public record Entry(long index, long term, long timestampMs, long sessionId, long sequenceNumber, int commandOffset, int commandLength) {
         /** The term value that marks an entry whose bytes are a log entry's details instead of its command. */
         public static final long DETAILS_TERM = 0;
 
@@ -54,7 +54,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         private static final int TERM_OFFSET = Long.BYTES;
         private static final int TIMESTAMP_OFFSET = 2 * Long.BYTES;
         private static final int SESSION_OFFSET = 3 * Long.BYTES;
-        private static final int SERIAL_OFFSET = 4 * Long.BYTES;
+        private static final int SEQUENCE_NUMBER_OFFSET = 4 * Long.BYTES;
         private static final int LENGTH_OFFSET = 5 * Long.BYTES;
 
         /** Returns the offset of the next entry. */
@@ -66,13 +66,13 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         static int write(
             final ExpandableArrayBuffer to, final int at, final long index, final long term, final long timestampMs, final Changes changes,
             final DirectBuffer command, final int offset, final int length) {
-            final Entry entry = new Entry(index, term, timestampMs, changes.sessionId(), changes.serial(), at + HEADER_LENGTH, length);
+            final Entry entry = new Entry(index, term, timestampMs, changes.sessionId(), changes.sequenceNumber(), at + HEADER_LENGTH, length);
             to.checkLimit(entry.end());
             to.putLong(at, index, ByteOrder.LITTLE_ENDIAN);
             to.putLong(at + TERM_OFFSET, term, ByteOrder.LITTLE_ENDIAN);
             to.putLong(at + TIMESTAMP_OFFSET, timestampMs, ByteOrder.LITTLE_ENDIAN);
             to.putLong(at + SESSION_OFFSET, entry.sessionId, ByteOrder.LITTLE_ENDIAN);
-            to.putLong(at + SERIAL_OFFSET, entry.serial, ByteOrder.LITTLE_ENDIAN);
+            to.putLong(at + SEQUENCE_NUMBER_OFFSET, entry.sequenceNumber, ByteOrder.LITTLE_ENDIAN);
             to.putInt(at + LENGTH_OFFSET, length, ByteOrder.LITTLE_ENDIAN);
             to.putBytes(entry.commandOffset, command, offset, length);
             return entry.end();
@@ -90,7 +90,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
                 from.getLong(at + TERM_OFFSET, ByteOrder.LITTLE_ENDIAN),
                 from.getLong(at + TIMESTAMP_OFFSET, ByteOrder.LITTLE_ENDIAN),
                 from.getLong(at + SESSION_OFFSET, ByteOrder.LITTLE_ENDIAN),
-                from.getLong(at + SERIAL_OFFSET, ByteOrder.LITTLE_ENDIAN),
+                from.getLong(at + SEQUENCE_NUMBER_OFFSET, ByteOrder.LITTLE_ENDIAN),
                 at + HEADER_LENGTH,
                 length);
             return entry.end() > from.capacity() ? null : entry;
@@ -98,7 +98,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     }
 
     /** Creates a reply without entries. */
-    public static ChangesReply without(final int code, final long nextIndex, final String text) {
+    public static ChangesReply empty(final int code, final long nextIndex, final String text) {
         return new ChangesReply(code, nextIndex, text, NONE, false);
     }
 
@@ -128,12 +128,12 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             final int at = decoder.limit() + ChangesReplyDecoder.entriesHeaderLength();
             final DirectBuffer entries = new UnsafeBuffer(bytes, at, length);
             final boolean hasDetails = decoder.hasDetails() == 1;
-            return isWhole(entries) ?
+            return isWellFormed(entries) ?
                 new ChangesReply(decoder.code(), decoder.nextIndex(), new String(text, StandardCharsets.UTF_8), entries, hasDetails) : null;
         });
     }
 
-    private static boolean isWhole(final DirectBuffer entries) {
+    private static boolean isWellFormed(final DirectBuffer entries) {
         int at = 0;
         while (at < entries.capacity()) {
             final Entry entry = Entry.read(entries, at);

@@ -53,7 +53,7 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
      * @param bytesMax the maximum message length. If the filters do not fit, only one broader filter that covers them all is sent.
      */
     public static ChangesRequest of(final long fromIndex, final int waitMs, final int flags, final Set<KeyFilter> filters, final int bytesMax) {
-        final KeyFilter cover = filters.stream().reduce(KeyFilter::cover).orElseThrow();
+        final KeyFilter cover = filters.stream().reduce(KeyFilter::union).orElseThrow();
         final long length = SCRATCH_LENGTH + cover.prefix().length +
             filters.stream().mapToLong(each -> 2 * Integer.BYTES + each.prefix().length).sum();
         final boolean isListed = !filters.contains(cover) && length <= Math.min(bytesMax, AdminHandler.REQUEST_BYTES_MAX);

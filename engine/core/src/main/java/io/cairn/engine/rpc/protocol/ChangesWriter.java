@@ -11,7 +11,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.List;
 
 /** Collects the entries for one {@link ChangesReply}: those that the request selects, in a format that its client can decode. Not thread-safe. */
-public final class ChangesWriter implements Changes.Taker {
+public final class ChangesWriter implements Changes.Handler {
     private static final int REPLY_BYTES = 256 << 10;
     /** Bytes reserved for the headers of the reply and of the message that carries it. */
     private static final int FRAME_BYTES = 256;
@@ -28,7 +28,7 @@ public final class ChangesWriter implements Changes.Taker {
     private Changes changes;
     private int length;
     /** The index of the entry whose details are held back, to be written only if its command is selected. */
-    private long heldIndex;
+    private long deferredDetailsIndex;
     private long undecodableIndex;
     private long lastIndex;
     private int lastOffset;
@@ -44,7 +44,7 @@ public final class ChangesWriter implements Changes.Taker {
         request = of;
         changes = from;
         length = 0;
-        heldIndex = 0;
+        deferredDetailsIndex = 0;
         lastIndex = 0;
         undecodableIndex = 0;
         filters = of.filters().isEmpty() ? List.of(new KeyFilter(of.tableId(), of.prefix())) : of.filters();
@@ -64,7 +64,7 @@ public final class ChangesWriter implements Changes.Taker {
             final long nextIndex = undecodableIndex == 0 ? changes.nextIndex() : undecodableIndex;
             return new ChangesReply(ChangesReply.OK, nextIndex, "", new UnsafeBuffer(entries, 0, length), false);
         }
-        return undecodableIndex == 0 ? null : ChangesReply.without(ChangesReply.REFUSED, request.fromIndex(),
+        return undecodableIndex == 0 ? null : ChangesReply.empty(ChangesReply.REFUSED, request.fromIndex(),
             "entry " + undecodableIndex + " has a long key or is a batch with increment or deleteRange, which this client cannot decode; " +
                 "upgrade the client");
     }
@@ -75,17 +75,17 @@ public final class ChangesWriter implements Changes.Taker {
     }
 
     @Override
-    public void takeDetails(final long index, final long timestampMs, final DirectBuffer buffer, final int offset, final int detailsLength) {
+    public void onDetails(final long index, final long timestampMs, final DirectBuffer buffer, final int offset, final int detailsLength) {
         details.wrap(buffer, offset, detailsLength);
         if (!request.isSelective() || isSelected(operations.wrap(command.clear(), details))) {
             write(index, ChangesReply.Entry.DETAILS_TERM, timestampMs, details);
         } else {
-            heldIndex = index;
+            deferredDetailsIndex = index;
         }
     }
 
     @Override
-    public void take(final long index, final long term, final long timestampMs, final DirectBuffer buffer, final int offset, final int bytes) {
+    public void onCommand(final long index, final long term, final long timestampMs, final DirectBuffer buffer, final int offset, final int bytes) {
         if (request.isSelective() && !isSelected(operations.wrap(buffer, offset, bytes))) {
             return;
         }
@@ -94,7 +94,7 @@ public final class ChangesWriter implements Changes.Taker {
             undecodableIndex = index;
             return;
         }
-        if (heldIndex == index) {
+        if (deferredDetailsIndex == index) {
             write(index, ChangesReply.Entry.DETAILS_TERM, timestampMs, details);
         }
         write(index, term, timestampMs, command);

@@ -54,7 +54,7 @@ public final class ClientCodec {
             .responsePort(message.responsePort)
             .status(isPart ? message.partType : message.status)
             .inFlightMax(message.inFlightMax)
-            .requestBytesMax(isPart ? message.wholeLength : message.requestBytesMax)
+            .requestBytesMax(isPart ? message.totalLength : message.requestBytesMax)
             .messageType((short)message.type)
             .flags((short)message.flags)
             .unused(0);
@@ -93,7 +93,7 @@ public final class ClientCodec {
         message.partType = isPart ? decoder.status() : 0;
         message.inFlightMax = decoder.inFlightMax();
         message.requestBytesMax = isPart ? 0 : decoder.requestBytesMax();
-        message.wholeLength = isPart ? decoder.requestBytesMax() : 0;
+        message.totalLength = isPart ? decoder.requestBytesMax() : 0;
         message.flags = decoder.flags();
         message.body.wrap(buffer, bodyOffset, offset + length - bodyOffset);
         if (message.type < ClientMessage.CONNECT || message.type > ClientMessage.PART) {

@@ -106,7 +106,7 @@ public final class ClientMessage {
     /** In PART: the type of the reassembled message. */
     public int partType;
     /** In PART: the length of the reassembled body. */
-    public int wholeLength;
+    public int totalLength;
     /** A combination of the {@code FLAG_} constants. */
     public int flags;
     /** A view of the body in the receive buffer, valid only while the message is being handled. */
@@ -127,7 +127,7 @@ public final class ClientMessage {
         inFlightMax = 0;
         requestBytesMax = 0;
         partType = 0;
-        wholeLength = 0;
+        totalLength = 0;
         flags = 0;
         return this;
     }

@@ -46,15 +46,15 @@ public final class ConnectionBody {
     }
 
     /** Returns the proof or reason that precedes the member list. It is empty or truncated if the body is malformed. */
-    public static byte[] first(final DirectBuffer body) {
-        final byte[] first = new byte[firstLength(body)];
+    public static byte[] prefix(final DirectBuffer body) {
+        final byte[] first = new byte[prefixLength(body)];
         if (first.length > 0) {
             body.getBytes(LENGTH_BYTES, first);
         }
         return first;
     }
 
-    private static int firstLength(final DirectBuffer body) {
+    private static int prefixLength(final DirectBuffer body) {
         if (body.capacity() < LENGTH_BYTES) {
             return 0;
         }
@@ -64,7 +64,7 @@ public final class ConnectionBody {
     /** Returns the members' endpoints by id, with an empty string for an unknown endpoint. Malformed entries are skipped. */
     public static Map<Integer, String> members(final DirectBuffer body) {
         final Map<Integer, String> members = new TreeMap<>();
-        final int from = LENGTH_BYTES + firstLength(body);
+        final int from = LENGTH_BYTES + prefixLength(body);
         if (from >= body.capacity()) {
             return members;
         }

@@ -41,7 +41,7 @@ public final class KeyFilter {
     }
 
     /** Returns the narrowest filter that selects everything that either filter selects. */
-    KeyFilter cover(final KeyFilter other) {
+    KeyFilter union(final KeyFilter other) {
         final int mismatch = Arrays.mismatch(prefix, other.prefix);
         return new KeyFilter(tableId == other.tableId ? tableId : CommandChanges.NO_TABLE, mismatch < 0 ? prefix : Arrays.copyOf(prefix, mismatch));
     }

@@ -52,7 +52,7 @@ public final class RequestEntry {
     }
 
     /** Returns true if the entry's header, payload and padding all lie within the message body. */
-    public static boolean isWhole(final DirectBuffer body, final int offset) {
+    public static boolean isInBounds(final DirectBuffer body, final int offset) {
         final int available = body.capacity() - offset;
         if (available < HEADER_LENGTH) {
             return false;

@@ -30,7 +30,7 @@ public record VersionReply(int code, long versionId, long index, int status, Str
     private static final int SCRATCH_LENGTH = 256;
 
     /** Creates a failure reply, which has no version and no body. */
-    public static VersionReply without(final int code, final String text) {
+    public static VersionReply empty(final int code, final String text) {
         return new VersionReply(code, 0, 0, 0, text, new UnsafeBuffer(0, 0));
     }
 

@@ -13,11 +13,11 @@ import org.agrona.concurrent.UnsafeBuffer;
  *
  * @param versionId the version's id, or 0 to create one.
  * @param kind {@link #STATE} or {@link #SNAPSHOTS}, for a new version.
- * @param leastIndex the log index that a new version must include.
+ * @param indexMin the log index that a new version must include.
  * @param isLast true to release the version.
  * @param query the query to run, or empty for none.
  */
-public record VersionRequest(long versionId, int kind, long leastIndex, boolean isLast, byte[] query) {
+public record VersionRequest(long versionId, int kind, long indexMin, boolean isLast, byte[] query) {
     /** A version of the latest state, which answers state machine queries. */
     public static final int STATE = 0;
     /** A version of the member's snapshots and log, which answers {@code BackupSession} queries. */
@@ -34,7 +34,7 @@ public record VersionRequest(long versionId, int kind, long leastIndex, boolean 
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + query.length);
         final VersionRequestEncoder encoder = new VersionRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         final int inField = Math.min(query.length, QUERY_FIELD_LENGTH);
-        encoder.versionId(versionId).leastIndex(leastIndex).isLast((short)(isLast ? 1 : 0)).kind((short)kind).putQuery(query, 0, inField);
+        encoder.versionId(versionId).leastIndex(indexMin).isLast((short)(isLast ? 1 : 0)).kind((short)kind).putQuery(query, 0, inField);
         buffer.putBytes(encoder.limit(), query, inField, query.length - inField);
         return AdminFrames.copy(buffer, encoder.limit() + query.length - inField);
     }

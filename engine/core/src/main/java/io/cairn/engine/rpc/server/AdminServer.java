@@ -41,12 +41,12 @@ public record AdminServer(
     @Override
     public void onRequest(final DirectBuffer buffer, final int offset, final int length, final Answer answer) {
         if (length == DigestService.REQUEST_LENGTH) {
-            digests.ask(buffer.getByte(offset) != 0, answer::complete);
+            digests.submit(buffer.getByte(offset) != 0, answer::complete);
             return;
         }
         switch (AdminFrames.templateId(buffer, offset, length)) {
-            case ChangesRequestDecoder.TEMPLATE_ID -> changes.ask(ChangesRequest.decode(buffer, offset, length), control, answer::complete);
-            case VersionRequestDecoder.TEMPLATE_ID -> versions.ask(
+            case ChangesRequestDecoder.TEMPLATE_ID -> changes.submit(ChangesRequest.decode(buffer, offset, length), control, answer::complete);
+            case VersionRequestDecoder.TEMPLATE_ID -> versions.submit(
                 VersionRequest.decode(buffer, offset, length), answer instanceof AdminExchange exchange ? exchange.client().source() : "",
                 answer::complete);
             default -> administer(AdminCodec.decodeRequest(buffer, offset, length), answer);
@@ -63,14 +63,14 @@ public record AdminServer(
         switch (request == null ? 0 : request.operation()) {
             case AdminRequest.STATUS ->
                 answer.complete(AdminCodec.encode(new AdminReply(AdminReply.OK, status, 0, 0, status.notice(), properties.get())));
-            case AdminRequest.MARK -> control.mark(index ->
+            case AdminRequest.MARK -> control.requestDigestMark(index ->
                 reply(answer, index < 0 ? AdminReply.NOT_LEADER : AdminReply.OK, status, index, 0, index < 0 ? NOT_LEADER : ""));
-            case AdminRequest.DIGEST -> control.digests().ask(request.index(), digest -> reply(
+            case AdminRequest.DIGEST -> control.digests().request(request.index(), digest -> reply(
                 answer, digest.refusal().isEmpty() ? AdminReply.OK : AdminReply.REFUSED, status, digest.index(), digest.value(), digest.refusal()));
-            case AdminRequest.CHANGE -> control.change(new PendingChange(
+            case AdminRequest.CHANGE -> control.changeMembership(new PendingChange(
                 edits(request), request.force(), (text, code) -> reply(answer, code(code), status, 0, 0, text)));
             case AdminRequest.TRANSFER -> {
-                final int verdict = control.handOver(request.member());
+                final int verdict = control.transferLeadership(request.member());
                 final String whom = request.member() < 0 ? "" : "member " + request.member() + " is not one, or does not answer: ";
                 reply(answer, code(verdict), status, 0, 0, code(verdict) == AdminReply.REFUSED ? whom + text(verdict) : text(verdict));
             }

@@ -31,11 +31,11 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class ChangeService implements AutoCloseable {
-    private static final int QUESTIONS_MAX = 1_024;
+    private static final int REQUESTS_MAX = 1_024;
     private static final int ENTRIES_LIMIT = 1 << 16;
     /** Limit on entries times filters that one request may evaluate before the next request gets a turn. */
     private static final int COMPARISONS_LIMIT = 1 << 22;
-    private static final int READINGS_MAX = 256;
+    private static final int READERS_MAX = 256;
     private static final int WAIT_MAX_MS = 10_000;
     private static final long PARK_MAX_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long IDLE_S = 5;
@@ -43,12 +43,12 @@ public final class ChangeService implements AutoCloseable {
     private final Supplier<LogCursor> cursors;
     private final PipelinePositions positions;
     private final boolean hasKeys;
-    private final List<Question> arrived = new ArrayList<>();
-    private final List<Reading> readings = new ArrayList<>();
+    private final List<PendingRequest> newRequests = new ArrayList<>();
+    private final List<Reader> readers = new ArrayList<>();
     private final ChangesWriter writer;
     private final LagCheck lagCheck;
     private Thread thread;
-    private int questions;
+    private int requestCount;
     private boolean isClosed;
 
     /**
@@ -65,30 +65,30 @@ public final class ChangeService implements AutoCloseable {
     }
 
     /** A watch request that is waiting for its reply. */
-    private static final class Question {
+    private static final class PendingRequest {
         private final ChangesRequest request;
-        private final boolean isInTouch;
-        private final String lag;
+        private final boolean knowsLeader;
+        private final String lagReason;
         private final Consumer<byte[]> answer;
         private final long deadlineNs;
-        private Reading reading;
+        private Reader reader;
 
-        Question(final ChangesRequest request, final boolean isInTouch, final String lag, final Consumer<byte[]> answer) {
+        PendingRequest(final ChangesRequest request, final boolean knowsLeader, final String lagReason, final Consumer<byte[]> answer) {
             this.request = request;
-            this.lag = lag;
-            this.isInTouch = isInTouch;
+            this.lagReason = lagReason;
+            this.knowsLeader = knowsLeader;
             this.answer = answer;
             deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(request.waitMs(), WAIT_MAX_MS));
         }
     }
 
     /** A log cursor that is either serving a request or cached for the next one. */
-    private static final class Reading {
+    private static final class Reader {
         private final LogChanges changes;
         private boolean isInUse = true;
         private long idleSinceNs;
 
-        Reading(final LogChanges changes) {
+        Reader(final LogChanges changes) {
             this.changes = changes;
         }
     }
@@ -100,43 +100,43 @@ public final class ChangeService implements AutoCloseable {
      * @param control tells whether this member lags or knows no leader. It may then lack committed entries, and must not reply that there are none.
      * @param answer called once, on any thread.
      */
-    void ask(final ChangesRequest request, final MemberControl control, final Consumer<byte[]> answer) {
+    void submit(final ChangesRequest request, final MemberControl control, final Consumer<byte[]> answer) {
         final String refusal = request == null ? "malformed request" :
             request.isSelective() && !hasKeys ? "the state machine of this cluster has no tables and keys: ask for all changes" : null;
         if (refusal != null) {
-            answer.accept(ChangesReply.without(ChangesReply.REFUSED, 0, refusal).encode());
+            answer.accept(ChangesReply.empty(ChangesReply.REFUSED, 0, refusal).encode());
             return;
         }
         final MemberStatus status = control.status();
-        final String lag = lagCheck.lag(status, control::beginRead, System.nanoTime());
+        final String lagReason = lagCheck.lag(status, control::beginRead, System.nanoTime());
         final String reason;
         synchronized (this) {
-            if (!isClosed && questions < QUESTIONS_MAX) {
-                questions++;
-                arrived.add(new Question(request, status.leader() >= 0, lag, answer));
+            if (!isClosed && requestCount < REQUESTS_MAX) {
+                requestCount++;
+                newRequests.add(new PendingRequest(request, status.leader() >= 0, lagReason, answer));
                 if (thread == null) {
                     start();
                 }
                 LockSupport.unpark(thread);
                 return;
             }
-            reason = isClosed ? "member is shutting down" : "too many watch requests (limit " + QUESTIONS_MAX + ")";
+            reason = isClosed ? "member is shutting down" : "too many watch requests (limit " + REQUESTS_MAX + ")";
         }
-        answer.accept(ChangesReply.without(ChangesReply.ELSEWHERE, request.fromIndex(), reason).encode());
+        answer.accept(ChangesReply.empty(ChangesReply.ELSEWHERE, request.fromIndex(), reason).encode());
     }
 
-    private void work() {
-        final List<Question> waiting = new ArrayList<>();
+    private void run() {
+        final List<PendingRequest> waiting = new ArrayList<>();
         try {
-            while (takeArrived(waiting)) {
+            while (takeNewRequests(waiting)) {
                 boolean isBusy = false;
-                for (final Iterator<Question> each = waiting.iterator(); each.hasNext();) {
+                for (final Iterator<PendingRequest> each = waiting.iterator(); each.hasNext();) {
                     if (serve(each.next())) {
                         each.remove();
                         isBusy = true;
                     }
                 }
-                letGo();
+                closeIdleReaders();
                 if (!isBusy) {
                     park(waiting);
                 }
@@ -147,14 +147,14 @@ public final class ChangeService implements AutoCloseable {
     }
 
     /** Parks until an entry is applied, a request arrives, or a request times out. */
-    private static void park(final List<Question> waiting) {
+    private static void park(final List<PendingRequest> waiting) {
         final long nowNs = System.nanoTime();
         long timeoutNs = PARK_MAX_NS;
         LogChanges earliest = null;
-        for (final Question question : waiting) {
-            timeoutNs = Math.min(timeoutNs, question.deadlineNs - nowNs);
-            if (earliest == null || question.reading.changes.nextIndex() < earliest.nextIndex()) {
-                earliest = question.reading.changes;
+        for (final PendingRequest pending : waiting) {
+            timeoutNs = Math.min(timeoutNs, pending.deadlineNs - nowNs);
+            if (earliest == null || pending.reader.changes.nextIndex() < earliest.nextIndex()) {
+                earliest = pending.reader.changes;
             }
         }
         if (earliest == null) {
@@ -165,67 +165,67 @@ public final class ChangeService implements AutoCloseable {
     }
 
     /** Moves new requests to {@code waiting}. Returns false if the thread should exit: the service is closed, or has no requests and no cursors. */
-    private synchronized boolean takeArrived(final List<Question> waiting) {
-        waiting.addAll(arrived);
-        arrived.clear();
-        questions = waiting.size();
-        return !isClosed && !(waiting.isEmpty() && readings.isEmpty());
+    private synchronized boolean takeNewRequests(final List<PendingRequest> waiting) {
+        waiting.addAll(newRequests);
+        newRequests.clear();
+        requestCount = waiting.size();
+        return !isClosed && !(waiting.isEmpty() && readers.isEmpty());
     }
 
-    private synchronized void end(final List<Question> waiting) {
+    private synchronized void end(final List<PendingRequest> waiting) {
         try {
-            readings.forEach(reading -> reading.changes.close());
-            readings.clear();
-            waiting.forEach(question -> question.answer.accept(
-                ChangesReply.without(ChangesReply.ELSEWHERE, question.request.fromIndex(), "member is shutting down").encode()));
+            readers.forEach(reader -> reader.changes.close());
+            readers.clear();
+            waiting.forEach(pending -> pending.answer.accept(
+                ChangesReply.empty(ChangesReply.ELSEWHERE, pending.request.fromIndex(), "member is shutting down").encode()));
         } finally {
             thread = null;
             notifyAll();
         }
-        if (!arrived.isEmpty()) {
+        if (!newRequests.isEmpty()) {
             start();
         }
     }
 
     private void start() {
-        final Thread started = new Thread(this::work, "cairn-changes");
+        final Thread started = new Thread(this::run, "cairn-changes");
         started.setDaemon(true);
         started.start();
         thread = started;
     }
 
     /** Replies to the request if possible. Returns false if it must keep waiting. */
-    private boolean serve(final Question question) {
-        final ChangesReply reply = reply(question);
+    private boolean serve(final PendingRequest pending) {
+        final ChangesReply reply = reply(pending);
         if (reply != null) {
-            if (question.reading != null) {
-                question.reading.isInUse = false;
-                question.reading.idleSinceNs = System.nanoTime();
+            if (pending.reader != null) {
+                pending.reader.isInUse = false;
+                pending.reader.idleSinceNs = System.nanoTime();
             }
-            question.answer.accept((question.request.has(ChangesRequest.DETAILS) ? reply.withDetails() : reply).encode());
+            pending.answer.accept((pending.request.has(ChangesRequest.DETAILS) ? reply.withDetails() : reply).encode());
         }
         return reply != null;
     }
 
-    private ChangesReply reply(final Question question) {
+    private ChangesReply reply(final PendingRequest pending) {
         try {
-            if (question.reading == null) {
-                question.reading = readingAt(question.request.fromIndex());
+            if (pending.reader == null) {
+                pending.reader = readerAt(pending.request.fromIndex());
             }
-            return read(question);
+            return read(pending);
         } catch (final RuntimeException ex) {
             // This member's copy of the log is probably damaged. Send the client to a member with an intact copy.
-            discard(question);
-            return ChangesReply.without(ChangesReply.ELSEWHERE, question.request.fromIndex(), String.valueOf(ex.getMessage()));
+            discard(pending);
+            return ChangesReply.empty(ChangesReply.ELSEWHERE, pending.request.fromIndex(), String.valueOf(ex.getMessage()));
         }
     }
 
-    private ChangesReply read(final Question question) {
-        final LogChanges changes = question.reading.changes;
-        writer.begin(question.request, changes);
+    private ChangesReply read(final PendingRequest pending) {
+        final LogChanges changes = pending.reader.changes;
+        writer.begin(pending.request, changes);
         int passed = 0;
         int result = 1;
-        final int limit = Math.min(ENTRIES_LIMIT, COMPARISONS_LIMIT / Math.max(1, question.request.filters().size()));
+        final int limit = Math.min(ENTRIES_LIMIT, COMPARISONS_LIMIT / Math.max(1, pending.request.filters().size()));
         while (result > 0 && passed < limit && !writer.isComplete()) {
             result = changes.pollEffects(writer, 1);
             passed += Math.max(0, result);
@@ -235,54 +235,54 @@ public final class ChangeService implements AutoCloseable {
             return collected;
         }
         if (result == Changes.COMPACTED) {
-            discard(question);
-            return ChangesReply.without(ChangesReply.COMPACTED, question.request.fromIndex(), "");
+            discard(pending);
+            return ChangesReply.empty(ChangesReply.COMPACTED, pending.request.fromIndex(), "");
         }
-        if (result == 0 && question.lag != null) {
-            final int code = question.request.has(ChangesRequest.LAG) ? ChangesReply.LAGGING : ChangesReply.ELSEWHERE;
-            return ChangesReply.without(code, changes.nextIndex(), question.lag);
+        if (result == 0 && pending.lagReason != null) {
+            final int code = pending.request.has(ChangesRequest.LAG) ? ChangesReply.LAGGING : ChangesReply.ELSEWHERE;
+            return ChangesReply.empty(code, changes.nextIndex(), pending.lagReason);
         }
-        if (System.nanoTime() - question.deadlineNs < 0) {
+        if (System.nanoTime() - pending.deadlineNs < 0) {
             return null;
         }
         // If an entry is applied but cannot be read, it is being repaired, and the client should try another member.
-        final boolean isCurrent = question.isInTouch && (result > 0 || changes.nextIndex() > positions.applied.get());
-        return ChangesReply.without(isCurrent ? ChangesReply.OK : ChangesReply.ELSEWHERE, changes.nextIndex(), "");
+        final boolean isCurrent = pending.knowsLeader && (result > 0 || changes.nextIndex() > positions.applied.get());
+        return ChangesReply.empty(isCurrent ? ChangesReply.OK : ChangesReply.ELSEWHERE, changes.nextIndex(), "");
     }
 
-    private Reading readingAt(final long index) {
-        for (final Reading reading : readings) {
-            if (!reading.isInUse && reading.changes.nextIndex() == index) {
-                reading.isInUse = true;
-                return reading;
+    private Reader readerAt(final long index) {
+        for (final Reader reader : readers) {
+            if (!reader.isInUse && reader.changes.nextIndex() == index) {
+                reader.isInUse = true;
+                return reader;
             }
         }
-        if (readings.size() >= READINGS_MAX) {
-            readings.stream().filter(idle -> !idle.isInUse).min(Comparator.comparingLong(idle -> idle.idleSinceNs)).ifPresent(oldest -> {
-                readings.remove(oldest);
+        if (readers.size() >= READERS_MAX) {
+            readers.stream().filter(idle -> !idle.isInUse).min(Comparator.comparingLong(idle -> idle.idleSinceNs)).ifPresent(oldest -> {
+                readers.remove(oldest);
                 oldest.changes.close();
             });
         }
-        final Reading reading = new Reading(new LogChanges(cursors.get(), positions, index));
-        readings.add(reading);
-        return reading;
+        final Reader reader = new Reader(new LogChanges(cursors.get(), positions, index));
+        readers.add(reader);
+        return reader;
     }
 
-    private void discard(final Question question) {
-        if (question.reading != null) {
-            readings.remove(question.reading);
-            question.reading.changes.close();
-            question.reading = null;
+    private void discard(final PendingRequest pending) {
+        if (pending.reader != null) {
+            readers.remove(pending.reader);
+            pending.reader.changes.close();
+            pending.reader = null;
         }
     }
 
-    private void letGo() {
+    private void closeIdleReaders() {
         final long nowNs = System.nanoTime();
-        for (int i = readings.size() - 1; i >= 0; i--) {
-            final Reading reading = readings.get(i);
-            if (!reading.isInUse && nowNs - reading.idleSinceNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
-                readings.remove(i);
-                reading.changes.close();
+        for (int i = readers.size() - 1; i >= 0; i--) {
+            final Reader reader = readers.get(i);
+            if (!reader.isInUse && nowNs - reader.idleSinceNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
+                readers.remove(i);
+                reader.changes.close();
             }
         }
     }

@@ -63,16 +63,16 @@ final class ClientConnection {
     private int adminInFlight;
     private boolean isStandby;
     private boolean isRedirecting;
-    private int toldLeaderId;
-    private long toldTerm;
-    private ClusterConfiguration toldConfiguration;
+    private int sentLeaderId;
+    private long sentTerm;
+    private ClusterConfiguration sentConfiguration;
     private String identity;
     private int closeReason;
     private String explanation = "";
     private boolean isClosedSent;
     /** When the connection started redirecting or closing. */
-    private long sinceNs;
-    private long lastHeardNs;
+    private long closingSinceNs;
+    private long lastReceivedNs;
     /** For a partly processed message that will be redelivered: its position in the stream, and how many bytes were processed. */
     private long resumePosition = -1;
     private int resumeOffset;
@@ -93,7 +93,7 @@ final class ClientConnection {
         this.allocator = allocator;
         isStandby = request.has(ClientMessage.FLAG_STANDBY);
         startNs = nowNs;
-        lastHeardNs = nowNs;
+        lastReceivedNs = nowNs;
     }
 
     Image image() {
@@ -142,7 +142,7 @@ final class ClientConnection {
      * Returns true if the connection counts towards the member's connection limits. An unauthenticated connection does not. Nor does a TLS connection
      * that is being closed with an error: otherwise the retries of a refused client could keep out a client with another role or identity.
      */
-    boolean holdsPlace() {
+    boolean countsTowardsLimits() {
         final boolean isTrusted = !handshake.isRequired() || handshake.isComplete();
         return isTrusted && (tls == null || closeReason == CloseReason.GOODBYE);
     }
@@ -152,7 +152,7 @@ final class ClientConnection {
         return identity;
     }
 
-    boolean isServed() {
+    boolean acceptsRequests() {
         return state == State.OPEN && replies != null;
     }
 
@@ -241,20 +241,20 @@ final class ClientConnection {
         return replies.inFlight();
     }
 
-    void onTaken() {
-        replies.onRequestTaken();
+    void onRequestAccepted() {
+        replies.onRequestAccepted();
         isStandby = false;
     }
 
-    void onHeard(final long nowNs) {
-        lastHeardNs = nowNs;
+    void onReceived(final long nowNs) {
+        lastReceivedNs = nowNs;
     }
 
     /** Starts redirecting the client. Once a request is refused with NOT_LEADER, all later ones are too, so that none can overtake an earlier one. */
     void redirect(final long nowNs) {
         if (!isRedirecting) {
             isRedirecting = true;
-            sinceNs = nowNs;
+            closingSinceNs = nowNs;
         }
     }
 
@@ -279,7 +279,7 @@ final class ClientConnection {
             explanation = why;
             if (state != State.AWAITING_PUBLICATION) {
                 state = State.CLOSING;
-                sinceNs = nowNs;
+                closingSinceNs = nowNs;
             }
         }
     }
@@ -318,14 +318,14 @@ final class ClientConnection {
     /** Enforces timeouts and advances the connection's state. Returns the amount of work done. */
     int doWork(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
         final boolean isHandshakeOverdue = state.compareTo(State.OPEN) < 0 && nowNs - startNs > HANDSHAKE_NS;
-        final boolean isTimedOut = nowNs - lastHeardNs > settings.timeoutNs() || isHandshakeOverdue;
+        final boolean isTimedOut = nowNs - lastReceivedNs > settings.timeoutNs() || isHandshakeOverdue;
         if (request.image().isClosed() || publisher.isBroken() || isTimedOut) {
-            leave();
+            disconnect();
             return 1;
         }
         if (tls != null && tls.session().failure() != null && state != State.AWAITING_PUBLICATION && state != State.GONE) {
             tls.report(publisher);
-            leave();
+            disconnect();
             return 1;
         }
         final int flushed = tls == null ? 0 : tls.flush(publisher);
@@ -347,11 +347,11 @@ final class ClientConnection {
         }
         if (closeReason != CloseReason.GOODBYE) {
             state = State.CLOSING;
-            sinceNs = nowNs;
+            closingSinceNs = nowNs;
         } else if (tls != null) {
             state = State.CHALLENGED;
         } else if (handshake.isRequired()) {
-            handshake.drawChallenge();
+            handshake.generateChallenge();
             state = State.CHALLENGING;
         } else {
             state = State.ADMITTED;
@@ -419,20 +419,20 @@ final class ClientConnection {
             redirect(nowNs);
         }
         if (publisher.blockedNs(nowNs) > settings.timeoutNs() / 2) {
-            leave();
+            disconnect();
             return 1;
         }
         final boolean isFlushed = replies == null || !replies.hasUnsentReplies();
         final boolean isQuiet = isFlushed && (replies == null || replies.inFlight() == 0);
-        final boolean isDrained = isQuiet || isFlushed && nowNs - sinceNs > REDIRECTING_NS;
+        final boolean isDrained = isQuiet || isFlushed && nowNs - closingSinceNs > REDIRECTING_NS;
         if (stopping && isQuiet && adminAnswers.isEmpty()) {
             close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
         } else if (isRedirecting && isDrained) {
             final String why = isReader() ? " knows no leader any more" : " does not lead any more";
             close(CloseReason.NOT_LEADER, "member " + settings.memberId() + why, nowNs);
-        } else if (toldConfiguration != sink.configuration() && publisher.blockedNs(nowNs) == 0) {
+        } else if (sentConfiguration != sink.configuration() && publisher.blockedNs(nowNs) == 0) {
             work += sendWithMembers(publisher.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;
-        } else if (nowNs - publisher.lastSentNs() > HEARTBEAT_NS || toldLeaderId != leaderId(sink) || toldTerm != sink.term()) {
+        } else if (nowNs - publisher.lastSentNs() > HEARTBEAT_NS || sentLeaderId != leaderId(sink) || sentTerm != sink.term()) {
             work += sendWithLeader(publisher.begin(ClientMessage.HEARTBEAT), NO_BODY, sink, nowNs) ? 1 : 0;
         }
         return work;
@@ -440,7 +440,7 @@ final class ClientConnection {
 
     /** Sends pending replies, and returns the amount of work done. */
     int sendReplies(final long nowNs) {
-        if (!isServed()) {
+        if (!acceptsRequests()) {
             return 0;
         }
         final int work = replies.sendReplies(nowNs);
@@ -479,8 +479,8 @@ final class ClientConnection {
         final byte[] body = ConnectionBody.encode(text.getBytes(StandardCharsets.UTF_8), mayKnow ? sink.configuration() : null);
         isClosedSent = isClosedSent || sendWithLeader(closed, new UnsafeBuffer(body), sink, nowNs);
         final boolean isFlushed = isClosedSent && (tls == null || !handshake.isComplete() || tls.session().isFlushed());
-        if (isFlushed || nowNs - sinceNs > CLOSING_NS) {
-            leave();
+        if (isFlushed || nowNs - closingSinceNs > CLOSING_NS) {
+            disconnect();
             return 1;
         }
         return 0;
@@ -489,7 +489,7 @@ final class ClientConnection {
     private boolean sendWithMembers(final ClientMessage message, final byte[] first, final RequestSource.Sink sink, final long nowNs) {
         final ClusterConfiguration configuration = sink.configuration();
         final boolean isSent = sendWithLeader(message, new UnsafeBuffer(ConnectionBody.encode(first, configuration)), sink, nowNs);
-        toldConfiguration = isSent ? configuration : toldConfiguration;
+        sentConfiguration = isSent ? configuration : sentConfiguration;
         return isSent;
     }
 
@@ -499,8 +499,8 @@ final class ClientConnection {
         if (!publisher.send(body, 0, body.capacity(), nowNs)) {
             return false;
         }
-        toldLeaderId = message.leaderId;
-        toldTerm = message.term;
+        sentLeaderId = message.leaderId;
+        sentTerm = message.term;
         return true;
     }
 
@@ -520,11 +520,11 @@ final class ClientConnection {
             final String why = "member " + settings.memberId() + " is asked by too many at once: try again";
             send(ConnectionBody.encode(why.getBytes(StandardCharsets.UTF_8), null), nowNs);
         }
-        leave();
+        disconnect();
     }
 
     /** Ends the connection without a message. The gateway then calls {@link #release}. */
-    void leave() {
+    void disconnect() {
         state = State.GONE;
     }
 

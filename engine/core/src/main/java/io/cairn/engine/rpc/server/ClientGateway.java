@@ -74,22 +74,22 @@ public final class ClientGateway implements RequestSource {
     private final ClientMessage message = new ClientMessage();
     private final Int2ObjectHashMap<ClientConnection> bySession = new Int2ObjectHashMap<>();
     private final List<ClientConnection> clients = new ArrayList<>();
-    private final ClosedStreams spent = new ClosedStreams();
-    private final Queue<AdminExchange> answered = new ConcurrentLinkedQueue<>();
+    private final ClosedStreams closedStreams = new ClosedStreams();
+    private final Queue<AdminExchange> answeredExchanges = new ConcurrentLinkedQueue<>();
     private final ControlledFragmentHandler handler;
     private final TlsSession.Handler decryptedHandler = this::onDecrypted;
     private final ControlledFragmentAssembler assembler;
     private final ErrorHandler errorHandler;
     private Aeron aeron;
     private Subscription subscription;
-    private Image polled;
+    private Image polledImage;
     private int firstImage;
     private long nowNs;
     private long droppedCount;
     private long refusedCount;
     private long activityCount;
-    private volatile boolean stopping;
-    private volatile boolean stopped;
+    private volatile boolean isStopping;
+    private volatile boolean isStopped;
     private long stoppingSinceNs;
 
     /**
@@ -106,11 +106,11 @@ public final class ClientGateway implements RequestSource {
         this.source = source;
         aeron = source.current();
         this.settings = settings;
-        macKeys = ConnectionMac.keysOf(settings.authenticator());
+        macKeys = ConnectionMac.deriveKeys(settings.authenticator());
         this.counts = counts;
         this.errorHandler = errorHandler;
         subscription = source.subscribe(settings.channel(), settings.streamId());
-        intake = new RequestIntake(settings, this::violated);
+        intake = new RequestIntake(settings, this::onViolation);
         limits = new ConnectionLimits(settings, clients);
         handler = this::onMessage;
         assembler = new ControlledFragmentAssembler(handler, ASSEMBLED_LENGTH_MIN, true);
@@ -120,53 +120,53 @@ public final class ClientGateway implements RequestSource {
     @Override
     public int doWork(final Sink to) {
         final int images = isOnline() ? subscription.imageCount() : 0;
-        final long datagramsRefused = source.gate().refusedCount();
+        final long datagramsRefused = source.admission().refusedCount();
         if (datagramsRefused != counts.datagramsRefused.get()) {
             counts.datagramsRefused.set(datagramsRefused);
         }
-        if (images == 0 && clients.isEmpty() && spent.isEmpty() && !stopping) {
+        if (images == 0 && clients.isEmpty() && closedStreams.isEmpty() && !isStopping) {
             return 0;
         }
         nowNs = settings.clock().nanoTime();
-        intake.beginCycle(to, stopping, nowNs);
+        intake.beginCycle(to, isStopping, nowNs);
         int work = 0;
         firstImage = images > 0 && firstImage < images - 1 ? firstImage + 1 : 0;
         for (int i = 0; i < images; i++) {
             final int at = firstImage + i;
             work += poll(subscription.imageAtIndex(at < images ? at : at - images));
         }
-        work += takeAnswers();
-        spent.doWork(nowNs);
+        work += pollAdminAnswers();
+        closedStreams.doWork(nowNs);
         for (int i = clients.size() - 1; i >= 0; i--) {
             final ClientConnection client = clients.get(i);
-            work += workFor(client, to);
+            work += pollClient(client, to);
             if (client.state() == ClientConnection.State.GONE) {
-                forget(i);
+                removeClient(i);
             }
         }
-        if (stopping && !stopped) {
+        if (isStopping && !isStopped) {
             stoppingSinceNs = stoppingSinceNs == 0 ? nowNs : stoppingSinceNs;
-            stopped = clients.isEmpty() || nowNs - stoppingSinceNs > STOPPING_NS;
+            isStopped = clients.isEmpty() || nowNs - stoppingSinceNs > STOPPING_NS;
         }
         return work;
     }
 
-    private int workFor(final ClientConnection client, final Sink to) {
+    private int pollClient(final ClientConnection client, final Sink to) {
         try {
-            return client.doWork(to, stopping, nowNs);
+            return client.doWork(to, isStopping, nowNs);
         } catch (final RuntimeException ex) {
-            failed(client, ex);
+            onClientError(client, ex);
             return 1;
         }
     }
 
-    private void failed(final ClientConnection client, final Throwable error) {
+    private void onClientError(final ClientConnection client, final Throwable error) {
         errorHandler.onError(error);
         if (client != null && client.state() == ClientConnection.State.OPEN) {
             client.close(
                 CloseReason.VIOLATION, "member " + settings.memberId() + " failed to process this client's request: see its error log", nowNs);
         } else if (client != null) {
-            client.leave();
+            client.disconnect();
         }
     }
 
@@ -177,18 +177,18 @@ public final class ClientGateway implements RequestSource {
     private boolean isOnline() {
         final Aeron now = source.current();
         if (now != aeron) {
-            dismissAll();
+            disconnectAll();
             assembler.clear();
             aeron = null;
             subscription = null;
             if (now != null) {
-                listenAgain();
+                resubscribe();
             }
         }
         return aeron != null;
     }
 
-    private void listenAgain() {
+    private void resubscribe() {
         try {
             subscription = source.subscribe(settings.channel(), settings.streamId());
             aeron = source.current();
@@ -198,12 +198,12 @@ public final class ClientGateway implements RequestSource {
         }
     }
 
-    private void dismissAll() {
+    private void disconnectAll() {
         for (final ClientConnection client : clients) {
-            client.leave();
-            client.release(spent, nowNs);
+            client.disconnect();
+            client.release(closedStreams, nowNs);
         }
-        spent.clear();
+        closedStreams.clear();
         clients.clear();
         bySession.clear();
         publishClients();
@@ -219,21 +219,21 @@ public final class ClientGateway implements RequestSource {
     }
 
     @Override
-    public int answer() {
+    public int sendReplies() {
         int work = 0;
         for (int i = clients.size() - 1; i >= 0; i--) {
             final ClientConnection client = clients.get(i);
             try {
                 work += client.sendReplies(nowNs);
             } catch (final RuntimeException ex) {
-                failed(client, ex);
+                onClientError(client, ex);
             }
         }
         return work;
     }
 
     private int poll(final Image image) {
-        polled = image;
+        polledImage = image;
         final ClientConnection client = bySession.get(image.sessionId());
         // Reassemble fragments only for authenticated clients, so that others cannot take memory. TLS frames are never fragmented.
         final TlsSession tls = client == null ? null : client.tlsSession();
@@ -243,7 +243,7 @@ public final class ClientGateway implements RequestSource {
             throw intake.sinkFailure();
         }
         if (fragments > 0 && client != null) {
-            client.onHeard(nowNs);
+            client.onReceived(nowNs);
         }
         return fragments;
     }
@@ -254,14 +254,14 @@ public final class ClientGateway implements RequestSource {
         return isLive ? client.tlsSession().poll(decryptedHandler) : 0;
     }
 
-    private void forget(final int at) {
+    private void removeClient(final int at) {
         final ClientConnection client = clients.get(at);
-        client.release(spent, nowNs);
+        client.release(closedStreams, nowNs);
         clients.remove(at);
         publishClients();
         if (bySession.get(client.image().sessionId()) == client) {
             bySession.remove(client.image().sessionId());
-            source.gate().onClientGone(client.image().sessionId());
+            source.admission().onClientClosed(client.image().sessionId());
             assembler.freeSessionBuffer(client.image().sessionId());
         }
     }
@@ -278,13 +278,13 @@ public final class ClientGateway implements RequestSource {
         if (intake.sinkFailure() != null) {
             return Action.ABORT;
         }
-        failed(bySession.get(polled.sessionId()), error);
+        onClientError(bySession.get(polledImage.sessionId()), error);
         return Action.CONTINUE;
     }
 
     /** Passes a frame to the client's TLS session. Any other message is dropped, because an attacker on the path could have written it. */
     private Action onTlsFrame(final ClientConnection client, final DirectBuffer buffer, final int offset, final int length) {
-        if (client.tlsSession().isHolding()) {
+        if (client.tlsSession().hasDeferredMessage()) {
             return Action.ABORT;
         }
         if (TlsFrame.isFrame(buffer, offset, length)) {
@@ -297,10 +297,10 @@ public final class ClientGateway implements RequestSource {
     }
 
     private boolean onDecrypted(final DirectBuffer buffer, final int length) {
-        final ClientConnection client = bySession.get(polled.sessionId());
+        final ClientConnection client = bySession.get(polledImage.sessionId());
         try {
             if (!codec.decode(buffer, 0, length, message)) {
-                violated(client, "a message is malformed");
+                onViolation(client, "a message is malformed");
                 return true;
             }
             return intake.sinkFailure() == null && onDecoded(client, client.tlsSession().deliveredCount()) == Action.CONTINUE;
@@ -310,7 +310,7 @@ public final class ClientGateway implements RequestSource {
     }
 
     private Action onMessage(final DirectBuffer buffer, final int offset, final int length, final long position) {
-        final ClientConnection client = bySession.get(polled.sessionId());
+        final ClientConnection client = bySession.get(polledImage.sessionId());
         if (client != null && client.tlsSession() != null) {
             return onTlsFrame(client, buffer, offset, length);
         }
@@ -353,26 +353,26 @@ public final class ClientGateway implements RequestSource {
             }
             case ClientMessage.ANSWER -> onAnswer(client);
             case ClientMessage.ADMIN -> onAdmin(client);
-            case ClientMessage.CLOSED -> client.leave();
-            default -> client.onHeard(nowNs);
+            case ClientMessage.CLOSED -> client.disconnect();
+            default -> client.onReceived(nowNs);
         }
         return Action.CONTINUE;
     }
 
     private void onConnect() {
-        final ClientConnection known = bySession.get(polled.sessionId());
+        final ClientConnection known = bySession.get(polledImage.sessionId());
         if (known != null && known.connectionId() == message.connectionId) {
             return;
         }
-        final boolean isStreamUsed = known != null || spent.contains(polled);
+        final boolean isStreamUsed = known != null || closedStreams.contains(polledImage);
         final boolean isValid = !isStreamUsed && message.body.capacity() <= Authenticator.MESSAGE_BYTES_MAX && isResponsePossible();
-        if (!isValid || !makeRoom() || limits.isTableFull()) {
+        if (!isValid || !tryFreeSlot() || limits.isTableFull()) {
             onRefused();
             return;
         }
-        final String lackOfRoom = limits.lackOfRoom(aeron.context().aeronDirectory(), 0);
+        final String lackOfRoom = limits.spaceRefusal(aeron.context().aeronDirectory(), 0);
         final ClientConnection client = newConnection(lackOfRoom != null);
-        bySession.put(polled.sessionId(), client);
+        bySession.put(polledImage.sessionId(), client);
         clients.add(client);
         publishClients();
         final String tlsMismatch = tlsMismatch();
@@ -382,7 +382,7 @@ public final class ClientGateway implements RequestSource {
             client.close(CloseReason.NOT_AUTHENTICATED, tlsMismatch, nowNs);
         } else if (isForOtherCluster()) {
             refuseOtherCluster(client);
-        } else if (stopping) {
+        } else if (isStopping) {
             client.close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
         } else if (lackOfRoom != null) {
             onRefused();
@@ -427,7 +427,7 @@ public final class ClientGateway implements RequestSource {
     }
 
     private ClientConnection newConnection(final boolean isCrowded) {
-        final ConnectRequest request = ConnectRequest.of(polled, message);
+        final ConnectRequest request = ConnectRequest.of(polledImage, message);
         final ClientHandshake handshake =
             new ClientHandshake(settings.authenticator(), macKeys, request, message.body, asksForTls() || settings.tls().isRequired());
         final ClientTls tls = asksForTls() && settings.tls().service() != null ? new ClientTls(settings, request, source::wake) : null;
@@ -450,7 +450,7 @@ public final class ClientGateway implements RequestSource {
     }
 
     private void onAuthenticated(final ClientConnection client) {
-        source.gate().onClientProven(polled.sessionId());
+        source.admission().onClientAuthenticated(polledImage.sessionId());
         refuseBeyondLimit(client);
     }
 
@@ -467,29 +467,29 @@ public final class ClientGateway implements RequestSource {
     }
 
     /** Frees a slot for a new connection, evicting an unauthenticated client if necessary. Returns false if no slot can be freed. */
-    private boolean makeRoom() {
-        if (UnauthenticatedClients.count(clients, null) < UnauthenticatedClients.PLACES) {
+    private boolean tryFreeSlot() {
+        if (UnauthenticatedClients.count(clients, null) < UnauthenticatedClients.SLOTS) {
             return true;
         }
-        final int at = UnauthenticatedClients.givesWay(clients, ConnectRequest.hostOf(polled), nowNs);
+        final int at = UnauthenticatedClients.chooseVictim(clients, ConnectRequest.hostOf(polledImage), nowNs);
         if (at < 0) {
             return false;
         }
         clients.get(at).evict(nowNs);
-        forget(at);
+        removeClient(at);
         onRefused();
         return true;
     }
 
     private Action onRequests(final ClientConnection client, final long position) {
-        if (!client.isServed()) {
+        if (!client.acceptsRequests()) {
             onDropped();
             return Action.CONTINUE;
         }
         return intake.onRequests(client, message.body, position) ? Action.CONTINUE : Action.ABORT;
     }
 
-    private void violated(final ClientConnection client, final String what) {
+    private void onViolation(final ClientConnection client, final String what) {
         onRefused();
         client.close(CloseReason.VIOLATION, what, nowNs);
     }
@@ -505,22 +505,22 @@ public final class ClientGateway implements RequestSource {
             return;
         }
         final AdminExchange exchange =
-            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(message.context, answered);
+            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(message.context, answeredExchanges);
         if (exchange == null) {
-            violated(client, "an administrative request is too long, or one too many");
+            onViolation(client, "an administrative request is too long, or one too many");
             return;
         }
         try {
             handler.onRequest(message.body, 0, message.body.capacity(), exchange);
         } catch (final OutOfMemoryError ex) {
             // For example, the OS refused to start a thread. Fail only this client.
-            failed(client, ex);
+            onClientError(client, ex);
         }
     }
 
-    private int takeAnswers() {
+    private int pollAdminAnswers() {
         int work = 0;
-        for (AdminExchange exchange = answered.poll(); exchange != null; exchange = answered.poll()) {
+        for (AdminExchange exchange = answeredExchanges.poll(); exchange != null; exchange = answeredExchanges.poll()) {
             if (exchange.client().isAdministrative()) {
                 exchange.client().onAdminAnswered(exchange);
             }
@@ -536,12 +536,12 @@ public final class ClientGateway implements RequestSource {
 
     @Override
     public void stop() {
-        stopping = true;
+        isStopping = true;
     }
 
     @Override
     public boolean isStopped() {
-        return stopped;
+        return isStopped;
     }
 
     private void onDropped() {
@@ -557,7 +557,7 @@ public final class ClientGateway implements RequestSource {
     @Override
     public void close() {
         try {
-            dismissAll();
+            disconnectAll();
         } finally {
             CloseHelper.closeAll(allocator, subscription);
         }

@@ -53,7 +53,7 @@ final class ClientHandshake {
 
     /** Returns true if the client's answer and all later messages must have a MAC. */
     boolean usesMac() {
-        return !isTlsRequired && !macKeys.isEmpty() && ConnectionMac.isMarked(hello);
+        return !isTlsRequired && !macKeys.isEmpty() && ConnectionMac.hasMacSupport(hello);
     }
 
     /** Returns the codec for the client's secret, or null until {@link #selectKey} has identified that secret. */
@@ -61,8 +61,8 @@ final class ClientHandshake {
         return codec;
     }
 
-    void drawChallenge() {
-        challenge = usesMac() ? ConnectionMac.mark(authenticator.challenge()) : authenticator.challenge();
+    void generateChallenge() {
+        challenge = usesMac() ? ConnectionMac.markMacSupport(authenticator.challenge()) : authenticator.challenge();
     }
 
     byte[] challenge() {

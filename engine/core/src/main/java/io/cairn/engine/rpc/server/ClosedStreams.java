@@ -13,25 +13,25 @@ import java.util.concurrent.TimeUnit;
  * were only closed, it would linger as long as the peer refused to read it. Owned by the Sequencer thread.
  */
 final class ClosedStreams {
-    private static final long LAST_WORD_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long LINGER_NS = TimeUnit.SECONDS.toNanos(2);
 
-    /** @param wayBack the reply publication, or null if none was created. */
-    private record Spent(Image image, ExclusivePublication wayBack, long sinceNs) {
+    /** @param replyPublication the reply publication, or null if none was created. */
+    private record ClosedStream(Image image, ExclusivePublication replyPublication, long sinceNs) {
     }
 
-    private final List<Spent> spent = new ArrayList<>();
+    private final List<ClosedStream> streams = new ArrayList<>();
 
-    void add(final Image image, final ExclusivePublication wayBack, final long nowNs) {
-        spent.add(new Spent(image, wayBack, nowNs));
+    void add(final Image image, final ExclusivePublication replyPublication, final long nowNs) {
+        streams.add(new ClosedStream(image, replyPublication, nowNs));
     }
 
     boolean isEmpty() {
-        return spent.isEmpty();
+        return streams.isEmpty();
     }
 
     boolean contains(final Image image) {
-        for (int i = 0; i < spent.size(); i++) {
-            if (spent.get(i).image == image) {
+        for (int i = 0; i < streams.size(); i++) {
+            if (streams.get(i).image == image) {
                 return true;
             }
         }
@@ -39,25 +39,25 @@ final class ClosedStreams {
     }
 
     void doWork(final long nowNs) {
-        for (int i = spent.size() - 1; i >= 0; i--) {
-            final Spent one = spent.get(i);
-            if (nowNs - one.sinceNs > LAST_WORD_NS) {
+        for (int i = streams.size() - 1; i >= 0; i--) {
+            final ClosedStream one = streams.get(i);
+            if (nowNs - one.sinceNs > LINGER_NS) {
                 revoke(one);
                 if (one.image.isClosed()) {
-                    spent.remove(i);
+                    streams.remove(i);
                 }
             }
         }
     }
 
     void clear() {
-        spent.forEach(ClosedStreams::revoke);
-        spent.clear();
+        streams.forEach(ClosedStreams::revoke);
+        streams.clear();
     }
 
-    private static void revoke(final Spent one) {
-        if (one.wayBack != null) {
-            one.wayBack.revoke();
+    private static void revoke(final ClosedStream one) {
+        if (one.replyPublication != null) {
+            one.replyPublication.revoke();
         }
     }
 }

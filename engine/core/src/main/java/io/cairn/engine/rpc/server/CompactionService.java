@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 public final class CompactionService {
     private final Supplier<CompletableFuture<CompactionStatus>> compact;
     private final Supplier<CompactionStatus> progress;
-    private CompletableFuture<CompactionStatus> last;
+    private CompletableFuture<CompactionStatus> lastCompaction;
 
     /**
      * @param compact starts a compaction.
@@ -25,22 +25,22 @@ public final class CompactionService {
 
     /** Starts a compaction unless one is running, so that repeated requests do not queue up. */
     AdminReply begin(final MemberStatus member) {
-        if (last == null || last.isDone()) {
-            last = compact.get();
+        if (lastCompaction == null || lastCompaction.isDone()) {
+            lastCompaction = compact.get();
         }
         return new AdminReply(AdminReply.TRY_AGAIN, member, 0, 0, "");
     }
 
     AdminReply progress(final MemberStatus member) {
-        if (last == null) {
+        if (lastCompaction == null) {
             return new AdminReply(AdminReply.REFUSED, member, 0, 0, "it restarted during the compaction; compact again");
         }
-        if (!last.isDone()) {
+        if (!lastCompaction.isDone()) {
             final CompactionStatus status = progress.get();
             return new AdminReply(AdminReply.TRY_AGAIN, member, status.writtenBytes(), status.totalBytes(), "");
         }
         try {
-            final CompactionStatus status = last.join();
+            final CompactionStatus status = lastCompaction.join();
             return new AdminReply(AdminReply.OK, member, status.diskBytesBefore(), status.diskBytes(), "");
         } catch (final CompletionException ex) {
             return new AdminReply(AdminReply.REFUSED, member, 0, 0, String.valueOf(ex.getCause().getMessage()));

@@ -18,11 +18,11 @@ final class ConnectionLimits {
      * New clients are refused if the driver's directory has less free space than this. The reserve holds the term buffers that carry a few such
      * refusals.
      */
-    private static final long ROOM_BYTES_MIN = 24L << 20;
+    private static final long FREE_BYTES_MIN = 24L << 20;
 
     /** Further space in the driver's directory that only the role {@code admin} may use, but at most this share of a small file system. */
-    private static final long ADMIN_ROOM_BYTES = 48L << 20;
-    private static final int ADMIN_ROOM_SHARE = 16;
+    private static final long ADMIN_RESERVE_BYTES = 48L << 20;
+    private static final int ADMIN_RESERVE_DIVISOR = 16;
 
     /** A client with eight auxiliary connections gets no more from the last quarter of the table. Older clients open one for each watch. */
     private static final int RESERVED_SHARE = 4;
@@ -41,7 +41,7 @@ final class ConnectionLimits {
     /** Returns true if the table has no slot left, even for a connection that is only to be refused. */
     boolean isTableFull() {
         final int ofAdmins = settings.tls().service() == null ? 0 : ADMIN_CONNECTIONS;
-        return clients.size() >= settings.connectionsMax() + ofAdmins + UnauthenticatedClients.PLACES;
+        return clients.size() >= settings.connectionsMax() + ofAdmins + UnauthenticatedClients.SLOTS;
     }
 
     /**
@@ -68,18 +68,18 @@ final class ConnectionLimits {
                 "upgrade this client so that its watches share connections, make fewer requests at once, or raise clients.max";
         }
         return hasCertificate && !isAdmin ?
-            lackOfRoom(driverDirectory, Math.min(ADMIN_ROOM_BYTES, driverDirectory.getTotalSpace() / ADMIN_ROOM_SHARE)) : null;
+            spaceRefusal(driverDirectory, Math.min(ADMIN_RESERVE_BYTES, driverDirectory.getTotalSpace() / ADMIN_RESERVE_DIVISOR)) : null;
     }
 
     /** Returns why the driver's directory cannot take one more client if it is to keep {@code reservedBytes} more free, or null if it can. */
-    String lackOfRoom(final File driverDirectory, final long reservedBytes) {
+    String spaceRefusal(final File driverDirectory, final long reservedBytes) {
         final long roomBytes = driverDirectory.getUsableSpace();
-        return roomBytes >= ROOM_BYTES_MIN + reservedBytes ? null : "member " + settings.memberId() + " has no room for one more client: " +
+        return roomBytes >= FREE_BYTES_MIN + reservedBytes ? null : "member " + settings.memberId() + " has no room for one more client: " +
             (roomBytes >> MIB_SHIFT) + " MiB are free in " + driverDirectory.getParent() + "; close one, or make that larger";
     }
 
     /** Counts the client and the matching connections that hold a place.  */
     private long count(final ClientConnection client, final Predicate<ClientConnection> filter) {
-        return 1 + clients.stream().filter(other -> other != client && other.holdsPlace() && filter.test(other)).count();
+        return 1 + clients.stream().filter(other -> other != client && other.countsTowardsLimits() && filter.test(other)).count();
     }
 }

@@ -35,7 +35,7 @@ public final class DigestService {
         this.isLeader = isLeader;
     }
 
-    void ask(final boolean includeSystem, final Consumer<byte[]> answer) {
+    void submit(final boolean includeSystem, final Consumer<byte[]> answer) {
         if (views == null || !isBusy.compareAndSet(false, true)) {
             answer.accept(new byte[0]);
             return;

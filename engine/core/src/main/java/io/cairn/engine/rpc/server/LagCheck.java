@@ -20,7 +20,7 @@ final class LagCheck {
     private final PipelinePositions positions;
     private boolean isChecking;
     private long beganNs;
-    private long askedNs;
+    private long lastRequestNs;
     /** The ticket of the pending read index request; not positive if there is none. */
     private long ticket;
     /** The read index that this member must apply, or -1 until it is known. */
@@ -37,8 +37,8 @@ final class LagCheck {
      * @param beginRead requests a read index and returns its ticket, which is not positive if the request is impossible now.
      */
     String lag(final MemberStatus status, final LongSupplier beginRead, final long nowNs) {
-        isChecking &= status.leader() >= 0 && nowNs - askedNs < IDLE_NS;
-        askedNs = nowNs;
+        isChecking &= status.leader() >= 0 && nowNs - lastRequestNs < IDLE_NS;
+        lastRequestNs = nowNs;
         if (isChecking && ticket > 0 && positions.readConfirmed.get() >= ticket) {
             ticket = 0;
             requiredIndex = positions.readIndex.get();

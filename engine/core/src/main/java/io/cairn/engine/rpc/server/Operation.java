@@ -25,11 +25,11 @@ enum Operation {
     ADMINISTRATION(TlsRole.ADMIN, "administration");
 
     private final TlsRole role;
-    private final String word;
+    private final String description;
 
-    Operation(final TlsRole role, final String word) {
+    Operation(final TlsRole role, final String description) {
         this.role = role;
-        this.word = word;
+        this.description = description;
     }
 
     /** Classifies a request by its ingress ring type. Session requests and syncs are written to the log, so they count as commands. */
@@ -65,6 +65,7 @@ enum Operation {
 
     /** Returns the one-line denial message for the client and the log. */
     String denial(final String subject) {
-        return CloseReason.PERMISSION_DENIED_TEXT + "the certificate " + subject + " lacks the role for " + word + "; use one with OU=" + role.word();
+        return CloseReason.PERMISSION_DENIED_TEXT + "the certificate " + subject + " lacks the role for " + description + "; use one with OU=" +
+            role.organizationalUnit();
     }
 }

@@ -42,7 +42,7 @@ final class ReplyBatcher implements ControlledMessageHandler {
         return channel;
     }
 
-    void onRequestTaken() {
+    void onRequestAccepted() {
         inFlight++;
     }
 

@@ -54,8 +54,8 @@ final class ReplyPublisher {
     private long registrationId = Aeron.NULL_VALUE;
     private ExclusivePublication publication;
     /** For the message being sent in parts: its type, or 0 if there is none, and the bytes sent so far. */
-    private int partedType;
-    private int partedBytes;
+    private int partialType;
+    private int partialSentBytes;
     private boolean isBroken;
     private boolean isBlocked;
     private boolean hasSent;
@@ -191,22 +191,22 @@ final class ReplyPublisher {
         if (length <= partBytesMax) {
             return offer(body, offset, length, nowNs);
         }
-        if (partedType != 0 && message.type != partedType) {
+        if (partialType != 0 && message.type != partialType) {
             return false;
         }
-        partedType = message.type;
+        partialType = message.type;
         message.type = ClientMessage.PART;
-        message.partType = partedType;
-        message.wholeLength = length;
-        while (partedBytes < length) {
-            final int partBytes = Math.min(partBytesMax, length - partedBytes);
-            if (!offer(body, offset + partedBytes, partBytes, nowNs)) {
+        message.partType = partialType;
+        message.totalLength = length;
+        while (partialSentBytes < length) {
+            final int partBytes = Math.min(partBytesMax, length - partialSentBytes);
+            if (!offer(body, offset + partialSentBytes, partBytes, nowNs)) {
                 return false;
             }
-            partedBytes += partBytes;
+            partialSentBytes += partBytes;
         }
-        partedBytes = 0;
-        partedType = 0;
+        partialSentBytes = 0;
+        partialType = 0;
         return true;
     }
 

@@ -44,12 +44,12 @@ final class RequestIntake {
      */
     boolean onRequests(final ClientConnection client, final DirectBuffer body, final long position) {
         int at = client.resumeAt(position);
-        while (at < body.capacity() && client.isServed()) {
-            if (!RequestEntry.isWhole(body, at)) {
+        while (at < body.capacity() && client.acceptsRequests()) {
+            if (!RequestEntry.isInBounds(body, at)) {
                 onViolation.accept(client, "a request is longer than its message");
                 break;
             }
-            if (!take(client, body, at)) {
+            if (!processRequest(client, body, at)) {
                 client.resumeFrom(position, at);
                 return false;
             }
@@ -59,7 +59,7 @@ final class RequestIntake {
     }
 
     /** Validates one request and submits or refuses it. Returns false if it must be offered again later. */
-    private boolean take(final ClientConnection client, final DirectBuffer body, final int at) {
+    private boolean processRequest(final ClientConnection client, final DirectBuffer body, final int at) {
         final int type = RequestEntry.type(body, at);
         final int flags = RequestEntry.flags(body, at);
         final int length = RequestEntry.length(body, at);
@@ -86,7 +86,7 @@ final class RequestIntake {
         final long correlationId = RequestEntry.correlationId(body, at);
         final int refusal = client.permits(Operation.ofRequest(type)) ? refusalOf(client, length) : ReplyStatus.PERMISSION_DENIED;
         if (refusal != 0) {
-            client.onTaken();
+            client.onRequestAccepted();
             sink.refuse(client.clientId(), correlationId, refusal);
             return true;
         }
@@ -97,7 +97,7 @@ final class RequestIntake {
         if (!offer(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
             return false;
         }
-        client.onTaken();
+        client.onRequestAccepted();
         return true;
     }
 

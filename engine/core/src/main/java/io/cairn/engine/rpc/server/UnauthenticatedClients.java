@@ -8,17 +8,17 @@ import java.util.concurrent.TimeUnit;
  * which need a few round trips to authenticate.
  * <ul>
  * <li>The address with the most slots loses its oldest connection. So a client whose address has one slot keeps it while another address has several.
- * <li>Connections from one address cannot be told apart, so each gets {@link #FAIR_NS} to authenticate before it can be evicted. That admits
- * {@link #PLACES} newcomers in each such period, and a client that finds no slot retries.
+ * <li>Connections from one address cannot be told apart, so each gets {@link #GRACE_NS} to authenticate before it can be evicted. That admits
+ * {@link #SLOTS} newcomers in each such period, and a client that finds no slot retries.
  * </ul>
  */
 final class UnauthenticatedClients {
     /** Maximum number of unauthenticated connections. */
-    static final int PLACES = 32;
+    static final int SLOTS = 32;
 
-    private static final long FAIR_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     /** TLS clients get longer to authenticate, because their handshakes take milliseconds each and run one at a time. */
-    private static final long FAIR_TLS_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long TLS_GRACE_NS = TimeUnit.SECONDS.toNanos(2);
 
     private UnauthenticatedClients() {
     }
@@ -39,7 +39,7 @@ final class UnauthenticatedClients {
      * @param clients all connections, oldest first.
      * @param address the address that the new client connects from.
      */
-    static int givesWay(final List<ClientConnection> clients, final String address, final long nowNs) {
+    static int chooseVictim(final List<ClientConnection> clients, final String address, final long nowNs) {
         int found = -1;
         int most = 0;
         for (int i = 0; i < clients.size(); i++) {
@@ -50,7 +50,7 @@ final class UnauthenticatedClients {
             }
         }
         final boolean isGreedy = most > count(clients, address) + 1;
-        final long fairNs = found >= 0 && clients.get(found).tlsSession() != null ? FAIR_TLS_NS : FAIR_NS;
-        return found >= 0 && (isGreedy || clients.get(found).ageNs(nowNs) >= fairNs) ? found : -1;
+        final long graceNs = found >= 0 && clients.get(found).tlsSession() != null ? TLS_GRACE_NS : GRACE_NS;
+        return found >= 0 && (isGreedy || clients.get(found).ageNs(nowNs) >= graceNs) ? found : -1;
     }
 }

@@ -35,7 +35,7 @@ public final class VersionService implements AutoCloseable {
     /** Further versions for backups, so that iterators cannot keep the operator from taking one. */
     private static final int BACKUP_VERSIONS = 4;
     private static final long IDLE_S = 60;
-    private static final int QUESTIONS_MAX = 1_024;
+    private static final int REQUESTS_MAX = 1_024;
     private static final long CATCH_UP_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
     private static final long CLOSING_S = 30;
@@ -47,7 +47,7 @@ public final class VersionService implements AutoCloseable {
     private final SecureRandom ids = new SecureRandom();
     /** Requests that are not answered yet. The executor's queue also holds timers. */
     private final AtomicInteger openCount = new AtomicInteger();
-    private final Map<Long, Held> versions = new HashMap<>();
+    private final Map<Long, PinnedVersion> versions = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, VersionService::newThread);
 
     /**
@@ -70,13 +70,13 @@ public final class VersionService implements AutoCloseable {
     }
 
     /** A pinned version, its owner, and the time of its last use. */
-    private static final class Held {
+    private static final class PinnedVersion {
         private final Version version;
         private final int kind;
         private final String client;
-        private long askedNs = System.nanoTime();
+        private long lastUsedNs = System.nanoTime();
 
-        Held(final Version version, final int kind, final String client) {
+        PinnedVersion(final Version version, final int kind, final String client) {
             this.kind = kind;
             this.client = client;
             this.version = version;
@@ -90,9 +90,9 @@ public final class VersionService implements AutoCloseable {
      * @param client identifies the client, for the per-client limit.
      * @param answer called once, on any thread.
      */
-    public void ask(final VersionRequest request, final String client, final Consumer<byte[]> answer) {
-        if (request == null || openCount.get() >= QUESTIONS_MAX) {
-            answer.accept(VersionReply.without(VersionReply.ELSEWHERE, request == null ? "malformed request" : "too many requests").encode());
+    public void submit(final VersionRequest request, final String client, final Consumer<byte[]> answer) {
+        if (request == null || openCount.get() >= REQUESTS_MAX) {
+            answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, request == null ? "malformed request" : "too many requests").encode());
             return;
         }
         openCount.incrementAndGet();
@@ -103,7 +103,7 @@ public final class VersionService implements AutoCloseable {
     private void schedule(final VersionRequest request, final String client, final Consumer<byte[]> answer, final long delayNs) {
         try {
             executor.schedule(() -> {
-                if (request.versionId() == 0 && appliedIndex.getAsLong() < request.leastIndex() && 2 * delayNs < CATCH_UP_NS) {
+                if (request.versionId() == 0 && appliedIndex.getAsLong() < request.indexMin() && 2 * delayNs < CATCH_UP_NS) {
                     schedule(request, client, answer, Math.max(PAUSE_NS, 2 * delayNs));
                 } else {
                     openCount.decrementAndGet();
@@ -111,7 +111,7 @@ public final class VersionService implements AutoCloseable {
                 }
             }, delayNs, TimeUnit.NANOSECONDS);
         } catch (final RejectedExecutionException ex) {
-            answer.accept(VersionReply.without(VersionReply.ELSEWHERE, "member is shutting down").encode());
+            answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, "member is shutting down").encode());
         }
     }
 
@@ -119,52 +119,52 @@ public final class VersionService implements AutoCloseable {
         try {
             long id = request.versionId();
             if (id == 0) {
-                if (versions.values().stream().filter(held -> held.client.equals(client)).count() >= CLIENT_VERSIONS_MAX) {
-                    return VersionReply.without(VersionReply.ELSEWHERE,
+                if (versions.values().stream().filter(pinned -> pinned.client.equals(client)).count() >= CLIENT_VERSIONS_MAX) {
+                    return VersionReply.empty(VersionReply.ELSEWHERE,
                         "this client has " + CLIENT_VERSIONS_MAX + " iterators open at this member, which is the limit: close some");
                 }
                 final int versionsMax = VERSIONS_MAX + (request.kind() == VersionRequest.SNAPSHOTS ? BACKUP_VERSIONS : 0);
-                if (versions.size() >= versionsMax || appliedIndex.getAsLong() < request.leastIndex()) {
-                    return VersionReply.without(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
+                if (versions.size() >= versionsMax || appliedIndex.getAsLong() < request.indexMin()) {
+                    return VersionReply.empty(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
                         " versions for readers, and has applied entry " + appliedIndex.getAsLong());
                 }
                 id = ids.nextLong(1, Long.MAX_VALUE);
-                versions.put(id, new Held(
-                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.leastIndex()) : new ViewVersion(views.get()),
+                versions.put(id, new PinnedVersion(
+                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : new ViewVersion(views.get()),
                     request.kind(), client));
                 awaitEnd(id);
             }
             // The gateway has checked the client's role against the kind, so a request must not reach a version of another kind.
             if (versions.containsKey(id) && versions.get(id).kind != request.kind()) {
-                return VersionReply.without(VersionReply.GONE, "it is of another kind");
+                return VersionReply.empty(VersionReply.GONE, "it is of another kind");
             }
-            final Held held = request.isLast() ? versions.remove(id) : versions.get(id);
-            return held == null ? VersionReply.without(VersionReply.GONE, "it was not read for too long") : reply(request, id, held);
+            final PinnedVersion pinned = request.isLast() ? versions.remove(id) : versions.get(id);
+            return pinned == null ? VersionReply.empty(VersionReply.GONE, "it was not read for too long") : reply(request, id, pinned);
         } catch (final RuntimeException ex) {
-            return VersionReply.without(VersionReply.ELSEWHERE, String.valueOf(ex.getMessage()));
+            return VersionReply.empty(VersionReply.ELSEWHERE, String.valueOf(ex.getMessage()));
         }
     }
 
-    private static VersionReply reply(final VersionRequest request, final long id, final Held held) {
-        held.askedNs = System.nanoTime();
+    private static VersionReply reply(final VersionRequest request, final long id, final PinnedVersion pinned) {
+        pinned.lastUsedNs = System.nanoTime();
         try {
-            final Version.Answer answer = request.query().length == 0 ? new Version.Answer(0, VersionReply.without(0, "").body()) :
-                held.version.query(request.query());
-            return new VersionReply(VersionReply.OK, id, held.version.index(), answer.status(), "", answer.body());
+            final Version.Answer answer = request.query().length == 0 ? new Version.Answer(0, VersionReply.empty(0, "").body()) :
+                pinned.version.query(request.query());
+            return new VersionReply(VersionReply.OK, id, pinned.version.index(), answer.status(), "", answer.body());
         } finally {
             if (request.isLast()) {
-                held.version.close();
+                pinned.version.close();
             }
         }
     }
 
     private void awaitEnd(final long id) {
         executor.schedule(() -> {
-            final Held held = versions.get(id);
-            if (held != null && System.nanoTime() - held.askedNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
+            final PinnedVersion pinned = versions.get(id);
+            if (pinned != null && System.nanoTime() - pinned.lastUsedNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
                 versions.remove(id);
-                held.version.close();
-            } else if (held != null) {
+                pinned.version.close();
+            } else if (pinned != null) {
                 awaitEnd(id);
             }
         }, IDLE_S / 2, TimeUnit.SECONDS);
@@ -176,7 +176,7 @@ public final class VersionService implements AutoCloseable {
         boolean isInterrupted = Thread.interrupted();
         try {
             executor.submit(() -> {
-                versions.values().forEach(held -> held.version.close());
+                versions.values().forEach(pinned -> pinned.version.close());
                 versions.clear();
             }).get(CLOSING_S, TimeUnit.SECONDS);
         } catch (final InterruptedException ex) {

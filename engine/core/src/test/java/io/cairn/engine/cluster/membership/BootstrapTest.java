@@ -32,7 +32,7 @@ final class BootstrapTest {
         final Hello introduction = new Hello();
         introduction.from = id;
         introduction.incarnation = incarnation;
-        introduction.standing = bootstrap.standing();
+        introduction.status = bootstrap.status();
         introduction.listHash = bootstrap.listHash();
         return introduction;
     }
@@ -41,7 +41,7 @@ final class BootstrapTest {
         final Hello introduction = new Hello();
         introduction.from = id;
         introduction.incarnation = incarnation;
-        introduction.standing = Hello.MEMBER;
+        introduction.status = Hello.MEMBER;
         introduction.clusterId = clusterId;
         return introduction;
     }
@@ -51,26 +51,26 @@ final class BootstrapTest {
         final Bootstrap zero = blank(0, 100, true);
         final Bootstrap one = blank(1, 101, true);
         final Bootstrap two = blank(2, 102, true);
-        zero.onIntroduction(of(1, 101, one));
-        assertNull(zero.founded());
-        assertEquals(0b100, zero.unheard());
-        zero.onIntroduction(of(2, 102, two));
-        one.onIntroduction(of(2, 102, two));
-        one.onIntroduction(of(0, 100, zero));
-        two.onIntroduction(of(0, 100, zero));
-        two.onIntroduction(of(1, 101, one));
-        assertNotNull(zero.founded());
-        assertEquals(zero.founded(), one.founded());
-        assertEquals(zero.founded(), two.founded());
-        assertNotEquals(0, zero.founded().clusterId());
-        assertEquals(101, zero.founded().membership().incarnation(1));
-        assertEquals("host-2:1000", zero.founded().endpoint(2));
+        zero.onHello(of(1, 101, one));
+        assertNull(zero.firstConfiguration());
+        assertEquals(0b100, zero.silentMembers());
+        zero.onHello(of(2, 102, two));
+        one.onHello(of(2, 102, two));
+        one.onHello(of(0, 100, zero));
+        two.onHello(of(0, 100, zero));
+        two.onHello(of(1, 101, one));
+        assertNotNull(zero.firstConfiguration());
+        assertEquals(zero.firstConfiguration(), one.firstConfiguration());
+        assertEquals(zero.firstConfiguration(), two.firstConfiguration());
+        assertNotEquals(0, zero.firstConfiguration().clusterId());
+        assertEquals(101, zero.firstConfiguration().membership().incarnation(1));
+        assertEquals("host-2:1000", zero.firstConfiguration().endpoint(2));
     }
 
     @Test
     void shouldFoundAClusterOfOneAtOnce() {
-        assertNotNull(new Bootstrap(5, 7, list(5), true).founded());
-        assertNull(new Bootstrap(5, 7, list(5), false).founded());
+        assertNotNull(new Bootstrap(5, 7, list(5), true).firstConfiguration());
+        assertNull(new Bootstrap(5, 7, list(5), false).firstConfiguration());
     }
 
     @Test
@@ -78,81 +78,81 @@ final class BootstrapTest {
         final Bootstrap zero = blank(0, 100, true);
         final Bootstrap one = blank(1, 101, true);
         final Bootstrap two = blank(2, 102, false);
-        zero.onIntroduction(of(1, 101, one));
-        zero.onIntroduction(of(2, 102, two));
-        assertNotNull(zero.founded());
-        two.onIntroduction(of(0, 100, zero));
-        two.onIntroduction(of(1, 101, one));
-        assertNull(two.founded());
-        two.onIntroduction(member(0, 100, zero.founded().clusterId()));
-        assertEquals(zero.founded(), two.founded());
+        zero.onHello(of(1, 101, one));
+        zero.onHello(of(2, 102, two));
+        assertNotNull(zero.firstConfiguration());
+        two.onHello(of(0, 100, zero));
+        two.onHello(of(1, 101, one));
+        assertNull(two.firstConfiguration());
+        two.onHello(member(0, 100, zero.firstConfiguration().clusterId()));
+        assertEquals(zero.firstConfiguration(), two.firstConfiguration());
     }
 
     @Test
     void shouldNeverFoundAClusterWhenNobodyWasToldTo() {
         final Bootstrap zero = blank(0, 100, false);
-        zero.onIntroduction(of(1, 101, blank(1, 101, false)));
-        zero.onIntroduction(of(2, 102, blank(2, 102, false)));
-        assertNull(zero.founded());
+        zero.onHello(of(1, 101, blank(1, 101, false)));
+        zero.onHello(of(2, 102, blank(2, 102, false)));
+        assertNull(zero.firstConfiguration());
         assertEquals(0, zero.clusterId());
     }
 
     @Test
     void shouldFinishTheFoundingThatOthersHaveFinishedAlready() {
         final Bootstrap zero = blank(0, 100, true);
-        zero.onIntroduction(of(1, 101, blank(1, 101, true)));
-        zero.onIntroduction(of(2, 102, blank(2, 102, true)));
-        final long clusterId = zero.founded().clusterId();
+        zero.onHello(of(1, 101, blank(1, 101, true)));
+        zero.onHello(of(2, 102, blank(2, 102, true)));
+        final long clusterId = zero.firstConfiguration().clusterId();
         final Bootstrap again = blank(2, 102, true);
-        again.onIntroduction(member(0, 100, clusterId));
+        again.onHello(member(0, 100, clusterId));
         assertEquals(clusterId, again.clusterId());
-        assertNull(again.founded());
-        again.onIntroduction(member(1, 101, clusterId));
-        assertEquals(zero.founded(), again.founded());
+        assertNull(again.firstConfiguration());
+        again.onHello(member(1, 101, clusterId));
+        assertEquals(zero.firstConfiguration(), again.firstConfiguration());
     }
 
     @Test
     void shouldWaitToBeTakenUpWhereItsDiskWasLostAlthoughItIsToldToFound() {
         final Bootstrap zero = blank(0, 100, true);
-        zero.onIntroduction(of(1, 101, blank(1, 101, true)));
-        zero.onIntroduction(of(2, 102, blank(2, 102, true)));
-        final long clusterId = zero.founded().clusterId();
+        zero.onHello(of(1, 101, blank(1, 101, true)));
+        zero.onHello(of(2, 102, blank(2, 102, true)));
+        final long clusterId = zero.firstConfiguration().clusterId();
         final Bootstrap lost = blank(2, 999, true);
-        lost.onIntroduction(member(0, 100, clusterId));
-        lost.onIntroduction(member(1, 101, clusterId));
-        assertNull(lost.founded());
+        lost.onHello(member(0, 100, clusterId));
+        lost.onHello(member(1, 101, clusterId));
+        assertNull(lost.firstConfiguration());
         assertEquals(clusterId, lost.clusterId());
     }
 
     @Test
     void shouldNotFoundAClusterBesideOneWhoseMajorityLostItsDisks() {
         final Bootstrap one = blank(1, 901, true);
-        one.onIntroduction(of(2, 902, blank(2, 902, true)));
-        assertNull(one.founded());
-        one.onIntroduction(member(0, 100, 12345));
-        assertNull(one.founded());
+        one.onHello(of(2, 902, blank(2, 902, true)));
+        assertNull(one.firstConfiguration());
+        one.onHello(member(0, 100, 12345));
+        assertNull(one.firstConfiguration());
     }
 
     @Test
     void shouldNotFoundAClusterWithOneThatHasAnotherList() {
         final Bootstrap zero = blank(0, 100, true);
-        zero.onIntroduction(of(1, 101, blank(1, 101, true)));
-        zero.onIntroduction(of(2, 102, new Bootstrap(2, 102, list(0, 1, 2, 3), true)));
-        assertNull(zero.founded());
-        assertEquals(0b100, zero.contradicting());
-        zero.onIntroduction(of(2, 102, blank(2, 102, true)));
-        assertNotNull(zero.founded());
-        assertEquals(0, zero.contradicting());
+        zero.onHello(of(1, 101, blank(1, 101, true)));
+        zero.onHello(of(2, 102, new Bootstrap(2, 102, list(0, 1, 2, 3), true)));
+        assertNull(zero.firstConfiguration());
+        assertEquals(0b100, zero.conflictingMembers());
+        zero.onHello(of(2, 102, blank(2, 102, true)));
+        assertNotNull(zero.firstConfiguration());
+        assertEquals(0, zero.conflictingMembers());
     }
 
     @Test
     void shouldFoundAnotherClusterWithTheDirectoryThatCameInPlaceOfALostOne() {
         final Bootstrap zero = blank(0, 100, true);
         final Bootstrap one = blank(1, 101, true);
-        zero.onIntroduction(of(1, 101, one));
-        zero.onIntroduction(of(2, 102, blank(2, 102, true)));
-        one.onIntroduction(of(0, 100, blank(0, 100, true)));
-        one.onIntroduction(of(2, 992, blank(2, 992, true)));
-        assertNotEquals(zero.founded().clusterId(), one.founded().clusterId());
+        zero.onHello(of(1, 101, one));
+        zero.onHello(of(2, 102, blank(2, 102, true)));
+        one.onHello(of(0, 100, blank(0, 100, true)));
+        one.onHello(of(2, 992, blank(2, 992, true)));
+        assertNotEquals(zero.firstConfiguration().clusterId(), one.firstConfiguration().clusterId());
     }
 }

@@ -41,7 +41,7 @@ final class GrownClusterTest {
 
     private int addSecond(final StorageEngine leader) {
         final CompletableFuture<Integer> verdict = new CompletableFuture<>();
-        EngineAccess.control(leader).submit(() -> EngineAccess.control(leader).change(
+        EngineAccess.control(leader).submit(() -> EngineAccess.control(leader).changeMembership(
             new PendingChange(List.of(new PendingChange.Edit(MemberChange.ADD, 1, endpoint(1))), false, (text, code) -> verdict.complete(code))));
         return verdict.join();
     }

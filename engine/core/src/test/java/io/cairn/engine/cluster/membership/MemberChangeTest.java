@@ -18,7 +18,7 @@ final class MemberChangeTest {
     void shouldLetANewMemberCatchUpBeforeItVotes() {
         assertNull(change.edit(MemberChange.ADD, 3, 103));
         assertNull(change.refusal());
-        final Membership next = change.next();
+        final Membership next = change.proposedMembership();
         assertTrue(next.isStaging());
         assertEquals(0b1111, next.target());
         assertEquals(0b1000, next.learners());
@@ -31,29 +31,29 @@ final class MemberChangeTest {
         assertNull(change.edit(MemberChange.ADD, 4, 104));
         assertNull(change.edit(MemberChange.REMOVE, 0, 0));
         assertNull(change.edit(MemberChange.REMOVE, 1, 0));
-        assertEquals(0b11100, change.next().target());
+        assertEquals(0b11100, change.proposedMembership().target());
     }
 
     @Test
     void shouldKeepALearnerALearnerUntilItIsPromoted() {
         assertNull(change.edit(MemberChange.ADD_LEARNER, 3, 103));
-        final Membership learner = change.next();
+        final Membership learner = change.proposedMembership();
         assertFalse(learner.isStaging());
         assertEquals(0b1000, learner.learners());
         final MemberChange promotion = new MemberChange(learner);
         assertNull(promotion.edit(MemberChange.PROMOTE, 3, 0));
-        assertEquals(0b1111, promotion.next().target());
-        assertEquals(103, promotion.next().incarnation(3));
+        assertEquals(0b1111, promotion.proposedMembership().target());
+        assertEquals(103, promotion.proposedMembership().incarnation(3));
     }
 
     @Test
     void shouldGoOnFromWhatAChangeIsToComeTo() {
         assertNull(change.edit(MemberChange.ADD, 3, 103));
-        final MemberChange second = new MemberChange(change.next());
+        final MemberChange second = new MemberChange(change.proposedMembership());
         assertNotNull(second.edit(MemberChange.ADD, 3, 103));
         assertNull(second.edit(MemberChange.REMOVE, 3, 0));
-        assertFalse(second.next().isStaging());
-        assertEquals(0, second.next().learners());
+        assertFalse(second.proposedMembership().isStaging());
+        assertEquals(0, second.proposedMembership().learners());
     }
 
     @Test
@@ -62,20 +62,20 @@ final class MemberChangeTest {
         change.edit(MemberChange.ADD, 3, 103);
         change.edit(MemberChange.ADD, 4, 0);
         change.edit(MemberChange.REMOVE, 1, 0);
-        final MemberChange abandoned = new MemberChange(change.next());
+        final MemberChange abandoned = new MemberChange(change.proposedMembership());
 
         assertNull(abandoned.edit(MemberChange.ABANDON, 0, 0));
-        assertEquals("voters=[0, 1, 2] learners=[3]", abandoned.next().toString());
+        assertEquals("voters=[0, 1, 2] learners=[3]", abandoned.proposedMembership().toString());
     }
 
     @Test
     void shouldNotGiveAVoterAnotherDirectoryByAddingItAgain() {
         change.edit(MemberChange.ADD, 3, 103);
         change.edit(MemberChange.REMOVE, 1, 0);
-        final MemberChange second = new MemberChange(change.next());
+        final MemberChange second = new MemberChange(change.proposedMembership());
 
         assertNull(second.edit(MemberChange.ADD, 1, 999));
-        assertEquals(101, second.next().incarnation(1));
+        assertEquals(101, second.proposedMembership().incarnation(1));
     }
 
     @Test

@@ -19,46 +19,46 @@ final class ReadmissionTest {
         return Membership.of(0, 1, 2).withIncarnation(0, 100).withIncarnation(1, 101).withIncarnation(2, 102);
     }
 
-    private static Readmission.Heard heard(final long... incarnations) {
+    private static Readmission.PeerIncarnations heard(final long... incarnations) {
         return id -> id < incarnations.length ? incarnations[id] : 0;
     }
 
     @Test
     void shouldDoNothingWhileEverybodyIsWhoTheyWere() {
-        assertNull(Readmission.next(three(), 0, heard(SAME)));
-        assertNull(Readmission.next(three(), 0, heard()));
+        assertNull(Readmission.nextMembership(three(), 0, heard(SAME)));
+        assertNull(Readmission.nextMembership(three(), 0, heard()));
     }
 
     @Test
     void shouldTakeTheVoteFromADirectoryThatIsGoneBeforeTheNewOneCounts() {
-        final Membership joint = Readmission.next(three(), 0, heard(100, 101, 999));
+        final Membership joint = Readmission.nextMembership(three(), 0, heard(100, 101, 999));
         assertNotNull(joint);
         assertTrue(joint.isJoint());
         assertEquals(0b011, joint.voters());
         assertEquals(0b111, joint.outgoing());
         assertEquals(0b100, joint.learners());
         assertEquals(0, joint.incarnation(2), "neither directory counts in either half");
-        assertNull(Readmission.next(joint, 0, heard(100, 101, 999)), "one step at a time");
+        assertNull(Readmission.nextMembership(joint, 0, heard(100, 101, 999)), "one step at a time");
     }
 
     @Test
     void shouldLetTheNewDirectoryCatchUpAsALearnerThatIsToVote() {
         final Membership demoted = Membership.joint(new int[] {0, 1}, new int[0], new int[] {2})
             .withIncarnation(0, 100).withIncarnation(1, 101);
-        final Membership staging = Readmission.next(demoted, 0, heard(100, 101, 999));
+        final Membership staging = Readmission.nextMembership(demoted, 0, heard(100, 101, 999));
         assertNotNull(staging);
         assertTrue(staging.isStaging());
         assertEquals(0b011, staging.voters());
         assertEquals(0b111, staging.target());
         assertEquals(999, staging.incarnation(2));
-        assertNull(Readmission.next(staging, 0, heard(100, 101, 999)));
+        assertNull(Readmission.nextMembership(staging, 0, heard(100, 101, 999)));
     }
 
     @Test
     void shouldFollowADirectoryThatIsLostAgainWhileItCatchesUp() {
         final Membership staging = Membership.ofMasks(0b011, 0, 0b100, 0b111, 0)
             .withIncarnation(0, 100).withIncarnation(1, 101).withIncarnation(2, 999);
-        final Membership next = Readmission.next(staging, 0, heard(100, 101, 555));
+        final Membership next = Readmission.nextMembership(staging, 0, heard(100, 101, 555));
         assertNotNull(next);
         assertEquals(0b111, next.target());
         assertEquals(555, next.incarnation(2));
@@ -68,14 +68,14 @@ final class ReadmissionTest {
     void shouldPromoteADemotedMemberWithAChangeThatWasStagedMeanwhile() {
         final Membership staging = Membership.ofMasks(0b0011, 0, 0b1100, 0b1011, 0b0100).withIncarnation(0, 100).withIncarnation(1, 101);
 
-        assertEquals(0b1111, Readmission.next(staging, 0, heard(100, 101, 999)).target());
+        assertEquals(0b1111, Readmission.nextMembership(staging, 0, heard(100, 101, 999)).target());
     }
 
     @Test
     void shouldKeepALearnerALearner() {
         final Membership before = Membership.joint(new int[] {0, 1}, new int[0], new int[] {2})
             .withIncarnation(0, 100).withIncarnation(1, 101).withIncarnation(2, 102);
-        final Membership next = Readmission.next(before, 0, heard(100, 101, 999));
+        final Membership next = Readmission.nextMembership(before, 0, heard(100, 101, 999));
         assertNotNull(next);
         assertFalse(next.isStaging());
         assertEquals(0b100, next.learners());
@@ -86,7 +86,7 @@ final class ReadmissionTest {
     void shouldTakeBackOneMemberAtATime() {
         final Membership five = Membership.of(0, 1, 2, 3, 4)
             .withIncarnation(0, 100).withIncarnation(1, 101).withIncarnation(2, 102).withIncarnation(3, 103).withIncarnation(4, 104);
-        final Membership joint = Readmission.next(five, 0, heard(100, 101, 102, 903, 904));
+        final Membership joint = Readmission.nextMembership(five, 0, heard(100, 101, 102, 903, 904));
         assertNotNull(joint);
         assertEquals(0b10111, joint.voters());
     }
@@ -94,6 +94,6 @@ final class ReadmissionTest {
     @Test
     void shouldNotTakeTheVoteOfTheOnlyVoter() {
         final Membership one = Membership.joint(new int[] {1}, new int[0], new int[] {0}).withIncarnation(0, 100).withIncarnation(1, 101);
-        assertNull(Readmission.next(one, 0, heard(100, 999)));
+        assertNull(Readmission.nextMembership(one, 0, heard(100, 999)));
     }
 }

@@ -39,12 +39,12 @@ final class IncrementTest {
     private final EpochHistory history = new EpochHistory();
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[BTree.KEY_LENGTH_MAX]);
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[8 * PAGE]);
-    private IncrementFiles files;
+    private IncrementalFiles files;
     private long index;
 
     IncrementTest() {
         disk.createDirectories(DIR);
-        files = new IncrementFiles(disk, DIR);
+        files = new IncrementalFiles(disk, DIR);
     }
 
     private static Tables blank() {
@@ -87,9 +87,9 @@ final class IncrementTest {
         }
     }
 
-    private IncrementWriter newWriter(final long since, final long lengthMax) {
+    private IncrementalWriter newWriter(final long since, final long lengthMax) {
         history.add(index, leader.freeze().epoch());
-        final IncrementWriter.Request request = new IncrementWriter.Request();
+        final IncrementalWriter.Request request = new IncrementalWriter.Request();
         request.tables = leader;
         request.pin = leader.pinNewest();
         request.baseIndex = history.indexAt(since);
@@ -101,21 +101,21 @@ final class IncrementTest {
         request.configuration = new byte[] {4, 5, 6};
         request.machineName = "test";
         request.lengthMax = lengthMax;
-        return new IncrementWriter(files, request, 0);
+        return new IncrementalWriter(files, request, 0);
     }
 
     private TransferSource write(final long since) {
-        try (IncrementWriter writer = newWriter(since, Long.MAX_VALUE)) {
-            for (int i = 0; !writer.isOver(); i++) {
+        try (IncrementalWriter writer = newWriter(since, Long.MAX_VALUE)) {
+            for (int i = 0; !writer.isDone(); i++) {
                 writer.doWork(i);
             }
-            return writer.take();
+            return writer.takeResult();
         }
     }
 
-    private IncrementHeader header(final TransferSource source) {
+    private IncrementalHeader header(final TransferSource source) {
         try (TransferStream stream = source.open(0)) {
-            return IncrementHeader.decode(stream.manifestText());
+            return IncrementalHeader.decode(stream.manifestText());
         }
     }
 
@@ -134,7 +134,7 @@ final class IncrementTest {
         }
     }
 
-    private void read(final IncrementHeader header, final byte[] bytes) {
+    private void read(final IncrementalHeader header, final byte[] bytes) {
         final Path path = DIR.resolve("received");
         if (disk.exists(path)) {
             disk.delete(path);
@@ -145,8 +145,8 @@ final class IncrementTest {
             if (bytes.length > 0) {
                 file.write(0, buffer, 0, bytes.length);
             }
-            final IncrementReader reader = new IncrementReader(header, file, follower);
-            while (!reader.isOver()) {
+            final IncrementalReader reader = new IncrementalReader(header, file, follower);
+            while (!reader.isDone()) {
                 reader.doWork(7);
             }
         }
@@ -185,7 +185,7 @@ final class IncrementTest {
             return;
         }
         final TransferSource source = write(base);
-        final IncrementHeader header = header(source);
+        final IncrementalHeader header = header(source);
         read(header, bytes(source));
         assertEquals(header.digest(), digestOfFollower());
         assertEquals(leader.nextTableId(), follower.nextTableId());
@@ -224,7 +224,7 @@ final class IncrementTest {
     void shouldSayWhatItIs() {
         diverge();
         final TransferSource source = write(400);
-        final IncrementHeader header = header(source);
+        final IncrementalHeader header = header(source);
         assertEquals(390, header.baseIndex());
         assertEquals(600, header.index());
         assertEquals(3, header.term());
@@ -232,17 +232,17 @@ final class IncrementTest {
         assertEquals("test", header.machineName());
         assertEquals(6, header.configuration()[2]);
         assertEquals(leader.tableCount(), header.tables().size());
-        assertTrue(source.isIncrement());
+        assertTrue(source.isIncremental());
         source.close();
         assertNull(newWriterThatIsTooLong());
     }
 
     private TransferSource newWriterThatIsTooLong() {
-        try (IncrementWriter writer = newWriter(400, 5_000)) {
-            while (!writer.isOver()) {
+        try (IncrementalWriter writer = newWriter(400, 5_000)) {
+            while (!writer.isDone()) {
                 writer.doWork(0);
             }
-            return writer.take();
+            return writer.takeResult();
         }
     }
 
@@ -250,7 +250,7 @@ final class IncrementTest {
     void shouldRefuseADamagedIncrement() {
         diverge();
         final TransferSource source = write(400);
-        final IncrementHeader header = header(source);
+        final IncrementalHeader header = header(source);
         final byte[] bytes = bytes(source);
         final SplittableRandom random = new SplittableRandom(5);
         for (int i = 0; i < 300; i++) {
@@ -278,7 +278,7 @@ final class IncrementTest {
                 damaged[random.nextInt(damaged.length)] ^= (byte)(1 << random.nextInt(8));
             }
             try {
-                IncrementHeader.decode(damaged);
+                IncrementalHeader.decode(damaged);
             } catch (final SnapshotException expected) {
                 assertFalse(expected.getMessage().isEmpty());
             }
@@ -291,7 +291,7 @@ final class IncrementTest {
         diverge();
         write(400);
         assertEquals(1, disk.list(DIR).size());
-        files = new IncrementFiles(disk, DIR);
+        files = new IncrementalFiles(disk, DIR);
         assertEquals(0, disk.list(DIR).size());
     }
 }

@@ -54,7 +54,7 @@ final class TransferTest {
     private final TransferSettings settings =
         new TransferSettings(LEADER, CHUNK, WINDOW, 0, TimeUnit.MILLISECONDS.toNanos(100), TimeUnit.SECONDS.toNanos(10));
     private final TransferSettings followerSettings =
-        new TransferSettings(FOLLOWER, CHUNK, WINDOW, 0, settings.repeatNs(), settings.silenceNs());
+        new TransferSettings(FOLLOWER, CHUNK, WINDOW, 0, settings.retryIntervalNs(), settings.silenceTimeoutNs());
     private final List<byte[]> toFollower = new ArrayList<>();
     private final List<byte[]> toLeader = new ArrayList<>();
     private final SplittableRandom random = new SplittableRandom(7);
@@ -156,7 +156,7 @@ final class TransferTest {
         }
 
         @Override
-        public void onIncrement(final IncrementHeader header, final StorageFile file) {
+        public void onIncremental(final IncrementalHeader header, final StorageFile file) {
             throw new AssertionError("no increment was sent");
         }
 
@@ -225,7 +225,7 @@ final class TransferTest {
     }
 
     private SnapshotReceiver newReceiver() {
-        return new SnapshotReceiver(followerSettings, followerStore, new IncrementFiles(followerDisk, DIR), this::send, node);
+        return new SnapshotReceiver(followerSettings, followerStore, new IncrementalFiles(followerDisk, DIR), this::send, node);
     }
 
     private SnapshotTransferSource newSource() {
@@ -239,10 +239,10 @@ final class TransferTest {
     }
 
     private void runUntilOver() {
-        for (int i = 0; i < STEPS_MAX && !sender.isOver(); i++) {
+        for (int i = 0; i < STEPS_MAX && !sender.isFinished(); i++) {
             step();
         }
-        assertTrue(sender.isOver(), "the transfer never ends");
+        assertTrue(sender.isFinished(), "the transfer never ends");
     }
 
     private void assertInstalled() {
@@ -374,7 +374,7 @@ final class TransferTest {
             step();
         }
         final UnsafeBuffer data = new UnsafeBuffer(ByteBuffer.allocateDirect(8));
-        message.blank();
+        message.reset();
         message.type = TransferMessage.CHUNK;
         message.from = LEADER;
         message.to = FOLLOWER;
@@ -506,19 +506,19 @@ final class TransferTest {
     /** A sender that gives up says so once, and the word may be lost. */
     @Test
     void shouldSayThatNothingIsOnItsWayWhenItsSenderHasFallenSilent() {
-        assertFalse(receiver.isServed(nowNs));
+        assertFalse(receiver.isProgressing(nowNs));
         offer();
         while (receiver.receivedBytes() < WINDOW) {
             step();
         }
-        assertTrue(receiver.isServed(nowNs));
+        assertTrue(receiver.isProgressing(nowNs));
         sender.abort("over");
         final long received = receiver.receivedBytes();
-        nowNs += settings.silenceNs();
-        assertTrue(receiver.isServed(nowNs));
-        nowNs += settings.silenceNs();
+        nowNs += settings.silenceTimeoutNs();
+        assertTrue(receiver.isProgressing(nowNs));
+        nowNs += settings.silenceTimeoutNs();
         receiver.doWork(nowNs);
-        assertFalse(receiver.isServed(nowNs), "nobody would ask again");
+        assertFalse(receiver.isProgressing(nowNs), "nobody would ask again");
         assertTrue(receiver.isActive());
         assertEquals(received, receiver.receivedBytes(), "what is here stays");
 
@@ -541,7 +541,7 @@ final class TransferTest {
         for (int i = 0; i < 1_000; i++) {
             step();
         }
-        assertFalse(sender.isOver(), "the receiver goes on answering");
+        assertFalse(sender.isFinished(), "the receiver goes on answering");
         assertEquals(0, followerStore.newestIndex());
         node.publishes = true;
         runUntilOver();
@@ -553,8 +553,8 @@ final class TransferTest {
     void shouldNotTakeALongCheckForSilence() {
         followerStore.installPace(bytes -> {
             for (int i = 0; i < 8; i++) {
-                nowNs += settings.silenceNs() / 2;
-                receiver.whileBusy(nowNs);
+                nowNs += settings.silenceTimeoutNs() / 2;
+                receiver.sendKeepAlive(nowNs);
                 deliver(toLeader);
                 sender.doWork(nowNs);
             }

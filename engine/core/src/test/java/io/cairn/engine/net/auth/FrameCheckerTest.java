@@ -37,12 +37,12 @@ final class FrameCheckerTest {
                 assertTrue(round < 5_000, "seed " + seed);
                 final int from = round % 4 == 0 ? Arrays.binarySearch(starts, written.nextClearBit(0)) : random.nextInt(300);
                 final DataHeaderFlyweight datagram = datagram(starts, from, Math.min(300, from + 1 + random.nextInt(3)));
-                final int taken = checker.take(datagram, datagram.capacity(), true);
+                final int taken = checker.acceptFrames(datagram, datagram.capacity(), true);
                 assertTrue(written.get(starts[from], starts[from] + taken).isEmpty(), "seed " + seed);
                 assertTrue(taken > 0 || round % 4 != 0, "a retransmission of the first gap always passes");
                 written.set(starts[from], starts[from] + taken);
                 if (taken > 0) {
-                    assertEquals(0, checker.take(Frames.data(1, 7, starts[from] + UNIT, UNIT * 2, UNIT * 2), UNIT * 2, true));
+                    assertEquals(0, checker.acceptFrames(Frames.data(1, 7, starts[from] + UNIT, UNIT * 2, UNIT * 2), UNIT * 2, true));
                 }
             }
         }
@@ -51,9 +51,9 @@ final class FrameCheckerTest {
     @Test
     void shouldRefuseAFrameThatReachesIntoLaterBytesOrBeyondTheTerm() {
         final FrameChecker checker = new FrameChecker(Frames.setup(1, 7, TERM));
-        assertEquals(0, checker.take(Frames.data(1, 7, 64, 64, 64), 64, false));
-        assertEquals(64, checker.take(Frames.data(1, 7, 64, 64, 64), 64, true));
-        assertEquals(0, checker.take(Frames.data(1, 7, 0, 96, 96), 96, true));
-        assertEquals(0, checker.take(Frames.data(1, 7, 128, TERM, 64), 64, true));
+        assertEquals(0, checker.acceptFrames(Frames.data(1, 7, 64, 64, 64), 64, false));
+        assertEquals(64, checker.acceptFrames(Frames.data(1, 7, 64, 64, 64), 64, true));
+        assertEquals(0, checker.acceptFrames(Frames.data(1, 7, 0, 96, 96), 96, true));
+        assertEquals(0, checker.acceptFrames(Frames.data(1, 7, 128, TERM, 64), 64, true));
     }
 }

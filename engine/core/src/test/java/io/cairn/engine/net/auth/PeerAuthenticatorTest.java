@@ -21,7 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class PeerAuthenticatorTest {
     private static final SharedSecret SECRET = new SharedSecret("a secret of sufficient length".getBytes(UTF_8));
     private static final SharedSecret OTHER = new SharedSecret("another secret of that length".getBytes(UTF_8));
-    private static final int SEAL = AuthenticatedStream.SEAL_LENGTH;
+    private static final int SEAL = AuthenticatedStream.MAC_HEADER_LENGTH;
     private static final long MS = 1_000_000;
     private static final byte[] TEXT = "sixteen and more bytes of a message".getBytes(UTF_8);
 
@@ -42,38 +42,38 @@ final class PeerAuthenticatorTest {
 
     private byte[] ask(final PeerAuthenticator from, final int to) {
         nowNs += 600 * MS;
-        return copy(from.encoded(), from.ask(to, nowNs));
+        return copy(from.encoded(), from.encodeRequest(to, nowNs));
     }
 
     /** @return the answer; empty where there is none. */
     private byte[] hear(final PeerAuthenticator guard, final byte[] said) {
         final UnsafeBuffer buffer = new UnsafeBuffer(said);
         assertTrue(PeerAuthenticator.isHandshake(buffer, 0, said.length));
-        return guard.hear(buffer, 0, said.length, nowNs) < 0 ? new byte[0] : copy(guard.encoded(), guard.answer(buffer, 0, nowNs));
+        return guard.onHandshake(buffer, 0, said.length, nowNs) < 0 ? new byte[0] : copy(guard.encoded(), guard.encodeResponse(buffer, 0, nowNs));
     }
 
     private void agree(final PeerAuthenticator from, final PeerAuthenticator with, final int to) {
         assertEquals(0, hear(from, hear(with, ask(from, to))).length);
-        assertTrue(from.control().isKeyed(to));
+        assertTrue(from.control().loadSendKey(to));
     }
 
     private static byte[] seal(final AuthenticatedStream stream, final int to, final byte[] text) {
-        assertTrue(stream.isKeyed(to));
+        assertTrue(stream.loadSendKey(to));
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[SEAL + text.length]);
         buffer.putBytes(SEAL, text);
-        stream.seal(to, buffer, 0, text.length);
+        stream.sign(to, buffer, 0, text.length);
         return buffer.byteArray();
     }
 
     private boolean isGood(final PeerAuthenticator guard, final AuthenticatedStream stream, final byte[] said) {
         final UnsafeBuffer buffer = new UnsafeBuffer(said);
-        return AuthenticatedStream.isSealed(buffer, 0, said.length) && guard.isGood(stream, buffer, 0, said.length, null, 0, nowNs);
+        return AuthenticatedStream.hasMacHeader(buffer, 0, said.length) && guard.verify(stream, buffer, 0, said.length, null, 0, nowNs);
     }
 
     private boolean take(final PeerAuthenticator guard, final AuthenticatedStream stream, final byte[] said) {
         final boolean isGood = isGood(guard, stream, said);
         if (isGood) {
-            stream.take();
+            stream.accept();
         }
         return isGood;
     }
@@ -156,7 +156,7 @@ final class PeerAuthenticatorTest {
         final PeerAuthenticator asks = newGuard(0, SECRET, true);
         ask(asks, 1);
         hear(asks, answered);
-        assertFalse(asks.control().isKeyed(1));
+        assertFalse(asks.control().loadSendKey(1));
     }
 
     /** While a key is exchanged, streams overtake each other. */
@@ -199,7 +199,7 @@ final class PeerAuthenticatorTest {
             noise[8 + random.nextInt(noise.length - 8)] ^= (byte)(1 + random.nextInt(255));
             final UnsafeBuffer buffer = new UnsafeBuffer(noise);
             if (PeerAuthenticator.isHandshake(buffer, 0, noise.length)) {
-                assertEquals(-1, zero.hear(buffer, 0, noise.length, nowNs));
+                assertEquals(-1, zero.onHandshake(buffer, 0, noise.length, nowNs));
             }
             final byte[] sealed = seal(zero.control(), 1, TEXT);
             sealed[16 + random.nextInt(sealed.length - 16)] ^= (byte)(1 + random.nextInt(255));
@@ -235,22 +235,22 @@ final class PeerAuthenticatorTest {
         new Random(9).nextBytes(text);
         final UnsafeBuffer first = new UnsafeBuffer(new byte[SEAL + 100]);
         first.putBytes(SEAL, text, 0, 100);
-        assertTrue(zero.log().isKeyed(1));
-        zero.log().seal(1, first, 0, 100, new UnsafeBuffer(text), 100, text.length - 100);
+        assertTrue(zero.log().loadSendKey(1));
+        zero.log().sign(1, first, 0, 100, new UnsafeBuffer(text), 100, text.length - 100);
         final byte[] whole = Arrays.copyOf(first.byteArray(), SEAL + text.length);
         System.arraycopy(text, 0, whole, SEAL, text.length);
         final UnsafeBuffer fragment = new UnsafeBuffer(Arrays.copyOf(whole, 1_000));
-        assertTrue(one.begins(one.log(), fragment, 0, 1_000));
+        assertTrue(one.verifyFirstFragment(one.log(), fragment, 0, 1_000));
         for (int bit = 0; bit < 40 * Byte.SIZE; bit++) {
             final byte[] changed = fragment.byteArray().clone();
             changed[bit / Byte.SIZE] ^= (byte)(1 << bit % Byte.SIZE);
-            assertFalse(one.begins(one.log(), new UnsafeBuffer(changed), 0, changed.length), "bit " + bit);
+            assertFalse(one.verifyFirstFragment(one.log(), new UnsafeBuffer(changed), 0, changed.length), "bit " + bit);
         }
         final byte[] changed = whole.clone();
         changed[whole.length - 1] ^= 1;
         assertFalse(isGood(one, one.log(), changed));
         assertTrue(take(one, one.log(), whole));
-        assertFalse(one.begins(one.log(), fragment, 0, 1_000), "the same again");
+        assertFalse(one.verifyFirstFragment(one.log(), fragment, 0, 1_000), "the same again");
     }
 
     /** The one who could not take it has it again from the same place, and need not hash it again; elsewhere it is judged anew. */
@@ -261,16 +261,16 @@ final class PeerAuthenticatorTest {
         final Object image = new Object();
         final UnsafeBuffer buffer = new UnsafeBuffer(said);
         for (int i = 0; i < 3; i++) {
-            assertTrue(one.isGood(one.log(), buffer, 0, said.length, image, 64, nowNs));
-            one.log().hold(image, 64);
+            assertTrue(one.verify(one.log(), buffer, 0, said.length, image, 64, nowNs));
+            one.log().defer(image, 64);
         }
         final byte[] forged = said.clone();
         forged[forged.length - 1] ^= 1;
-        assertFalse(one.isGood(one.log(), new UnsafeBuffer(forged), 0, forged.length, image, 128, nowNs));
-        assertFalse(one.isGood(one.log(), new UnsafeBuffer(forged), 0, forged.length, new Object(), 64, nowNs));
-        assertTrue(one.isGood(one.log(), buffer, 0, said.length, image, 64, nowNs));
-        one.log().take();
-        assertFalse(one.isGood(one.log(), buffer, 0, said.length, image, 64, nowNs));
+        assertFalse(one.verify(one.log(), new UnsafeBuffer(forged), 0, forged.length, image, 128, nowNs));
+        assertFalse(one.verify(one.log(), new UnsafeBuffer(forged), 0, forged.length, new Object(), 64, nowNs));
+        assertTrue(one.verify(one.log(), buffer, 0, said.length, image, 64, nowNs));
+        one.log().accept();
+        assertFalse(one.verify(one.log(), buffer, 0, said.length, image, 64, nowNs));
     }
 
     @Test
@@ -290,28 +290,28 @@ final class PeerAuthenticatorTest {
 
     @Test
     void shouldSpeakPlainlyToWhoKnowsNoSealsOnlyWhereThatIsAccepted() {
-        assertFalse(zero.sendsPlain(1));
-        assertFalse(zero.takesPlain(zero.control()));
+        assertFalse(zero.sendsWithoutMac(1));
+        assertFalse(zero.acceptsWithoutMac(zero.control()));
         final PeerAuthenticator mild = newGuard(0, SECRET, false);
-        assertTrue(mild.sendsPlain(1));
-        assertTrue(mild.takesPlain(mild.control()));
+        assertTrue(mild.sendsWithoutMac(1));
+        assertTrue(mild.acceptsWithoutMac(mild.control()));
         agree(mild, one, 1);
-        assertFalse(mild.sendsPlain(1));
+        assertFalse(mild.sendsWithoutMac(1));
         // It goes back to an older program: it introduces itself without a seal, and answers no question.
         nowNs += 600 * MS;
-        for (int i = 0; i < 10 && !mild.sendsPlain(1); i++) {
-            mild.onPlain(1, nowNs);
+        for (int i = 0; i < 10 && !mild.sendsWithoutMac(1); i++) {
+            mild.onHelloWithoutMac(1, nowNs);
             ask(mild, 1);
         }
-        assertTrue(mild.sendsPlain(1));
+        assertTrue(mild.sendsWithoutMac(1));
     }
 
     @Test
     void shouldNameThoseThatAreNotHeard() {
-        zero.onPlain(2, nowNs);
+        zero.onHelloWithoutMac(2, nowNs);
         assertTrue(zero.notice(nowNs).contains("members 2 do not authenticate"), zero.notice(nowNs));
         final PeerAuthenticator mild = newGuard(0, SECRET, false);
-        mild.onPlain(2, nowNs);
+        mild.onHelloWithoutMac(2, nowNs);
         assertEquals("", mild.notice(nowNs));
     }
 }

@@ -9,7 +9,7 @@ import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -65,8 +65,8 @@ final class AeronNetworkTest {
     }
 
     private Aeron launch(final DriverMode mode, final Supplier<Path> place) {
-        network = new AeronNetwork(mode, IdleKind.BACKOFF, place, Gate.ofClient(null), errors::add, () -> nowNs);
-        network.build();
+        network = new AeronNetwork(mode, IdleKind.BACKOFF, place, AdmissionControl.ofClient(null), errors::add, () -> nowNs);
+        network.start();
         return network.current();
     }
 

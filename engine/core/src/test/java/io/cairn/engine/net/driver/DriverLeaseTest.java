@@ -64,11 +64,11 @@ final class DriverLeaseTest {
         try (Holder killed = holder(); Holder living = holder(); DriverDirectory own = DriverDirectory.temporary("test", 1, memory, memory)) {
             Files.createSymbolicLink(killed.directory().resolve("link"), foreign);
             final Path mine = Files.createDirectory(own.get());
-            assertEquals(List.of(), DriverLease.sweep(memory), "something of the living went");
+            assertEquals(List.of(), DriverLease.deleteAbandoned(memory), "something of the living went");
             killed.kill();
-            assertEquals(List.of(killed.directory()), DriverLease.sweep(memory));
+            assertEquals(List.of(killed.directory()), DriverLease.deleteAbandoned(memory));
             assertFalse(Files.exists(killed.directory()));
-            assertEquals(List.of(), DriverLease.sweep(memory));
+            assertEquals(List.of(), DriverLease.deleteAbandoned(memory));
             assertTrue(Files.exists(living.directory()) && Files.exists(mine) && Files.exists(unlocked) && Files.exists(kept));
             // Sweeping must not have given back the locks of this process.
             try (Holder another = holder()) {
@@ -80,8 +80,8 @@ final class DriverLeaseTest {
     @Test
     void shouldLeaveDirectoriesOfOtherNamesAlone(@TempDir final Path data) throws IOException {
         final Path directory = Files.createDirectory(data.resolve("aeron"));
-        try (DriverLease lease = DriverLease.take(directory)) {
-            assertEquals(List.of(), lease.sweep());
+        try (DriverLease lease = DriverLease.acquire(directory)) {
+            assertEquals(List.of(), lease.deleteAbandoned());
         }
         assertTrue(Files.exists(directory));
         assertEquals(1, data.toFile().list().length);

@@ -3,7 +3,7 @@ package io.cairn.engine.net.driver;
 import io.aeron.Aeron;
 import io.aeron.Subscription;
 import io.aeron.driver.MediaDriver;
-import io.cairn.engine.net.auth.Gate;
+import io.cairn.engine.net.auth.AdmissionControl;
 
 /**
  * A client that a test made, of a driver without threads; neither is ever built anew.
@@ -12,10 +12,10 @@ import io.cairn.engine.net.auth.Gate;
  * @param driver  run by them as well.
  */
 public record GivenAeron(Aeron current, MediaDriver driver) implements AeronSource {
-    private static final Gate NONE = Gate.ofClient(null);
+    private static final AdmissionControl NONE = AdmissionControl.ofClient(null);
 
     @Override
-    public Gate gate() {
+    public AdmissionControl admission() {
         return NONE;
     }
 

@@ -65,35 +65,35 @@ final class HostAddressesTest {
     /** Time goes on with each question: what was looked up is dated when that ends, which may be after this test moved its clock. */
     private String placeLater() {
         nowNs.addAndGet(AGAIN_NS);
-        return addresses.place("node:9000");
+        return addresses.resolve("node:9000");
     }
 
     @Test
     void shouldAskNobodyForAnAddress() {
-        assertEquals("10.0.0.1:9000", addresses.place("10.0.0.1:9000"));
-        assertEquals("[::1]:9000", addresses.place("[::1]:9000"));
+        assertEquals("10.0.0.1:9000", addresses.resolve("10.0.0.1:9000"));
+        assertEquals("[::1]:9000", addresses.resolve("[::1]:9000"));
         assertEquals(0, lookups.get());
     }
 
     @Test
     void shouldNotWaitForANameServerNorLetOneNameWaitForAnother() {
         names.put("node", new byte[][] {{10, 0, 0, 1}});
-        assertNull(addresses.place("silent:9000"));
-        Members.await(() -> "10.0.0.1:9010".equals(addresses.place("node:9010")));
-        assertNull(addresses.place("silent:9000"));
+        assertNull(addresses.resolve("silent:9000"));
+        Members.await(() -> "10.0.0.1:9010".equals(addresses.resolve("node:9010")));
+        assertNull(addresses.resolve("silent:9000"));
         silence.countDown();
     }
 
     @Test
     void shouldFollowAHostThatMovesAndKeepOneThatIsForgotten() {
         names.put("node", new byte[][] {{10, 0, 0, 1}});
-        Members.await(() -> "10.0.0.1:9000".equals(addresses.place("node:9000")));
+        Members.await(() -> "10.0.0.1:9000".equals(addresses.resolve("node:9000")));
         names.remove("node");
         awaitLookup();
-        assertEquals("10.0.0.1:9000", addresses.place("node:9000"));
+        assertEquals("10.0.0.1:9000", addresses.resolve("node:9000"));
         names.put("node", new byte[][] {{10, 0, 0, 2}, {10, 0, 0, 1}});
         awaitLookup();
-        assertEquals("10.0.0.1:9000", addresses.place("node:9000"));
+        assertEquals("10.0.0.1:9000", addresses.resolve("node:9000"));
         names.put("node", new byte[][] {{32, 1, 13, -72, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 7}});
         Members.await(() -> "[2001:db8:0:0:0:0:0:7]:9000".equals(placeLater()));
     }

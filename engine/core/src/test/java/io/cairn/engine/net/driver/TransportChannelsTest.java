@@ -22,9 +22,9 @@ final class TransportChannelsTest {
         final int logTermLength, final int mtuLength, final int messageBytesMax, final int controlTerm, final int logTerm) {
         final TransportChannels channels = new TransportChannels(true, 1 << 16, logTermLength, mtuLength);
         assertEquals(messageBytesMax, channels.messageBytesMax());
-        assertEquals(controlTerm, termOf(channels.controlOf(0)));
-        assertEquals(logTerm, termOf(channels.logOf(0)));
-        assertEquals(logTerm, termOf(channels.clientsOf(0)));
+        assertEquals(controlTerm, termOf(channels.controlChannel(0)));
+        assertEquals(logTerm, termOf(channels.logChannel(0)));
+        assertEquals(logTerm, termOf(channels.clientChannel(0)));
     }
 
     private static long termOf(final String channel) {

@@ -114,8 +114,8 @@ final class AeronTransportTest {
             .driverAgentInvoker(driver.sharedAgentInvoker()));
         clients.add(aeron);
         final AeronTransport transport = new AeronTransport(
-            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, guard, MemberTls.off(), null, System::nanoTime);
-        transport.reach(configuration(members));
+            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, guard, MemberTls.disabled(), null, System::nanoTime);
+        transport.configure(configuration(members));
         transports.add(transport);
         return transport;
     }
@@ -123,7 +123,7 @@ final class AeronTransportTest {
     /** Those that prove themselves need each other for that. */
     private void settle() {
         while (guards.entrySet().stream().anyMatch(guard ->
-            guards.keySet().stream().anyMatch(peer -> !peer.equals(guard.getKey()) && !guard.getValue().control().isKeyed(peer)))) {
+            guards.keySet().stream().anyMatch(peer -> !peer.equals(guard.getKey()) && !guard.getValue().control().loadSendKey(peer)))) {
             work();
             transports.forEach(transport -> transport.poll((message, records) -> true, 10));
         }
@@ -301,7 +301,7 @@ final class AeronTransportTest {
         places.put("one", "127.0.0.1");
         launch(Way.UDP, 2);
         final String named = "one:" + (port + TransportChannels.PORTS);
-        transports.get(0).reach(configuration(2).withEndpoint(1, named));
+        transports.get(0).configure(configuration(2).withEndpoint(1, named));
         final long[] term = {0};
         exchange(1, term);
         transports.remove(1).close();
@@ -330,7 +330,7 @@ final class AeronTransportTest {
         final UnsafeBuffer noise = new UnsafeBuffer(new byte[100]);
         final TransportChannels channels = new TransportChannels(addresses, way == Way.SHARED_MEMORY, 1 << 16, 1 << 20, 8192);
         channels.endpoint(1, endpoint(1));
-        final var publication = clients.get(0).addPublication(channels.controlOf(1), channels.controlStreamOf(1));
+        final var publication = clients.get(0).addPublication(channels.controlChannel(1), channels.controlStreamId(1));
         while (publication.offer(noise) < 0) {
             work();
         }

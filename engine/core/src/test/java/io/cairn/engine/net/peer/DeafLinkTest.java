@@ -65,9 +65,9 @@ final class DeafLinkTest {
         final TransportChannels channels = new TransportChannels(false, 1 << 16, 1 << 20, 1408);
         channels.endpoint(id, endpoint(id));
         final AeronTransport transport = new AeronTransport(
-            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, null, MemberTls.off(), null, () -> System.nanoTime() + skewNs);
+            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, null, MemberTls.disabled(), null, () -> System.nanoTime() + skewNs);
         opened.add(transport);
-        transport.reach(ClusterConfiguration.of(Membership.of(0, 1)).withEndpoint(0, endpoint(0)).withEndpoint(1, endpoint(1)));
+        transport.configure(ClusterConfiguration.of(Membership.of(0, 1)).withEndpoint(0, endpoint(0)).withEndpoint(1, endpoint(1)));
         transports.add(transport);
     }
 

@@ -25,7 +25,7 @@ final class HelloCodecTest {
         final Hello out = new Hello();
         out.from = 2;
         out.to = 31;
-        out.standing = Hello.FOUNDING;
+        out.status = Hello.BOOTSTRAPPING;
         out.incarnation = -5;
         out.clusterId = 77;
         out.listHash = Long.MIN_VALUE;
@@ -38,11 +38,11 @@ final class HelloCodecTest {
     @Test
     void shouldGiveBackWhatWasSaid() {
         final int length = encoded();
-        assertTrue(codec.isIntroduction(buffer, AT, length));
+        assertTrue(codec.isHello(buffer, AT, length));
         assertTrue(codec.decode(buffer, AT, length, in));
         assertEquals(2, in.from);
         assertEquals(31, in.to);
-        assertEquals(Hello.FOUNDING, in.standing);
+        assertEquals(Hello.BOOTSTRAPPING, in.status);
         assertEquals(-5, in.incarnation);
         assertEquals(77, in.clusterId);
         assertEquals(Long.MIN_VALUE, in.listHash);
@@ -52,7 +52,7 @@ final class HelloCodecTest {
     @Test
     void shouldMakeNoNewNameOfOneThatItKnows() {
         final Hello out = new Hello();
-        out.standing = Hello.MEMBER;
+        out.status = Hello.MEMBER;
         out.endpoint = "127.0.0.1:2000";
         final int length = codec.encode(out, 0);
         buffer.putBytes(AT, codec.encoded(), 0, length);
@@ -67,11 +67,11 @@ final class HelloCodecTest {
         final int length = encoded();
         for (int i = 0; i < length; i++) {
             buffer.putByte(AT + i, (byte)(buffer.getByte(AT + i) ^ 0x40));
-            assertFalse(codec.isIntroduction(buffer, AT, length) && codec.decode(buffer, AT, length, in), "byte " + i);
+            assertFalse(codec.isHello(buffer, AT, length) && codec.decode(buffer, AT, length, in), "byte " + i);
             buffer.putByte(AT + i, (byte)(buffer.getByte(AT + i) ^ 0x40));
         }
         for (int shorter = 0; shorter < length; shorter++) {
-            assertFalse(codec.isIntroduction(buffer, AT, shorter) && codec.decode(buffer, AT, shorter, in), "length " + shorter);
+            assertFalse(codec.isHello(buffer, AT, shorter) && codec.decode(buffer, AT, shorter, in), "length " + shorter);
         }
         assertFalse(codec.decode(buffer, AT, length + 1, in));
         assertTrue(codec.decode(buffer, AT, length, in));
@@ -80,7 +80,7 @@ final class HelloCodecTest {
     @Test
     void shouldRefuseANameThatIsNoText() {
         final Hello out = new Hello();
-        out.standing = Hello.MEMBER;
+        out.status = Hello.MEMBER;
         out.endpoint = "127.0.0.1:2000";
         final int length = codec.encode(out, 0);
         buffer.putBytes(AT, codec.encoded(), 0, length);
@@ -102,7 +102,7 @@ final class HelloCodecTest {
         buffer.putInt(checksumAt, 0, ByteOrder.LITTLE_ENDIAN);
         buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length), ByteOrder.LITTLE_ENDIAN);
         assertTrue(codec.decode(buffer, AT, length, in));
-        assertFalse(in.isUnheard);
+        assertFalse(in.isReceiverSilent);
         assertEquals("höst.example:2000", in.endpoint);
     }
 }

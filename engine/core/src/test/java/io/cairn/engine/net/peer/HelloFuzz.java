@@ -37,7 +37,7 @@ public final class HelloFuzz implements FuzzTarget {
             final Hello made = new Hello();
             made.from = seeds.size();
             made.to = 3;
-            made.standing = Hello.BLANK + seeds.size() % 3;
+            made.status = Hello.JOINING + seeds.size() % 3;
             made.incarnation = 77 * seeds.size();
             made.clusterId = 99;
             made.listHash = -5;
@@ -66,7 +66,7 @@ public final class HelloFuzz implements FuzzTarget {
         assertEquals(meaning, decode(input, 0xFF), "what stands behind an introduction counts");
         if (meaning != null) {
             final int length = other.encode(introduction, 0);
-            assertTrue(codec.isIntroduction(other.encoded(), 0, length));
+            assertTrue(codec.isHello(other.encoded(), 0, length));
             assertTrue(codec.decode(other.encoded(), 0, length, again));
             assertEquals(describe(introduction), describe(again));
         }
@@ -79,7 +79,7 @@ public final class HelloFuzz implements FuzzTarget {
             buffer.putInt(Guarded.OFFSET + CHECKSUM_OFFSET, 0, LITTLE_ENDIAN);
             buffer.putInt(Guarded.OFFSET + CHECKSUM_OFFSET, Crc32c.compute(buffer, Guarded.OFFSET, length), LITTLE_ENDIAN);
         }
-        return codec.isIntroduction(buffer, Guarded.OFFSET, length) && codec.decode(buffer, Guarded.OFFSET, length, introduction) ?
+        return codec.isHello(buffer, Guarded.OFFSET, length) && codec.decode(buffer, Guarded.OFFSET, length, introduction) ?
             describe(introduction) : null;
     }
 

@@ -78,7 +78,7 @@ final class MessageCodecTest {
         final int length = encode(message(Message.VOTE, new Random(7)), new RecordRun().empty());
         final MessageCodec other = new MessageCodec(CLUSTER + 1);
         assertFalse(other.decode(buffer, 0, length, decoded, records));
-        assertEquals(1, other.foreignCount());
+        assertEquals(1, other.otherClusterCount());
         assertEquals(0, other.malformedCount());
     }
 
@@ -125,7 +125,7 @@ final class MessageCodecTest {
         message.logIndex = random.nextLong() >>> 1;
         message.logTerm = random.nextLong() >>> 1;
         switch (type) {
-            case Message.APPEND_REJECTED -> message.refusedIndex = random.nextLong() >>> 1;
+            case Message.APPEND_REJECTED -> message.rejectedIndex = random.nextLong() >>> 1;
             case Message.FETCH -> {
                 message.anchorIndex = random.nextLong() >>> 1;
                 message.anchorChain = random.nextInt() & 0xFFFF_FFFFL;

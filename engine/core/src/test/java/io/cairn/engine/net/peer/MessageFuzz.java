@@ -56,7 +56,7 @@ public final class MessageFuzz implements FuzzTarget {
             made.logIndex = 10;
             made.logTerm = random.nextInt(1 << 20);
             made.commitIndex = random.nextInt(1 << 20);
-            made.refusedIndex = made.commitIndex;
+            made.rejectedIndex = made.commitIndex;
             made.anchorIndex = made.commitIndex;
             made.anchorChain = random.nextInt(1 << 20);
             made.nonce = random.nextInt(1 << 20);
@@ -123,7 +123,7 @@ public final class MessageFuzz implements FuzzTarget {
             }
             chain = RecordDescriptor.chain(buffer.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET), buffer.addressOffset() + at);
             buffer.putInt(at + RecordDescriptor.CHAIN_OFFSET,
-                chain ^ Crc32c.finish(Crc32c.stateOf(segmentId), buffer.getInt(at + RecordDescriptor.FLOOR_LAG_OFFSET)));
+                chain ^ Crc32c.finish(Crc32c.stateOf(segmentId), buffer.getInt(at + RecordDescriptor.DURABLE_LAG_OFFSET)));
             at += RecordDescriptor.alignedLength(buffer.getInt(at) - RecordDescriptor.HEADER_LENGTH);
         }
     }

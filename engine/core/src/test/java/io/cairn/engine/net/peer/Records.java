@@ -29,7 +29,7 @@ final class Records {
         buffer.putLong(at + RecordDescriptor.TIMESTAMP_OFFSET, 1_000 + index);
         buffer.putInt(at + RecordDescriptor.PAYLOAD_CRC_OFFSET, Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, payloadLength));
         buffer.putInt(at + RecordDescriptor.PREV_CHAIN_OFFSET, chain);
-        buffer.putInt(at + RecordDescriptor.FLOOR_LAG_OFFSET, 3);
+        buffer.putInt(at + RecordDescriptor.DURABLE_LAG_OFFSET, 3);
         chain = RecordDescriptor.chain(chain, buffer.addressOffset() + at);
         buffer.putInt(at + RecordDescriptor.CHAIN_OFFSET, chain ^ Crc32c.finish(Crc32c.stateOf(SEGMENT_ID), 3));
         length += RecordDescriptor.alignedLength(payloadLength);

@@ -42,7 +42,7 @@ final class SessionPair implements AutoCloseable {
         }
 
         private void doWork(final End other) {
-            while (!other.wire.isEmpty() && !session.isHolding()) {
+            while (!other.wire.isEmpty() && !session.hasDeferredMessage()) {
                 final byte[] frame = other.wire.remove();
                 session.receive(new UnsafeBuffer(frame), 0, frame.length);
                 session.poll(this);

@@ -25,7 +25,7 @@ final class EventLogTest {
     }
 
     private static void tell(final EventLog log, final String text) {
-        log.tell(EventTopic.NODE, Level.INFO, text);
+        log.emit(EventTopic.NODE, Level.INFO, text);
     }
 
     @Test

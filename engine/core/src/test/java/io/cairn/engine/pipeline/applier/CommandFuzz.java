@@ -197,8 +197,8 @@ public final class CommandFuzz implements FuzzTarget {
             return;
         }
         final long sessionId = EntryDescriptor.sessionId(payload, GUARD);
-        final long serial = EntryDescriptor.serial(payload, GUARD);
-        final long acknowledged = EntryDescriptor.acknowledgedSerial(payload, GUARD);
+        final long serial = EntryDescriptor.sequenceNumber(payload, GUARD);
+        final long acknowledged = EntryDescriptor.acknowledgedSequenceNumber(payload, GUARD);
         final int offset = GUARD + EntryDescriptor.SESSION_HEADER_LENGTH;
         final int commandLength = length - EntryDescriptor.SESSION_HEADER_LENGTH;
         machine.sessions().expire(machine.timestampMs());

@@ -117,7 +117,7 @@ final class LogClockTest {
         assertEquals(START_MS, blank.timestampMs(), "what it is sent first counts more than its own clock");
         final LogClock installed = member(0, ClockFile.UNKNOWN);
         after(installed, 0, START_MS + DAY_MS);
-        installed.onState(START_MS);
+        installed.onSnapshotInstalled(START_MS);
         assertEquals(START_MS, installed.timestampMs());
     }
 
@@ -127,13 +127,13 @@ final class LogClockTest {
         after(clock, 0, START_MS + DAY_MS);
         clock.update(START_MS + DAY_MS, nowNs, true);
         assertEquals(0, clock.offsetMs(), "who leads knows");
-        clock.forget();
+        clock.markUnknown();
         assertEquals(ClockFile.UNKNOWN, clock.offsetMs());
         clock.onEntry(START_MS, false);
         assertEquals(START_MS, clock.timestampMs(), "the cluster began with another's clock");
         clock.onEntry(START_MS + DAY_MS, true);
-        clock.forget();
-        clock.onState(START_MS + 5);
+        clock.markUnknown();
+        clock.onSnapshotInstalled(START_MS + 5);
         assertEquals(START_MS + 5, clock.timestampMs(), "what it heard of a leader without a cluster");
     }
 

@@ -16,16 +16,16 @@ final class BackoffTest {
 
     private void yieldFor(final long durationNs, final int times) {
         for (int i = 0; i < times; i++) {
-            assertTrue(backoff.allows(nowNs));
+            assertTrue(backoff.mayYield(nowNs));
             backoff.onYielded(nowNs, nowNs + durationNs);
             nowNs += durationNs;
         }
     }
 
     private void awaitSuspension(final long durationNs) {
-        assertFalse(backoff.allows(nowNs + durationNs - 1));
+        assertFalse(backoff.mayYield(nowNs + durationNs - 1));
         nowNs += durationNs;
-        assertTrue(backoff.allows(nowNs));
+        assertTrue(backoff.mayYield(nowNs));
     }
 
     @Test
@@ -53,8 +53,8 @@ final class BackoffTest {
     void shouldYieldAgainUnderABulkLoad() {
         yieldFor(LOST_NS, 3);
         backoff.onWork(3_000);
-        assertFalse(backoff.allows(nowNs));
+        assertFalse(backoff.mayYield(nowNs));
         backoff.onWork(64_000);
-        assertTrue(backoff.allows(nowNs));
+        assertTrue(backoff.mayYield(nowNs));
     }
 }

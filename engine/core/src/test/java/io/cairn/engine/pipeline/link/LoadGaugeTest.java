@@ -93,7 +93,7 @@ class LoadGaugeTest {
             assertTrue(waitFor(MS));
         }
         for (int i = 0; i < 10; i++) {
-            strategy.rest();
+            strategy.skipToPark();
             waitFor(MS);
         }
         assertFalse(waitFor(MS));

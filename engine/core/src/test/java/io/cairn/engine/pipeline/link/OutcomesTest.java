@@ -97,8 +97,8 @@ class OutcomesTest {
     void shouldKnowNothingOfWhatAnotherStateBrought() {
         start(0);
         recordUpTo(5);
-        outcomes.begin(10);
-        outcomes.begin(12);
+        outcomes.skipTo(10);
+        outcomes.skipTo(12);
         recordUpTo(20);
         assertEquals(0, known(6, 12));
         assertEquals(13, known(1, 20));

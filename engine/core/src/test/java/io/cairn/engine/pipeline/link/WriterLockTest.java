@@ -32,12 +32,12 @@ final class WriterLockTest {
             long count = 0;
             while (unfinished.get() > 0) {
                 if (thread == 0) {
-                    lock.lockFirst();
+                    lock.lockForCycle();
                 } else if (!lock.lock(waiter)) {
                     continue;
                 }
                 guardedCount++;
-                assertTrue(lock.isMine());
+                assertTrue(lock.isHeldByCurrentThread());
                 lock.unlock();
                 unfinished.addAndGet(++count == countMin ? -1 : 0);
             }
@@ -51,7 +51,7 @@ final class WriterLockTest {
     @Test
     void shouldRefuseCallersWhileADutyCycleHoldsItAndServeThemAfterwards() {
         final WriterLock.Waiter waiter = new WriterLock.Waiter();
-        lock.lockFirst();
+        lock.lockForCycle();
         assertFalse(start(() -> lock.lock(waiter)).join());
         lock.unlock();
         assertTrue(lock.lock(waiter));

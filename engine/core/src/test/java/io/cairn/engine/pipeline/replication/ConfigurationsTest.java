@@ -69,7 +69,7 @@ final class ConfigurationsTest {
     private void cut(final long from) {
         log.truncateSuffix(from);
         last = from - 1;
-        configurations.truncatedTo(last);
+        configurations.onTruncated(last);
     }
 
     @Test
@@ -114,7 +114,7 @@ final class ConfigurationsTest {
     void shouldFollowAnInstalledSnapshotAndNothingThatWasBeforeIt() {
         change(SECOND);
         appendCommands();
-        configurations.installed(last, THIRD);
+        configurations.onSnapshotInstalled(last, THIRD);
         assertEquals(THIRD, configurations.current());
         cut(last);
         assertEquals(THIRD, configurations.current());

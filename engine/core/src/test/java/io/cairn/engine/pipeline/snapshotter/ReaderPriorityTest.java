@@ -20,7 +20,7 @@ final class ReaderPriorityTest {
             misses += missesPerTurn;
             priority.update(startNs, misses, isOptional);
             nowNs += SLICE_NS;
-            slices += priority.allows(startNs) ? priority.charge(startNs, 1) : 0;
+            slices += priority.mayWork(startNs) ? priority.charge(startNs, 1) : 0;
         }
         return slices;
     }

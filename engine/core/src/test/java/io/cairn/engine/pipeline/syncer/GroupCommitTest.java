@@ -15,108 +15,108 @@ final class GroupCommitTest {
 
     @Test
     void shouldForceAtOnceWhenNothingWasForcedYet() {
-        assertTrue(gathering.isComplete(1, nowNs));
+        assertTrue(gathering.isSyncDue(1, nowNs));
     }
 
     @Test
     void shouldNeverKeepASingleCallerWaiting() {
         for (int command = 0; command < 100; command++) {
             force(1);
-            assertTrue(gathering.isComplete(1, nowNs));
+            assertTrue(gathering.isSyncDue(1, nowNs));
         }
     }
 
     @Test
     void shouldWaitForAsManyAsTheLastForceCovered() {
         force(4);
-        assertFalse(gathering.isComplete(3, nowNs));
-        assertTrue(gathering.isComplete(4, nowNs));
+        assertFalse(gathering.isSyncDue(3, nowNs));
+        assertTrue(gathering.isSyncDue(4, nowNs));
     }
 
     @Test
     void shouldForceWhoeverThereIsWhenTheTimeIsOver() {
         force(4);
         final long begunNs = nowNs - FORCE_NS;
-        assertFalse(gathering.isComplete(1, begunNs + WAIT_MAX_NS - 1));
-        assertTrue(gathering.isComplete(1, begunNs + WAIT_MAX_NS));
+        assertFalse(gathering.isSyncDue(1, begunNs + WAIT_MAX_NS - 1));
+        assertTrue(gathering.isSyncDue(1, begunNs + WAIT_MAX_NS));
     }
 
     @Test
     void shouldNotWaitMuchLongerThanAQuickDeviceTakes() {
         final long quickNs = FORCE_NS / 10;
-        gathering.forced(nowNs, nowNs + quickNs, 4);
-        assertFalse(gathering.isComplete(1, nowNs + 3 * quickNs - 1));
-        assertTrue(gathering.isComplete(1, nowNs + 3 * quickNs));
+        gathering.onSynced(nowNs, nowNs + quickNs, 4);
+        assertFalse(gathering.isSyncDue(1, nowNs + 3 * quickNs - 1));
+        assertTrue(gathering.isSyncDue(1, nowNs + 3 * quickNs));
     }
 
     @Test
     void shouldNotTakeAnOutlierForWhatAForceTakes() {
         final GroupCommit unbounded = new GroupCommit(Long.MAX_VALUE, () -> 0);
-        unbounded.forced(nowNs, nowNs + FORCE_NS, 4);
-        unbounded.forced(nowNs, nowNs + 1_000 * FORCE_NS, 4);
-        assertTrue(unbounded.isComplete(1, nowNs + 4 * FORCE_NS));
+        unbounded.onSynced(nowNs, nowNs + FORCE_NS, 4);
+        unbounded.onSynced(nowNs, nowNs + 1_000 * FORCE_NS, 4);
+        assertTrue(unbounded.isSyncDue(1, nowNs + 4 * FORCE_NS));
     }
 
     @Test
     void shouldForceAtOnceWhereItIsOff() {
         final GroupCommit off = new GroupCommit(0, () -> 100);
-        off.forced(nowNs, nowNs + FORCE_NS, 100);
-        assertTrue(off.isComplete(1, nowNs + FORCE_NS));
+        off.onSynced(nowNs, nowNs + FORCE_NS, 100);
+        assertTrue(off.isSyncDue(1, nowNs + FORCE_NS));
     }
 
     @Test
     void shouldNotHoldBackAGroupThatQueuedUpDuringTheForce() {
         force(30);
-        assertTrue(gathering.isComplete(12, nowNs));
+        assertTrue(gathering.isSyncDue(12, nowNs));
         force(30);
-        assertFalse(gathering.isComplete(1, nowNs));
-        assertFalse(gathering.isComplete(12, nowNs), "these are callers that return one by one");
+        assertFalse(gathering.isSyncDue(1, nowNs));
+        assertFalse(gathering.isSyncDue(12, nowNs), "these are callers that return one by one");
     }
 
     @Test
     void shouldAppendABacklogFirstForAtMostTheTimeOfAForce() {
         force(256);
-        assertFalse(gathering.isComplete(256, nowNs));
-        assertFalse(gathering.isComplete(512, nowNs));
-        assertTrue(gathering.isComplete(520, nowNs));
+        assertFalse(gathering.isSyncDue(256, nowNs));
+        assertFalse(gathering.isSyncDue(512, nowNs));
+        assertTrue(gathering.isSyncDue(520, nowNs));
         force(520);
-        assertFalse(gathering.isComplete(256, nowNs));
-        assertTrue(gathering.isComplete(512, nowNs + FORCE_NS));
+        assertFalse(gathering.isSyncDue(256, nowNs));
+        assertTrue(gathering.isSyncDue(512, nowNs + FORCE_NS));
     }
 
     @Test
     void shouldJoinTwoGroupsOfCallersThatTakeTurns() {
         blockedCallers = 16;
         force(8);
-        assertFalse(gathering.isComplete(8, nowNs));
-        assertFalse(gathering.isComplete(15, nowNs));
-        assertTrue(gathering.isComplete(16, nowNs));
+        assertFalse(gathering.isSyncDue(8, nowNs));
+        assertFalse(gathering.isSyncDue(15, nowNs));
+        assertTrue(gathering.isSyncDue(16, nowNs));
     }
 
     @Test
     void shouldStopWaitingForCallersThatHaveReturned() {
         blockedCallers = 16;
         force(8);
-        assertFalse(gathering.isComplete(8, nowNs));
+        assertFalse(gathering.isSyncDue(8, nowNs));
         blockedCallers = 8;
-        assertTrue(gathering.isComplete(8, nowNs));
+        assertTrue(gathering.isSyncDue(8, nowNs));
     }
 
     @Test
     void shouldWaitForADescheduledCallerNoLongerThanAnFsyncOrTheSetting() {
         blockedCallers = 2;
         force(1);
-        assertFalse(gathering.isComplete(1, nowNs + FORCE_NS - 1));
-        assertTrue(gathering.isComplete(1, nowNs + FORCE_NS));
+        assertFalse(gathering.isSyncDue(1, nowNs + FORCE_NS - 1));
+        assertTrue(gathering.isSyncDue(1, nowNs + FORCE_NS));
 
         final GroupCommit slow = new GroupCommit(WAIT_MAX_NS, () -> 2);
-        slow.forced(nowNs - 10 * WAIT_MAX_NS, nowNs, 1);
-        assertFalse(slow.isComplete(1, nowNs + WAIT_MAX_NS - 1));
-        assertTrue(slow.isComplete(1, nowNs + WAIT_MAX_NS));
+        slow.onSynced(nowNs - 10 * WAIT_MAX_NS, nowNs, 1);
+        assertFalse(slow.isSyncDue(1, nowNs + WAIT_MAX_NS - 1));
+        assertTrue(slow.isSyncDue(1, nowNs + WAIT_MAX_NS));
     }
 
     private void force(final int entries) {
-        gathering.forced(nowNs, nowNs + FORCE_NS, entries);
+        gathering.onSynced(nowNs, nowNs + FORCE_NS, entries);
         nowNs += FORCE_NS;
     }
 }

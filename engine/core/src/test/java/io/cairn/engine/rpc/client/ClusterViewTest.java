@@ -23,26 +23,26 @@ final class ClusterViewTest {
 
     @Test
     void shouldTryFormerMembersLastAndForgetThoseThatWereNotConfigured() {
-        view.learn(CLUSTER, list(0, 1, 2), 1, true);
-        view.learn(CLUSTER, list(2, 3, 4), 1, true);
+        view.updateMembers(CLUSTER, list(0, 1, 2), 1, true);
+        view.updateMembers(CLUSTER, list(2, 3, 4), 1, true);
 
         assertEquals(List.of("alias", "m2", "m3", "m4", "m0"), view.targets());
         assertEquals(0b11100, view.members());
-        assertEquals("alias", view.after("m4", 1));
-        assertEquals("m0", view.after("m4", 4));
+        assertEquals("alias", view.targetAfter("m4", 1));
+        assertEquals("m0", view.targetAfter("m4", 4));
     }
 
     @Test
     void shouldKeepTheWayToTheMembersWhenARemovedOneSendsItsOutdatedList() {
-        view.learn(CLUSTER, list(3, 4), 5, true);
-        view.learn(CLUSTER, list(0, 1), 4, true);
-        assertFalse(view.learn(CLUSTER + 1, list(8), 9, true));
+        view.updateMembers(CLUSTER, list(3, 4), 5, true);
+        view.updateMembers(CLUSTER, list(0, 1), 4, true);
+        assertFalse(view.updateMembers(CLUSTER + 1, list(8), 9, true));
         assertEquals(List.of("m0", "alias", "m3", "m4"), view.targets());
 
-        view.learn(CLUSTER, list(0, 1), 6, false);
+        view.updateMembers(CLUSTER, list(0, 1), 6, false);
         assertEquals(List.of("m0", "alias", "m1", "m3", "m4"), view.targets());
 
-        view.learn(CLUSTER, list(3, 4), 5, true);
+        view.updateMembers(CLUSTER, list(3, 4), 5, true);
         assertEquals(List.of("alias", "m3", "m4", "m0"), view.targets());
     }
 }

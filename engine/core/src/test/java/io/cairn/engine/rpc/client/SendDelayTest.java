@@ -17,8 +17,8 @@ final class SendDelayTest {
     void shouldSendTheLastRequestOfABurstAfterTheDelay() {
         final SendDelay delay = new SendDelay(true);
         delay.onSent(START_NS);
-        assertTrue(delay.holds(OUTSTANDING_MIN, 1, START_NS + DELAY_NS - 1));
-        assertFalse(delay.holds(OUTSTANDING_MIN, 1, START_NS + DELAY_NS));
+        assertTrue(delay.shouldDelay(OUTSTANDING_MIN, 1, START_NS + DELAY_NS - 1));
+        assertFalse(delay.shouldDelay(OUTSTANDING_MIN, 1, START_NS + DELAY_NS));
     }
 
     @Test
@@ -39,7 +39,7 @@ final class SendDelayTest {
         int waiting = 0;
         for (int request = 1; request <= REQUESTS; request++) {
             final long nowNs = START_NS + request * intervalNs;
-            if (!delay.holds(outstanding, ++waiting, nowNs)) {
+            if (!delay.shouldDelay(outstanding, ++waiting, nowNs)) {
                 delay.onSent(nowNs);
                 waiting = 0;
                 sends++;

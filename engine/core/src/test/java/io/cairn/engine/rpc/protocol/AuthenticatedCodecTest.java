@@ -16,14 +16,14 @@ final class AuthenticatedCodecTest {
     private static final int FLAGS = ClientMessage.FLAG_PARTS;
 
     private final SharedSecret secret = new SharedSecret("a secret of sufficient length".getBytes(UTF_8));
-    private final byte[] hello = ConnectionMac.mark(secret.hello());
-    private final byte[] challenge = ConnectionMac.mark(secret.challenge());
+    private final byte[] hello = ConnectionMac.markMacSupport(secret.hello());
+    private final byte[] challenge = ConnectionMac.markMacSupport(secret.challenge());
     private final AuthenticatedCodec client = codec(secret, true, FLAGS, challenge);
     private final AuthenticatedCodec member = codec(secret, false, FLAGS, challenge);
     private final ClientMessage message = new ClientMessage().reset(ClientMessage.REQUESTS, CONNECTION_ID);
 
     private AuthenticatedCodec codec(final SharedSecret of, final boolean isClient, final int flags, final byte[] nonce) {
-        final byte[] key = ConnectionMac.keysOf(of).get(0);
+        final byte[] key = ConnectionMac.deriveKeys(of).get(0);
         return new AuthenticatedCodec(new ConnectionMac(key, isClient, CONNECTION_ID, flags, hello, nonce), CONNECTION_ID);
     }
 
@@ -51,7 +51,7 @@ final class AuthenticatedCodecTest {
         message.inFlightMax = 6;
         message.requestBytesMax = 7;
         message.partType = 8;
-        message.wholeLength = 9;
+        message.totalLength = 9;
         message.flags = 0xFF;
         final UnsafeBuffer bytes = send(member, "body");
         assertTrue(accepts(client, bytes));
@@ -59,7 +59,7 @@ final class AuthenticatedCodecTest {
         client.decode(bytes, 0, bytes.capacity(), in);
         assertEquals("4 77 -1 0 2 3 4 5 6 7 8 9 255 body", "%d %d %d %d %d %d %d %d %d %d %d %d %d %s".formatted(
             in.type, in.connectionId, in.clusterId, in.context, in.term, in.leaderId, in.memberId, in.status, in.inFlightMax, in.requestBytesMax,
-            in.partType, in.wholeLength, in.flags, in.body.getStringWithoutLengthUtf8(0, in.body.capacity())));
+            in.partType, in.totalLength, in.flags, in.body.getStringWithoutLengthUtf8(0, in.body.capacity())));
     }
 
     @Test
@@ -91,7 +91,7 @@ final class AuthenticatedCodecTest {
     void shouldRefuseAMessageOfAnotherSecretOrConnectionOrWithOtherFlags() {
         final UnsafeBuffer bytes = send(client, "");
         assertFalse(accepts(codec(new SharedSecret("another secret of that length".getBytes(UTF_8)), false, FLAGS, challenge), bytes));
-        assertFalse(accepts(codec(secret, false, FLAGS, ConnectionMac.mark(secret.challenge())), bytes));
+        assertFalse(accepts(codec(secret, false, FLAGS, ConnectionMac.markMacSupport(secret.challenge())), bytes));
         assertFalse(accepts(codec(secret, false, FLAGS | ClientMessage.FLAG_LOCAL, challenge), bytes));
         assertTrue(accepts(member, bytes));
     }

@@ -24,7 +24,7 @@ final class ChangesWriterTest {
         final ChangesWriter writer = new ChangesWriter(true, 1 << 20);
         writer.begin(ChangesRequest.decode(OLD_REQUEST, 0, OLD_REQUEST.capacity()), new LogChanges(null, new PipelinePositions(0, 0), 5));
         for (int i = 0; i < batches.length; i++) {
-            writer.take(5 + i, 1, 0, batches[i].buffer(), 0, batches[i].lengthBytes());
+            writer.onCommand(5 + i, 1, 0, batches[i].buffer(), 0, batches[i].lengthBytes());
         }
         return ChangesReply.decode(new UnsafeBuffer(writer.reply().encode()));
     }

@@ -113,16 +113,16 @@ final class ClientCodecTest {
 
     private static void walk(final UnsafeBuffer entries) {
         int at = 0;
-        while (at < entries.capacity() && RequestEntry.isWhole(entries, at)) {
+        while (at < entries.capacity() && RequestEntry.isInBounds(entries, at)) {
             at += RequestEntry.alignedLength(RequestEntry.length(entries, at));
         }
         assertTrue(at <= entries.capacity());
         at = 0;
-        while (at < entries.capacity() && ReplyEntry.isWhole(entries, at)) {
+        while (at < entries.capacity() && ReplyEntry.isInBounds(entries, at)) {
             at += ReplyEntry.alignedLength(ReplyEntry.length(entries, at));
         }
         assertTrue(at <= entries.capacity());
-        ConnectionBody.first(entries);
+        ConnectionBody.prefix(entries);
         ConnectionBody.members(entries);
     }
 
@@ -130,10 +130,10 @@ final class ClientCodecTest {
     void shouldNotTakeAnEntryThatClaimsMoreThanThereIs() {
         final UnsafeBuffer entry = new UnsafeBuffer(new byte[RequestEntry.alignedLength(16)]);
         RequestEntry.encodeHeader(entry, 0, 1, 2, 16, 0, 1);
-        assertTrue(RequestEntry.isWhole(entry, 0));
+        assertTrue(RequestEntry.isInBounds(entry, 0));
         for (final int length : new int[] {17, 25, -1, Integer.MAX_VALUE, Integer.MIN_VALUE, Integer.MAX_VALUE - 24}) {
             RequestEntry.encodeHeader(entry, 0, 1, 2, length, 0, 1);
-            assertFalse(RequestEntry.isWhole(entry, 0), "length " + length);
+            assertFalse(RequestEntry.isInBounds(entry, 0), "length " + length);
         }
     }
 }

@@ -130,7 +130,7 @@ public final class ClientMessageFuzz implements FuzzTarget {
             .append(message.context).append(' ').append(message.leaderId).append(' ').append(message.memberId).append(' ')
             .append(message.responseStream).append(' ').append(message.responsePort).append(' ').append(message.status).append(' ')
             .append(message.inFlightMax).append(' ').append(message.requestBytesMax).append(' ').append(message.flags).append(' ')
-            .append(message.term).append(' ').append(message.partType).append(' ').append(message.wholeLength).append(' ')
+            .append(message.term).append(' ').append(message.partType).append(' ').append(message.totalLength).append(' ')
             .append(Arrays.hashCode(bytes(message.body)));
         switch (message.type) {
             case ClientMessage.REQUESTS -> text.append(walkRequests(message.body));
@@ -148,7 +148,7 @@ public final class ClientMessageFuzz implements FuzzTarget {
     private static int walkRequests(final DirectBuffer body) {
         int at = 0;
         int hash = 0;
-        while (at < body.capacity() && RequestEntry.isWhole(body, at)) {
+        while (at < body.capacity() && RequestEntry.isInBounds(body, at)) {
             final int length = RequestEntry.length(body, at);
             hash = 31 * hash + Crc32c.compute(body, at + RequestEntry.HEADER_LENGTH, length) + RequestEntry.flags(body, at) +
                 RequestEntry.type(body, at) + RequestEntry.payloadCrc(body, at) + (int)RequestEntry.correlationId(body, at);
@@ -160,7 +160,7 @@ public final class ClientMessageFuzz implements FuzzTarget {
     private static int walkReplies(final DirectBuffer body) {
         int at = 0;
         int hash = 0;
-        while (at < body.capacity() && ReplyEntry.isWhole(body, at)) {
+        while (at < body.capacity() && ReplyEntry.isInBounds(body, at)) {
             final int length = ReplyEntry.length(body, at);
             hash = 31 * hash + Crc32c.compute(body, at + ReplyEntry.HEADER_LENGTH, length);
             at += ReplyEntry.alignedLength(length);
@@ -169,7 +169,7 @@ public final class ClientMessageFuzz implements FuzzTarget {
     }
 
     private String connection(final DirectBuffer body) {
-        final byte[] first = ConnectionBody.first(body);
+        final byte[] first = ConnectionBody.prefix(body);
         assertFalse(secret.isProofGood(hello, challenge, first), "a proof was guessed");
         final Map<Integer, String> members = ConnectionBody.members(body);
         return first.length + " " + members;

@@ -20,7 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 final class VersionServiceTest {
     private static CompletableFuture<VersionReply> open(final VersionService service, final long leastIndex) {
         final CompletableFuture<VersionReply> reply = new CompletableFuture<>();
-        service.ask(
+        service.submit(
             new VersionRequest(0, VersionRequest.STATE, leastIndex, true, new byte[0]), "client",
             bytes -> reply.complete(VersionReply.decode(new UnsafeBuffer(bytes))));
         return reply;

@@ -1,0 +1,141 @@
+package io.cairn.bench.cli;
+
+import io.cairn.bench.baseline.ConcurrentFsync;
+import io.cairn.bench.baseline.FsyncBaseline;
+import io.cairn.bench.baseline.JitterMeter;
+import io.cairn.bench.baseline.RingBaseline;
+import io.cairn.bench.report.Baseline;
+import io.cairn.bench.report.Latency;
+import org.HdrHistogram.Histogram;
+import org.agrona.concurrent.SystemNanoClock;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Measures the baselines ("floors") of a benchmark. A short slice is measured before each run, so that baselines and runs see the same machine
+ * conditions.
+ */
+public final class Baselines implements AutoCloseable {
+    private static final int RING_MESSAGE_BYTES = 64;
+    private static final int FSYNCS_PER_SLICE = 300;
+    private static final long RING_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
+    private static final long RATE_SLICE_NS = TimeUnit.SECONDS.toNanos(1);
+    /** Highest rate per second for the fixed-rate baselines. At higher rates the ring's two threads are never idle between messages. */
+    static final long RATE_MAX = 1_000_000;
+    private static final long JITTER_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(700);
+
+    private final RingBaseline ring = new RingBaseline(RING_MESSAGE_BYTES);
+    private final JitterMeter jitter = new JitterMeter(SystemNanoClock.INSTANCE);
+    private final FsyncBaseline fsync;
+    private final ConcurrentFsync concurrentFsync;
+    private final GroupCommits groupCommits;
+    private long rate;
+
+    public Baselines(final Path directory, final int recordBytes) {
+        this(directory, recordBytes, 1);
+    }
+
+    /** With two or more members, also measures the baseline for concurrent fsyncs by all members. */
+    Baselines(final Path directory, final int recordBytes, final int members) {
+        groupCommits = new GroupCommits(directory, recordBytes);
+        try {
+            fsync = new FsyncBaseline(directory, recordBytes);
+            concurrentFsync = members < 2 ? null : new ConcurrentFsync(directory, recordBytes, members);
+        } catch (final IOException ex) {
+            throw new BenchException("the disk baseline cannot be measured in " + directory + ": " + Failures.reason(ex), ex);
+        }
+    }
+
+    /** Measures the ring round trip at the rate of the open loop. */
+    void measureRate(final long ratePerSecond) {
+        if (ratePerSecond <= RATE_MAX) {
+            rate = ratePerSecond;
+            ring.measureAtRate(ratePerSecond, RATE_SLICE_NS);
+        }
+    }
+
+    public GroupCommits groupCommits() {
+        return groupCommits;
+    }
+
+    /** Measures one slice of the ring, jitter and fsync baselines. The engine must be idle. */
+    public void measureSlice() {
+        ring.measure(RING_SLICE_NS);
+        jitter.measure(JITTER_SLICE_NS);
+        try {
+            fsync.measure(FSYNCS_PER_SLICE);
+            if (concurrentFsync != null) {
+                concurrentFsync.measure(fsync.fastest(), FSYNCS_PER_SLICE);
+            }
+        } catch (final IOException ex) {
+            throw new BenchException("the disk baseline cannot be measured: " + Failures.reason(ex), ex);
+        }
+    }
+
+    /** Returns the baselines, each aggregated over all slices. */
+    public List<Baseline> results() {
+        final Map<String, Object> methods = new LinkedHashMap<>();
+        for (final FsyncBaseline.Method method : FsyncBaseline.Method.values()) {
+            methods.put(name(method), Latency.fromHistogram(fsync.histogram(method)).toJson());
+        }
+        final Map<String, Object> forceMore = facts(fsync.histogram(fsync.fastest()));
+        forceMore.put("method", name(fsync.fastest()));
+        forceMore.put("recordBytes", fsync.recordBytes());
+        forceMore.put("methods", methods);
+        final Map<String, Object> ringMore = facts(ring.histogram());
+        ringMore.put("messageBytes", RING_MESSAGE_BYTES);
+        final List<Baseline> baselines = new ArrayList<>();
+        baselines.add(new Baseline(Baseline.RING_ROUND_TRIP, Latency.fromHistogram(ring.histogram()), ringMore));
+        if (rate > 0) {
+            final Map<String, Object> rateMore = facts(ring.histogramAtRate());
+            rateMore.put("rate", rate);
+            baselines.add(new Baseline(Baseline.RING_AT_RATE, Latency.fromHistogram(ring.histogramAtRate()), rateMore));
+        }
+        baselines.add(new Baseline(Baseline.FSYNC, Latency.fromHistogram(fsync.histogram(fsync.fastest())), forceMore));
+        if (concurrentFsync != null) {
+            final Map<String, Object> togetherMore = facts(concurrentFsync.histogram());
+            togetherMore.put("threads", concurrentFsync.threads());
+            togetherMore.put("method", name(fsync.fastest()));
+            baselines.add(new Baseline(Baseline.CONCURRENT_FSYNC, Latency.fromHistogram(concurrentFsync.histogram()), togetherMore));
+        }
+        baselines.addAll(groupCommits.results());
+        baselines.add(jitter(Baseline.JITTER, jitter));
+        return baselines;
+    }
+
+    public static Baseline jitter(final String name, final JitterMeter meter) {
+        final Map<String, Object> more = facts(meter.histogram());
+        more.put("gapsOver100MicrosPerSecond", meter.hiccupsPerSecond());
+        return new Baseline(name, Latency.fromHistogram(meter.histogram()), more);
+    }
+
+    private static Map<String, Object> facts(final Histogram histogram) {
+        final Map<String, Object> facts = new LinkedHashMap<>();
+        facts.put("count", histogram.getTotalCount());
+        return facts;
+    }
+
+    private static String name(final FsyncBaseline.Method method) {
+        return method.name().toLowerCase(Locale.ROOT).replace('_', '+');
+    }
+
+    @Override
+    public void close() {
+        try {
+            groupCommits.close();
+            fsync.close();
+            if (concurrentFsync != null) {
+                concurrentFsync.close();
+            }
+        } catch (final IOException ex) {
+            throw new BenchException("the files of the fsync baseline could not be deleted: " + Failures.reason(ex), ex);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.cairn.bench.report;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A baseline: the latency of a basic operation on this machine without Cairn, measured in the same run.
+ *
+ * @param extraFields additional JSON fields.
+ */
+public record Baseline(String name, Latency latency, Map<String, Object> extraFields) {
+    /** Round trip between two threads over two ring buffers. */
+    public static final String RING_ROUND_TRIP = "ringRoundTrip";
+    /** Ring buffer round trip at a fixed rate, timed from each message's scheduled time. */
+    public static final String RING_AT_RATE = "ringAtRate";
+    /** Round trip of a message through Aeron alone. */
+    public static final String AERON_ROUND_TRIP = "aeronRoundTrip";
+    /** Write and fsync of one record, using the fastest method. */
+    public static final String FSYNC = "force";
+    /** Time until a majority of several concurrent fsyncs has finished. */
+    public static final String CONCURRENT_FSYNC = "forcesTogether";
+    /** Latency of a minimal group commit at a fixed rate. The names of those at further rates, and of the closed loop, start with this one. */
+    public static final String GROUP_COMMIT = "groupCommit";
+    /** Stalls of an otherwise idle spinning thread. */
+    public static final String JITTER = "jitter";
+    /** Stalls of the generator thread while it generates load. */
+    public static final String JITTER_UNDER_LOAD = "jitterUnderLoad";
+
+    /** Returns the display name for tables and charts. */
+    public String label() {
+        if (isGroupCommit() && !GROUP_COMMIT.equals(name)) {
+            return "plain group commit, " + (rate() == null ? "closed" : Figures.count(rate()) + "/s");
+        }
+        return switch (name) {
+            case RING_ROUND_TRIP -> "ring round trip";
+            case RING_AT_RATE -> "ring at " + (
+                extraFields.get("rate") instanceof final Number rate ? Figures.count(rate.longValue()) + "/s" : "a rate");
+            case AERON_ROUND_TRIP -> "Aeron round trip (" + extraFields.get("transport") + ")";
+            case FSYNC -> extraFields.get("method") instanceof final String method ? "fsync (" + method + ")" : "fsync";
+            case CONCURRENT_FSYNC -> "fsync, " + extraFields.get("threads") + " at once";
+            case GROUP_COMMIT -> "plain group commit";
+            case JITTER -> "machine's jitter";
+            case JITTER_UNDER_LOAD -> "jitter under the load";
+            default -> name;
+        };
+    }
+
+    boolean isGroupCommit() {
+        return name.startsWith(GROUP_COMMIT);
+    }
+
+    private Long rate() {
+        return extraFields.get("rate") instanceof final Number rate ? Long.valueOf(rate.longValue()) : null;
+    }
+
+    /**
+     * Returns the plain group commit that belongs beside a series: the closed loop for a closed loop, and otherwise the one at the nearest rate.
+     *
+     * @param durability the durability of a series that does not name its own.
+     */
+    static Optional<Baseline> groupCommit(final List<Baseline> baselines, final Result series, final String durability) {
+        return baselines.stream()
+            .filter(baseline -> baseline.isGroupCommit() && series.waitsForFsync(durability) && (baseline.rate() == null) == (series.rate() == null))
+            .min(Comparator.comparingLong(baseline -> baseline.rate() == null ? 0 : Math.abs(baseline.rate() - series.rate())));
+    }
+
+    /** Returns each run of the series' {@link #groupCommit}, or none if it has no such baseline. */
+    public static List<Latency> groupCommitRuns(final List<Baseline> baselines, final Result series, final String durability) {
+        return groupCommit(baselines, series, durability).map(Baseline::runs).orElse(List.of());
+    }
+
+    /** Returns the spread of a percentile over the {@link #runs}, of which there must be some. */
+    Spread spread(final String figure) {
+        return Spread.summarize(runs().stream().mapToDouble(run -> run.percentile(figure)));
+    }
+
+    List<Latency> runs() {
+        return !(extraFields.get("runs") instanceof final List<?> runs) ? List.of() :
+            runs.stream().filter(Map.class::isInstance).map(run -> Latency.fromJson(Document.object((Map<?, ?>) run), null)).toList();
+    }
+
+    public Map<String, Object> toJson() {
+        final Map<String, Object> json = latency.toJson();
+        json.putAll(extraFields);
+        json.put("curve", latency.curve());
+        return json;
+    }
+
+    /** Parses the output of {@link #toJson}. */
+    public static Baseline fromJson(final String name, final Map<String, Object> json) {
+        final Map<String, Object> more = new LinkedHashMap<>(json);
+        more.keySet().removeAll(Latency.KEYS);
+        more.remove("curve");
+        return new Baseline(name, Latency.fromJson(json, json.get("curve")), more);
+    }
+}

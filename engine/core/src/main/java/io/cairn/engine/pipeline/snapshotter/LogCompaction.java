@@ -1,0 +1,125 @@
+package io.cairn.engine.pipeline.snapshotter;
+
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.pipeline.link.Invariants;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.LogRetention;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.WriteAheadLog;
+
+import java.util.function.LongSupplier;
+
+/** Tells the Syncer how far the log may be compacted, whenever a snapshot, a compaction or a transfer changes that. Runs on the Snapshotter. */
+final class LogCompaction {
+    /** A node that is idle or short of space deletes its trailing log only if that frees at least this much. */
+    private static final long TRIMMED_BYTES_MIN = 16 << 20;
+
+    private final EffectiveConfiguration configuration;
+    private final WriteAheadLog log;
+    private final SnapshotStore store;
+    private final SyncerRequests syncer;
+    private final LongSupplier neededFrom;
+    private final boolean isTrailingExplicit;
+    /** True from {@link #beginCompaction} until {@link #endCompaction}. */
+    private boolean isCompacting;
+    /** The inputs from which {@link #compactableIndex} was computed: the index before which recovery needs no entry, and the latest snapshot's. */
+    private long coveredIndex;
+    private long newestIndex;
+    /** The index below which the log can be compacted without shortening the trailing log. At most {@link #coveredIndex}. */
+    private long compactableIndex;
+    /** No compaction is requested beyond this index; {@code Long.MAX_VALUE} for no limit. */
+    private long retainedIndex = Long.MAX_VALUE;
+
+    /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
+    LogCompaction(
+        final EffectiveConfiguration configuration,
+        final WriteAheadLog log,
+        final SnapshotStore store,
+        final SyncerRequests syncer,
+        final LongSupplier neededFrom) {
+        this.configuration = configuration;
+        this.log = log;
+        this.store = store;
+        this.syncer = syncer;
+        this.neededFrom = neededFrom;
+        isTrailingExplicit = LogRetention.isExplicit(configuration);
+    }
+
+    /**
+     * Prepares the log for a requested compaction. An oversized active segment is rolled, so that the next snapshot covers all of it, and the default
+     * trailing log is no longer kept.
+     *
+     * @return true once the snapshot may be taken. Call it again until then.
+     */
+    boolean beginCompaction() {
+        isCompacting = true;
+        log.allocator().shrink(true);
+        return log.allocator().isTrimmed();
+    }
+
+    void endCompaction() {
+        isCompacting = false;
+        log.allocator().shrink(false);
+    }
+
+    /** Prevents compaction of the entries from {@code index} on, until the next call. */
+    void retainFrom(final long index) {
+        retainedIndex = index;
+    }
+
+    /**
+     * Requests log compaction as far as the snapshots allow, which is cheap if nothing has changed. Must not be called while a received snapshot is
+     * ahead of the log.
+     */
+    void request() {
+        request(store.newestIndex());
+    }
+
+    /**
+     * Requests log compaction, keeping what recovery needs. The trailing log is measured from a snapshot as soon as it starts, because disk usage
+     * peaks before the snapshot ends.
+     *
+     * @param snapshotIndex the index of the snapshot being written, or else of the newest one.
+     */
+    void request(final long snapshotIndex) {
+        if (store.releasableIndex() != coveredIndex || snapshotIndex != newestIndex) {
+            newestIndex = snapshotIndex;
+            coveredIndex = store.releasableIndex();
+            compactableIndex = LogRetention.compactableIndex(configuration, log, coveredIndex, newestIndex);
+        }
+        final long wantedIndex = Math.max(compactableIndex, indexWithoutTrailing());
+        if (wantedIndex > syncer.compactBelow()) {
+            final long index = Math.min(Math.min(wantedIndex, retainedIndex), neededFrom.getAsLong());
+            if (index > syncer.compactBelow()) {
+                checkCovered(index);
+                syncer.requestCompaction(index);
+            }
+        }
+    }
+
+    /**
+     * Checks that a published snapshot includes all entries below an index. Call it before requesting their compaction. The Syncer cannot check this,
+     * because the snapshot may be found damaged in the meantime.
+     */
+    void checkCovered(final long belowIndex) {
+        Invariants.checkAtMost(belowIndex - 1, store.newestIndex(), "the log would be compacted beyond the newest snapshot");
+    }
+
+    /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
+    private long indexWithoutTrailing() {
+        if (isTrailingExplicit || coveredIndex == 0) {
+            return 0;
+        }
+        final boolean isReclaimingSpace = isCompacting || log.allocator().isTrimming();
+        if (!isReclaimingSpace) {
+            return 0;
+        }
+        final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
+        return isCompacting || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
+    }
+
+    /** Returns true if the Syncer has completed all requested log compaction. */
+    boolean isDone() {
+        return syncer.compactedBelow() >= syncer.compactBelow();
+    }
+}

@@ -1,0 +1,200 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.chain.ChainUsage;
+import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.wal.io.StorageException;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Measures the newest snapshot chain for {@link CleaningPace}, and tracks the progress of a compaction. Chain arguments list the newest snapshot
+ * first. Runs on the Snapshotter.
+ */
+final class ChainMaintenance {
+    /** The size of one cleaning step, as a multiple of {@code smallStateBytes}. */
+    private static final int STEP_FACTOR = 4;
+
+    final ChainUsage usage;
+    /** The running compaction replaces every file older than this log index. 0 if no compaction is running. */
+    long compactionIndex;
+    long copyBytesMax = Long.MAX_VALUE;
+    boolean isClosing;
+
+    private final SnapshotContext context;
+    private final SnapshotCatalog catalog;
+
+    ChainMaintenance(final SnapshotContext context, final SnapshotCatalog catalog) {
+        this.context = context;
+        this.catalog = catalog;
+        usage = new ChainUsage(context.storageIo(), context.dir());
+    }
+
+    /** Estimates the stored size of a number of pages from the average page size in an earlier snapshot of the same state. */
+    static long estimatedBytes(final SnapshotManifest like, final int pages) {
+        return (long)((double)like.liveStoredBytes() / Math.max(1, like.pages().livePages()) * pages);
+    }
+
+    /**
+     * Returns true if a full snapshot should be written instead of an incremental one. This is the case if it costs little more or, in formats that
+     * cannot clean old files, if the chain is too long or holds too many dead pages.
+     */
+    boolean prefersFull(
+        final List<SnapshotManifest> chain, final long index, final int formatVersion, final int changedPages, final int livePages,
+        final boolean isInMemory) {
+        final SnapshotManifest base = chain.get(0);
+        final long unchangedBytes = estimatedBytes(base, livePages - changedPages);
+        final long[] needed = new long[chain.size()];
+        needed[0] = unchangedBytes;
+        final CleaningPace pace = measure(chain, index, needed, changedPages);
+        final boolean isCheap = (pace.changedBytes + (isInMemory ? pace.logAndMachineBytes : 0)) * 100 >
+            (pace.changedBytes + unchangedBytes) * context.incrementPercentMax();
+        final boolean hasCleaning = formatVersion >= SnapshotLayout.RECORDS_VERSION;
+        final long spaceBytes = hasCleaning ? pace.copyBytesMax : freeBytes(base, changedPages);
+        final boolean isAffordable = unchangedBytes <= spaceBytes && (!isClosing || unchangedBytes <= stepBytes());
+        if (hasCleaning) {
+            return context.chainMax() == 0 || isCheap && isAffordable;
+        }
+        if (chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX)) {
+            return true;
+        }
+        if (!isAffordable) {
+            return false;
+        }
+        return isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes());
+    }
+
+    /** Chooses how much a snapshot copies from older files in addition to its changed pages. */
+    CleaningPace.Choice chooseCleaning(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
+        return measure(chain, index, neededBytes, changedPages).choose();
+    }
+
+    /**
+     * Chooses how much the next compaction step copies. Formats that cannot clean old files copy everything in one step.
+     *
+     * @throws StorageException if the volume has too little free space to finish the compaction.
+     */
+    CleaningPace.Choice chooseStep(final List<SnapshotManifest> chain, final long[] neededBytes) {
+        final SnapshotManifest top = chain.get(0);
+        final CleaningPace pace = measure(chain, top.index(), neededBytes, 0);
+        final long allBytes = Arrays.stream(neededBytes).sum();
+        final boolean hasRecords = top.layout().header().hasRecords();
+        final long roomBytes = hasRecords ? CleaningPace.peakSpaceBytes(pace.storedBytes, neededBytes) : allBytes;
+        final long freeBytes = pace.copyBytesMax == 0 ? 0 : freeBytes(top, 0);
+        if (roomBytes > freeBytes || allBytes > 0 && freeBytes == 0) {
+            throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(),
+                "cleaning needs " + roomBytes + " free bytes beside the reserve of the volume: delete data or make room");
+        }
+        // A small state is rewritten as one full snapshot instead of in several steps.
+        return !hasRecords || allBytes <= Math.min(stepBytes(), pace.copyBytesMax) ? new CleaningPace.Choice(allBytes, 0) : pace.choose();
+    }
+
+    private CleaningPace measure(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
+        final SnapshotManifest base = chain.get(0);
+        final CleaningPace pace = new CleaningPace();
+        pace.storedBytes = storedBytes(chain);
+        pace.liveBytes = neededBytes;
+        pace.changedBytes = estimatedBytes(base, changedPages);
+        final double stateBytes = Arrays.stream(neededBytes).sum() + pace.changedBytes;
+        pace.pageBytes = (long)(stateBytes * base.liveBytes() / Math.max(1, base.liveStoredBytes()));
+        pace.logBytes = logBytes(index);
+        pace.logAndMachineBytes = Math.max(0, pace.logBytes - logBytes(base.index())) / 2 + base.machineBytes();
+        pace.copyBytesMax = Math.min(copyBytesMax, freeBytes(base, changedPages));
+        pace.stepBytes = isClosing ? 0 : stepBytes();
+        pace.compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
+        pace.lengthMax = context.chainMax();
+        return pace;
+    }
+
+    /** Returns the free space that remains on the volume after writing the changed pages and the state machine's files. */
+    private long freeBytes(final SnapshotManifest base, final int changedPages) {
+        return Math.max(0, context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - base.machineBytes() -
+            (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages()));
+    }
+
+    private long stepBytes() {
+        return Math.max(1, STEP_FACTOR * Math.min(context.smallStateBytes(), Long.MAX_VALUE / 16));
+    }
+
+    private static long[] storedBytes(final List<SnapshotManifest> chain) {
+        return Cleaning.oldestFirst(chain.stream().mapToLong(SnapshotManifest::contentBytes).toArray());
+    }
+
+    /** Returns the bytes of log before {@code index} that are retained only for the fallback snapshot. */
+    long logBytes(final long index) {
+        if (!context.fallback()) {
+            return 0;
+        }
+        final long releasedBytes = context.releasableLogBytes().applyAsLong(catalog.compactableIndex(0));
+        return Math.max(0, context.releasableLogBytes().applyAsLong(index) - releasedBytes);
+    }
+
+    /**
+     * Returns how many of the chain's oldest snapshots the compaction still has to clean. The first pass yields a chain with no file older than the
+     * compaction index. The second pass copies that chain, so that it can become the fallback.
+     */
+    int compactedCount(final List<SnapshotManifest> chain) {
+        if (!isCompact(chain)) {
+            return (int)chain.stream().filter(element -> element.index() < compactionIndex).count();
+        }
+        if (!context.fallback() || catalog.fallback() != null && isCompact(catalog.chain(catalog.fallback()))) {
+            return 0;
+        }
+        int depth = chain.size() - 1;
+        while (depth > 0 && !isCompact(catalog.chain(chain.get(depth)))) {
+            depth--;
+        }
+        return chain.size() - depth;
+    }
+
+    private boolean isCompact(final List<SnapshotManifest> chain) {
+        return chain != null && chain.get(chain.size() - 1).index() >= compactionIndex;
+    }
+
+    /** Estimates the bytes that the compaction still has to write. */
+    long compactionBytesLeft(final List<SnapshotManifest> chain) {
+        final long liveBytes = chain.get(0).liveStoredBytes();
+        final long cleanBytes = chain.subList(0, chain.size() - compactedCount(chain)).stream().mapToLong(SnapshotManifest::contentBytes).sum();
+        final long cycleBytes = compactedCount(chain) == 0 ? 0 : Math.max(0, liveBytes - cleanBytes);
+        return cycleBytes + (context.fallback() && !isCompact(chain) ? liveBytes : 0);
+    }
+
+    /**
+     * Returns the free space needed to clean a whole chain.
+     *
+     * @throws RuntimeException if a page index cannot be read.
+     */
+    long cleaningSpaceBytes(final List<SnapshotManifest> chain) {
+        Cleaning.updateUsage(usage, chain);
+        return CleaningPace.peakSpaceBytes(storedBytes(chain), Cleaning.oldestFirst(usage.liveBytes()));
+    }
+
+    /**
+     * Returns the peak free space that a compaction needs while it keeps a fallback, up to the point where it has freed more than it wrote. Each
+     * cleaned snapshot becomes the fallback, which frees only the files older than its own chain. The result depends on the files alone, so it
+     * includes the progress of an interrupted compaction.
+     */
+    long spaceWithFallbackBytes(final List<SnapshotManifest> chain, final boolean countsLog) {
+        Cleaning.updateUsage(usage, chain);
+        final long[] liveBytes = Cleaning.oldestFirst(usage.liveBytes());
+        final List<SnapshotManifest> all = catalog.withParts();
+        long neededBytes = 0;
+        long copiedBytes = 0;
+        long freedBytes = 0;
+        long removedBytes = 0;
+        for (int i = 0, removed = 0; i < liveBytes.length; i++) {
+            copiedBytes += liveBytes[i];
+            neededBytes = Math.max(neededBytes, copiedBytes - freedBytes);
+            final List<SnapshotManifest> fallback = catalog.chain(chain.get(chain.size() - 1 - i));
+            while (fallback != null && all.get(removed).name().compareTo(fallback.get(fallback.size() - 1).name()) < 0) {
+                removedBytes += all.get(removed++).storedBytes();
+            }
+            freedBytes = fallback == null ? freedBytes : removedBytes + (countsLog ? logBytes(fallback.get(0).index()) : 0);
+            if (freedBytes > copiedBytes) {
+                return neededBytes;
+            }
+        }
+        return Math.max(neededBytes, 2 * copiedBytes - freedBytes);
+    }
+}

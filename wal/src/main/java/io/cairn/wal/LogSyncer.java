@@ -1,0 +1,367 @@
+package io.cairn.wal;
+
+import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
+import io.cairn.wal.io.Advice;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.RecordDescriptor;
+import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.BufferUtil;
+import org.agrona.UnsafeApi;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/**
+ * The Syncer's side of the log. It fsyncs groups of entries, seals full segments and names (activates) their successors.
+ *
+ * <p>A roll becomes durable in this order, which makes a crash between any two steps harmless:
+ * <ol>
+ * <li>Fsync the records of the full segment.</li>
+ * <li>Write and fsync its footer. A valid footer therefore proves that all records of the segment are durable.</li>
+ * <li>Fsync the header of the next segment.</li>
+ * <li>Rename that segment to its final name. A final name therefore proves that all entries before its base index are durable.</li>
+ * <li>Fsync the directory.</li>
+ * <li>Store the new segment and the durable index in the metadata.</li>
+ * </ol>
+ * No entry in the next segment counts as durable before step (6). A crash before step (5) leaves a spare segment that is already in use. Recovery
+ * adopts that spare if it continues the log, and discards it otherwise.
+ */
+final class LogSyncer {
+    /** Stepping over a record costs a cache miss, so the end of a group with more records than this is found through the sparse index. */
+    private static final int WALKED_RECORDS_MAX = 256;
+    private static final int MAPPED_TAIL_BYTES = 128 << 10;
+    private static final int WRITE_BEHIND_BYTES = 1 << 20;
+
+    private final StorageIo storageIo;
+    private final Path dir;
+    private final ForceMethod method;
+    /** The buffer from which marks are written with {@code pwrite}, or null if marks are stored through the mapping. */
+    private final ByteBuffer markSector;
+    private final boolean writesBehind;
+    private final LogMetadata metadata;
+    private final LogPositions positions;
+    private final Span span = new Span(Operation.FSYNC);
+    /** The segment that holds {@link #offset}. All records of earlier segments are durable. */
+    private Segment segment;
+    /** The offset in {@link #segment} at which the entry after {@link #index} starts. */
+    private int offset;
+    /**
+     * The last entry that has been fsynced, or that the fsync in progress covers. It is published as the durable index only after that fsync.
+     * {@link #lastTerm} and {@link #lastChain} belong to it.
+     */
+    private long index;
+    private long lastTerm;
+    private int lastChain;
+    /** The log's truncation generation. Only {@link #positionAt} changes it. */
+    private long generation;
+    /** False during recovery, and constant afterwards. */
+    private boolean usesEndMarks;
+    /** The segment in which end marks have been announced since the log was last opened or truncated, or null. */
+    private Segment endMarksAnnouncedIn;
+    private final LogHealth health;
+    private final FaultyRanges faultyRanges;
+
+    LogSyncer(
+        final WalContext context, final LogMetadata metadata, final LogPositions positions, final LogHealth health, final FaultyRanges faultyRanges) {
+        this.faultyRanges = faultyRanges;
+        this.health = health;
+        this.metadata = metadata;
+        this.positions = positions;
+        storageIo = context.storageIo();
+        dir = context.dir();
+        method = context.forceMethod();
+        writesBehind = context.isPreparingGently();
+        markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
+    }
+
+    /** Sets the fsync position to the end of the last durable record. */
+    void positionAt(
+        final Segment newSegment, final int newOffset, final long newIndex, final long newTerm, final int newChain, final long newGeneration) {
+        lastTerm = newTerm;
+        lastChain = newChain;
+        segment = newSegment;
+        offset = newOffset;
+        index = newIndex;
+        generation = newGeneration;
+        endMarksAnnouncedIn = null;
+    }
+
+    /**
+     * Enables end marks. Called only after recovery, because the records that recovery fsyncs again may have been written without an {@link EndMark}.
+     */
+    void usesEndMarks(final boolean isUsing) {
+        usesEndMarks = isUsing;
+    }
+
+    void checkUsable() {
+        if (health.isFailed()) {
+            throw new WalException(
+                WalException.Kind.IO, dir + ": an earlier operation failed; nothing more can be made durable until the log is opened again");
+        }
+    }
+
+    /**
+     * Fsyncs the entries that are published but not yet durable.
+     *
+     * @param onlyFull true to fsync only full segments, unless a write-behind of the current segment is due.
+     * @return the number of entries that became durable.
+     */
+    int sync(final boolean onlyFull) {
+        return sync(onlyFull && !isWriteBehindDue(), false);
+    }
+
+    /**
+     * Returns true if enough unsynced bytes have accumulated to fsync them early. Writing back an entire segment at once stalls the other threads for
+     * many milliseconds, in the kernel or on the host.
+     */
+    private boolean isWriteBehindDue() {
+        return writesBehind && segment.publishedEnd() - offset >= WRITE_BEHIND_BYTES;
+    }
+
+    /** Seals every segment that has ended and names the following segment, even if that one is empty. The steps are the same as for any roll. */
+    void sealEnded() {
+        sync(true, true);
+    }
+
+    private int sync(final boolean onlyFull, final boolean includesEmpty) {
+        checkUsable();
+        final long target = LogPositions.index(positions.appended());
+        final long before = index;
+        if (target == before && !includesEmpty) {
+            return 0;
+        }
+        try {
+            while (index < target || includesEmpty && hasSegmentEndedBy(target)) {
+                // Read the link before the last index. A roll can interleave like this: (1) the Sequencer sets the segment's last index; (2) this
+                // thread sees that index, and that it is published; (3) the Sequencer links the next segment. Sealing and advancing between (2) and
+                // (3) would advance to a null segment.
+                final Segment next = segment.next();
+                final boolean isSealing = next != null && segment.lastIndex() <= target;
+                if (onlyFull && !isSealing) {
+                    break;
+                }
+                final long firstIndex = index + 1;
+                span.begin();
+                if (isSealing) {
+                    final long last = segment.lastIndex();
+                    activate(segment);
+                    if (segment.isSealed()) {
+                        // The footer proves that the segment is durable. Skip its records: recovery has not read them, so their pages may be
+                        // unreadable.
+                        index = last;
+                        lastTerm = next.prevTerm();
+                        lastChain = next.prevChain();
+                    } else {
+                        advanceTo(last);
+                        dropPageTable(segment);
+                        syncRecords(segment, offset);
+                        seal(segment);
+                    }
+                    health.check(next.isActivated() || index >= next.baseIndex() - 1,
+                        "a segment would be named before all earlier entries are durable");
+                    segment = next;
+                    offset = SegmentDescriptor.RECORDS_OFFSET;
+                } else {
+                    activate(segment);
+                    final int from = offset;
+                    advanceTo(target);
+                    dropPageTable(from, offset);
+                    markSync(segment);
+                    syncRecords(segment, offset);
+                }
+                publishDurable();
+                if (span.end()) {
+                    span.commit(index < firstIndex ? "end of a segment" :
+                        "entries " + firstIndex + " to " + index + (isSealing ? ", end of a segment" : ""));
+                }
+            }
+            if (includesEmpty) {
+                activate(segment);
+            }
+        } catch (final StorageException failure) {
+            health.fail();
+            throw new WalException(
+                WalException.Kind.IO,
+                failure.getMessage() + "; entries above " + LogPositions.index(positions.durable()) +
+                    " may not be durable and the log is closed for writing: open it again",
+                failure);
+        } catch (final RuntimeException failure) {
+            health.fail();
+            throw failure;
+        }
+        return (int)Math.min(Integer.MAX_VALUE, index - before);
+    }
+
+    private boolean hasSegmentEndedBy(final long target) {
+        return segment.next() != null && segment.lastIndex() <= target;
+    }
+
+    /** Publishes {@link #index} as the durable index, after which entries up to it may be acknowledged. */
+    private void publishDurable() {
+        final long durable = LogPositions.position(generation, index);
+        final long appended = positions.appended();
+        health.check(LogPositions.generation(durable) == LogPositions.generation(appended), "an fsync covers entries of another generation");
+        health.check(index <= LogPositions.index(appended), "the durable index is above the last appended index");
+        positions.durable(durable);
+    }
+
+    /** Advances to the entry {@code last}, to find the end offset, term and chain checksum that the mark needs. */
+    private void advanceTo(final long last) {
+        final long address = segment.address();
+        int at = offset;
+        if (last - index > WALKED_RECORDS_MAX && !faultyRanges.isAnyIn(segment)) {
+            final int indexedAt = segment.index().offsetBefore(last);
+            final long indexed = indexedAt > at ? UnsafeApi.getLong(address + indexedAt + RecordDescriptor.INDEX_OFFSET) : 0;
+            if (indexed > index && indexed <= last) {
+                at = indexedAt;
+                index = indexed - 1;
+            }
+        }
+        int lastAt = -1;
+        while (index < last) {
+            final int length = UnsafeApi.getInt(address + at);
+            if (!RecordDescriptor.isLengthPossible(length, segment.limit() - at) ||
+                UnsafeApi.getLong(address + at + RecordDescriptor.INDEX_OFFSET) != index + 1) {
+                throw new WalException(
+                    WalException.Kind.CORRUPT,
+                    segment.path() + ": offset " + at + ": index " + (index + 1) + " was appended and is not there: memory was overwritten;" +
+                        " stop, and open the log again");
+            }
+            lastAt = at;
+            at += length + RecordDescriptor.ALIGNMENT - 1 & -RecordDescriptor.ALIGNMENT;
+            index++;
+        }
+        if (lastAt < 0 && index >= segment.firstRecordIndex()) {
+            // An earlier fsync already covered the segment's last record, but the footer still needs that record's term and chain checksum.
+            lastAt = segment.offsetOf(index, faultyRanges);
+        }
+        if (lastAt >= 0) {
+            lastTerm = UnsafeApi.getLong(address + lastAt + RecordDescriptor.TERM_OFFSET);
+            lastChain = RecordDescriptor.chainAt(address + lastAt, segment.crcState());
+        }
+        offset = at;
+    }
+
+    private void markSync(final Segment marked) {
+        if (!usesEndMarks || !marked.allowsEndMarks()) {
+            putMark(marked, false);
+        } else if (endMarksAnnouncedIn != marked) {
+            // Write two marks, so that the announcement of end marks survives the loss of one sector.
+            putMark(marked, true);
+            putMark(marked, true);
+            endMarksAnnouncedIn = marked;
+        }
+    }
+
+    /**
+     * Writes the next mark. If records are written with {@code pwrite}, so is the mark: each fsync write-protects the page, so every store through
+     * the mapping would cause a page fault.
+     */
+    private void putMark(final Segment marked, final boolean announcesEndMarks) {
+        final long sequence = marked.nextMarkSequence();
+        final long at = SegmentDescriptor.MARKS_OFFSET +
+            (sequence & SegmentDescriptor.MARK_COUNT - 1) * SegmentDescriptor.SECTOR_LENGTH;
+        final long address = markSector == null ? marked.address() + at : BufferUtil.address(markSector);
+        UnsafeApi.putInt(address + SegmentDescriptor.MARK_END_MARKS_OFFSET, announcesEndMarks ? 1 : 0);
+        SegmentDescriptor.putMark(address, marked.id(), sequence, generation, index, lastTerm, lastChain, offset);
+        if (markSector != null) {
+            marked.file().write(at, markSector.clear());
+        }
+    }
+
+    /** Fsyncs the mark and the records. The msync range runs from the mark page to the last record; the clean pages in between cost nothing. */
+    private void syncRecords(final Segment synced, final int end) {
+        if (method == ForceMethod.MSYNC_RANGE) {
+            synced.region().force(SegmentDescriptor.MARKS_OFFSET, end - SegmentDescriptor.MARKS_OFFSET);
+        } else {
+            synced.file().force();
+        }
+    }
+
+    /**
+     * Drops a segment's page table entries before its fsync. Writing back a mapped dirty page causes a TLB shootdown on every core that runs this
+     * process, which adds up to thousands for a segment that was never fsynced. Dropping all entries first causes only one. No file data is lost, and
+     * readers fault the pages in again.
+     */
+    private void dropPageTable(final Segment full) {
+        if (method != ForceMethod.PWRITE_FDATASYNC) {
+            full.region().advise(Advice.DONT_NEED);
+        }
+    }
+
+    /** Drops the page table entries of a long group before its fsync, except for the last pages, which the appender and readers are using. */
+    private void dropPageTable(final int from, final int until) {
+        if (method != ForceMethod.PWRITE_FDATASYNC && until - from > 2 * MAPPED_TAIL_BYTES) {
+            segment.region().dropPageTable(from, until - MAPPED_TAIL_BYTES - from);
+        }
+    }
+
+    private void seal(final Segment full) {
+        if (faultyRanges.isAnyIn(full)) {
+            // A footer asserts that every record is durable, so it is written only after the damaged records have been repaired.
+            return;
+        }
+        if (full.isIndexIncomplete()) {
+            final SegmentScan scan = SegmentScan.scanOpenSegment(full, generation, index);
+            full.index(scan.index());
+            full.indexIncomplete(false);
+        }
+        putFooter(full, index, lastTerm, lastChain, offset);
+    }
+
+    /** Seals a segment after its last damaged record has been repaired. Its records must already be fsynced. */
+    void seal(final Segment repaired, final SegmentScan scan) {
+        repaired.index(scan.index());
+        repaired.indexIncomplete(false);
+        putFooter(repaired, scan.end().index(), scan.end().term(), (int)scan.end().chain(), scan.end().offset());
+    }
+
+    /** Returns the offset at which the last durable record ends. */
+    int offset() {
+        return offset;
+    }
+
+    long lastTerm() {
+        return lastTerm;
+    }
+
+    int lastChain() {
+        return lastChain;
+    }
+
+    private void putFooter(final Segment full, final long index, final long lastTerm, final int lastChain, final int offset) {
+        final long footer = full.address() + full.limit();
+        full.zero(storageIo, full.limit(), full.length());
+        UnsafeApi.putLong(footer, SegmentDescriptor.FOOTER_MAGIC);
+        UnsafeApi.putInt(footer + SegmentDescriptor.VERSION_OFFSET, SegmentDescriptor.VERSION_WITHOUT_END_MARKS);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_OWN_LENGTH_OFFSET, full.footerLength());
+        UnsafeApi.putLong(footer + SegmentDescriptor.SEGMENT_ID_OFFSET, full.id());
+        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_BASE_INDEX_OFFSET, full.baseIndex());
+        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_LAST_INDEX_OFFSET, index);
+        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_LAST_TERM_OFFSET, lastTerm);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CHAIN_OFFSET, lastChain);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_RECORDS_END_OFFSET, offset);
+        full.index().writeTo(footer);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CRC_OFFSET, SegmentDescriptor.footerCrc(footer, full.footerLength()));
+        // Sync from the end of the last record, so that zeros stored between it and the footer become durable too.
+        full.region().force(offset, full.length() - offset);
+        full.sealed(true);
+        full.index().onSealed(footer);
+    }
+
+    /** Durably renames a spare that has come into use to its final name, and records it in the metadata. */
+    void activate(final Segment begun) {
+        if (begun.isActivated()) {
+            return;
+        }
+        begun.region().force(0, SegmentDescriptor.PAGE_LENGTH);
+        final Path named = dir.resolve(SegmentNames.active(begun.baseIndex(), begun.id()));
+        storageIo.rename(begun.path(), named);
+        begun.path(named);
+        storageIo.forceDirectory(dir);
+        metadata.recordActiveSegment(begun.baseIndex() - 1, begun.baseIndex(), begun.id());
+        begun.activated(true);
+    }
+}
