@@ -101,8 +101,8 @@ final class Session {
     }
 
     /** Restores the session's sequence numbers and last activity time from a stored row. */
-    void restore(final long restoredLastSerial, final long restoredAcknowledged, final long restoredActiveMs) {
-        lastSequenceNumber = restoredLastSerial;
+    void restore(final long restoredSequenceNumber, final long restoredAcknowledged, final long restoredActiveMs) {
+        lastSequenceNumber = restoredSequenceNumber;
         acknowledged = restoredAcknowledged;
         lastActiveMs = restoredActiveMs;
     }

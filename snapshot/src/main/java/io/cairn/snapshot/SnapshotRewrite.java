@@ -32,27 +32,28 @@ final class SnapshotRewrite {
      *
      * @throws DamagedChainException if the chain is damaged.
      */
-    SnapshotRewrite(final SnapshotContext context, final SnapshotInventory shelf, final ChainMaintenance upkeep, final List<SnapshotManifest> chain) {
+    SnapshotRewrite(
+        final SnapshotContext context, final SnapshotInventory inventory, final ChainMaintenance maintenance, final List<SnapshotManifest> chain) {
         this.context = context;
         top = chain.get(0);
         buffers = new SnapshotBuffers(context.sliceBytes());
         encoder = new PageEncoder(top.pages().pageSize(), top.formatVersion());
         try {
-            open(shelf, upkeep, chain);
+            open(inventory, maintenance, chain);
         } catch (final RuntimeException e) {
             cancel();
             throw e;
         }
     }
 
-    private void open(final SnapshotInventory shelf, final ChainMaintenance upkeep, final List<SnapshotManifest> chain) {
-        findLivePages(upkeep.usage, chain, buffers.live());
+    private void open(final SnapshotInventory inventory, final ChainMaintenance maintenance, final List<SnapshotManifest> chain) {
+        findLivePages(maintenance.usage, chain, buffers.live());
         buffers.stored().reset(top.pages().pageCount());
-        cleaning = new Cleaning(context, upkeep.usage, chain, buffers.live(), buffers.stored());
-        cleaning.open(upkeep.chooseStep(chain, cleaning.neededBytes()), encoder);
+        cleaning = new Cleaning(context, maintenance.usage, chain, buffers.live(), buffers.stored());
+        cleaning.open(maintenance.chooseStep(chain, cleaning.neededBytes()), encoder);
 
         final SnapshotManifest.Builder manifest = describeSameState(top, buffers.stored().cardinality());
-        manifest.createdMs = shelf.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
+        manifest.createdMs = inventory.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
         cleaning.setChainBounds(manifest);
         build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes() + top.machineBytes());
         build.open();

@@ -43,7 +43,7 @@ public final class LogCursor implements AutoCloseable {
     /** The segment that must stay mapped, or null. Written before {@link #segment}, and read by the threads that retire segments. */
     private volatile Segment pinned;
     /** The index of the current entry, or of the one being moved to. Valid while a segment is pinned. Truncation reads it. */
-    private long standsAt;
+    private long currentIndex;
 
     /** The pinned segment, or null. {@link #address} and {@link #limit} are copies of its fields. */
     private Segment segment;

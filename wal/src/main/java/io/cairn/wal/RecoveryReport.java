@@ -115,11 +115,11 @@ public final class RecoveryReport {
         acknowledgedBeforeSync = wasUnforced;
     }
 
-    void recordRange(final long first, final long last, final long knownFloor, final boolean isEndLost) {
+    void recordRange(final long first, final long last, final long knownDurableIndex, final boolean isEndLost) {
         endLost = isEndLost;
         firstIndex = first;
         lastIndex = last;
-        floor = knownFloor;
+        floor = knownDurableIndex;
     }
 
     void recordTorn(final long index) {

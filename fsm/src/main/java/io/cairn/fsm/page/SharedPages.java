@@ -71,7 +71,7 @@ final class SharedPages {
         }
     }
 
-    private static void mergeHalves(final PageArena arena, final long leaf, final int host, final int guest) {
+    private static void mergeHalves(final PageArena arena, final long leaf, final int host, final int merged) {
         final int half = halfLength(arena.pageSize());
         final int hostHalf = SlottedPage.value(SlottedPage.slot(leaf, host)) & LeafValues.SECOND_HALF;
         int pageId = pageOf(leaf, host);
@@ -80,9 +80,9 @@ final class SharedPages {
             setReference(leaf, host, pageId, hostHalf);
         }
         arena.beforeChange(pageId);
-        UnsafeApi.copyMemory(bytesOf(arena, leaf, guest), arena.address(pageId) + HEADER_LENGTH + (hostHalf == 0 ? half : 0), half);
-        arena.retire(pageOf(leaf, guest));
-        setReference(leaf, guest, pageId, hostHalf ^ LeafValues.SECOND_HALF);
+        UnsafeApi.copyMemory(bytesOf(arena, leaf, merged), arena.address(pageId) + HEADER_LENGTH + (hostHalf == 0 ? half : 0), half);
+        arena.retire(pageOf(leaf, merged));
+        setReference(leaf, merged, pageId, hostHalf ^ LeafValues.SECOND_HALF);
     }
 
     private static int pageOf(final long leaf, final int index) {

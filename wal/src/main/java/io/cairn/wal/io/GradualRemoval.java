@@ -151,10 +151,10 @@ public final class GradualRemoval implements AutoCloseable {
      * thread's interrupt status is preserved.
      */
     public void finish() {
-        int passedOver = 0;
-        while (passedOver < files.size() && !Thread.currentThread().isInterrupted()) {
+        int skipped = 0;
+        while (skipped < files.size() && !Thread.currentThread().isInterrupted()) {
             pauseNs = 0;
-            passedOver = doWork(0) == 0 ? passedOver + 1 : 0;
+            skipped = doWork(0) == 0 ? skipped + 1 : 0;
             LockSupport.parkNanos(CHUNK_INTERVAL_NS);
         }
         close();

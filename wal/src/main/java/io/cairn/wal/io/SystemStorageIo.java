@@ -167,13 +167,13 @@ final class SystemStorageIo implements StorageIo {
             return;
         }
         try {
-            openAndForce(dir);
+            openAndSync(dir);
         } catch (final IOException failure) {
             throw FileRefusal.of(dir, "the directory cannot be fsynced", failure);
         }
     }
 
-    private static void openAndForce(final Path dir) throws IOException {
+    private static void openAndSync(final Path dir) throws IOException {
         try (FileChannel channel = InterruptedChannels.makeUninterruptible(FileChannel.open(dir, StandardOpenOption.READ))) {
             channel.force(true);
         } catch (final IOException failure) {

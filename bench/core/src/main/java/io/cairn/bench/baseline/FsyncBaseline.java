@@ -92,17 +92,17 @@ public final class FsyncBaseline implements AutoCloseable {
     }
 
     /**
-     * Writes and fsyncs {@code forcesEach} records with each method and records their latencies.
+     * Writes and fsyncs {@code syncsPerMethod} records with each method and records their latencies.
      *
      * @throws IOException if a write or fsync fails.
      */
-    public void measure(final int forcesEach) throws IOException {
+    public void measure(final int syncsPerMethod) throws IOException {
         for (final Method method : Method.values()) {
             syncBlock(method, WARM_UP, false);
         }
-        for (int done = 0; done < forcesEach; done += BLOCK) {
+        for (int done = 0; done < syncsPerMethod; done += BLOCK) {
             for (final Method method : Method.values()) {
-                syncBlock(method, Math.min(BLOCK, forcesEach - done), true);
+                syncBlock(method, Math.min(BLOCK, syncsPerMethod - done), true);
             }
         }
     }

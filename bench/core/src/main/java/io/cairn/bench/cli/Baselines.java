@@ -85,10 +85,10 @@ public final class Baselines implements AutoCloseable {
         for (final FsyncBaseline.Method method : FsyncBaseline.Method.values()) {
             methods.put(name(method), Latency.fromHistogram(fsync.histogram(method)).toJson());
         }
-        final Map<String, Object> forceMore = facts(fsync.histogram(fsync.fastest()));
-        forceMore.put("method", name(fsync.fastest()));
-        forceMore.put("recordBytes", fsync.recordBytes());
-        forceMore.put("methods", methods);
+        final Map<String, Object> fsyncFields = facts(fsync.histogram(fsync.fastest()));
+        fsyncFields.put("method", name(fsync.fastest()));
+        fsyncFields.put("recordBytes", fsync.recordBytes());
+        fsyncFields.put("methods", methods);
         final Map<String, Object> ringMore = facts(ring.histogram());
         ringMore.put("messageBytes", RING_MESSAGE_BYTES);
         final List<Baseline> baselines = new ArrayList<>();
@@ -98,7 +98,7 @@ public final class Baselines implements AutoCloseable {
             rateMore.put("rate", rate);
             baselines.add(new Baseline(Baseline.RING_AT_RATE, Latency.fromHistogram(ring.histogramAtRate()), rateMore));
         }
-        baselines.add(new Baseline(Baseline.FSYNC, Latency.fromHistogram(fsync.histogram(fsync.fastest())), forceMore));
+        baselines.add(new Baseline(Baseline.FSYNC, Latency.fromHistogram(fsync.histogram(fsync.fastest())), fsyncFields));
         if (concurrentFsync != null) {
             final Map<String, Object> togetherMore = facts(concurrentFsync.histogram());
             togetherMore.put("threads", concurrentFsync.threads());

@@ -90,11 +90,11 @@ public final class CommandLines {
         }
     }
 
-    private static Class<?> peersCommand(final String name, final Class<?> standIn) {
+    private static Class<?> peersCommand(final String name, final Class<?> placeholder) {
         try {
             return Class.forName("io.cairn.bench.peers.cli." + name);
         } catch (final ClassNotFoundException ex) {
-            return standIn;
+            return placeholder;
         }
     }
 

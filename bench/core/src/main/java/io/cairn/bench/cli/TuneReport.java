@@ -127,27 +127,27 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
 
     /** Returns warnings that the results may be unreliable or may not apply in another environment. */
     private List<String> warnings() {
-        final List<String> doubts = new ArrayList<>();
+        final List<String> caveats = new ArrayList<>();
         if (isQuick) {
-            doubts.add("only a first look (--quick): run it without before you rely on the outcome");
+            caveats.add("only a first look (--quick): run it without before you rely on the outcome");
         }
         if (directory.isInMemory()) {
-            doubts.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, so give one on a disk to --data-dir");
+            caveats.add(MachineFacts.IN_MEMORY + ": fsync reaches no disk, so give one on a disk to --data-dir");
         }
         final List<String> late = results().stream().filter(result -> result.achievedRate() < RATE_SHARE_MIN * plan.rate())
             .map(result -> String.valueOf(result.extraFields().get(Result.VARIANT))).toList();
         if (!late.isEmpty()) {
-            doubts.add("fewer than " + Figures.count(plan.rate()) + "/s were achieved with "
+            caveats.add("fewer than " + Figures.count(plan.rate()) + "/s were achieved with "
                 + (late.size() == results().size() ? "every value" : String.join(", ", late))
                 + ", so latency is mostly queueing there: try a lower --rate");
         }
         for (final ConfigKey key : ConfigKeys.all()) {
             final EffectiveConfiguration.Setting setting = configuration.setting(key);
             if (setting.layer() == EffectiveConfiguration.Layer.FILE || setting.layer() == EffectiveConfiguration.Layer.SYSTEM) {
-                doubts.add("measured with " + key.name() + '=' + setting.value() + " (" + setting.origin() + ')');
+                caveats.add("measured with " + key.name() + '=' + setting.value() + " (" + setting.origin() + ')');
             }
         }
-        return doubts;
+        return caveats;
     }
 
     /** Builds the report with the measurements and the decision for each setting. */

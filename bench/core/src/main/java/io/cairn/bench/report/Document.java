@@ -48,9 +48,9 @@ public record Document(
         json.put("configuration", configuration);
         json.put("machine", machine);
         json.put("results", results.stream().map(result -> result.toJson(true)).toList());
-        final Map<String, Object> floorMap = new LinkedHashMap<>();
-        baselines.forEach(baseline -> floorMap.put(baseline.name(), baseline.toJson()));
-        json.put("floors", floorMap);
+        final Map<String, Object> baselineMap = new LinkedHashMap<>();
+        baselines.forEach(baseline -> baselineMap.put(baseline.name(), baseline.toJson()));
+        json.put("floors", baselineMap);
         final List<Object> runList = new ArrayList<>();
         for (int i = 0; i < runs.size(); i++) {
             final Map<String, Object> run = new LinkedHashMap<>();
@@ -81,8 +81,8 @@ public record Document(
         final Map<String, Object> json = object(raw);
         final List<Result> results = results(json.get("results"));
         final List<Baseline> baselines = new ArrayList<>();
-        if (json.get("floors") instanceof final Map<?, ?> floorMap) {
-            object(floorMap).forEach((name, baseline) -> {
+        if (json.get("floors") instanceof final Map<?, ?> baselineMap) {
+            object(baselineMap).forEach((name, baseline) -> {
                 if (baseline instanceof final Map<?, ?> fields) {
                     baselines.add(Baseline.fromJson(name, object(fields)));
                 }

@@ -60,15 +60,15 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         }
         run.skipped().forEach((peer, reason) -> caveats.add(peer + " failed: " + reason));
         stores.skipped().forEach((peer, reason) -> findings.add(peer + " was passed over: " + reason));
-        final Map<String, String> passedOver = new LinkedHashMap<>(stores.skipped());
-        passedOver.putAll(run.skipped());
+        final Map<String, String> skipped = new LinkedHashMap<>(stores.skipped());
+        skipped.putAll(run.skipped());
         final Map<String, Object> engineSettings = new LinkedHashMap<>();
         stores.configurations().forEach((name, values) -> engineSettings.put(name, EngineSettings.valuesInEffect(values)));
 
         final Map<String, Object> more = new LinkedHashMap<>();
         more.put("findings", findings);
         more.put(SeriesComparison.FIELD, comparison.toJson());
-        more.put("passedOver", passedOver);
+        more.put("passedOver", skipped);
         if (embedded != null) {
             more.put(Document.ENGINE_SETTINGS, engineSettings);
         }

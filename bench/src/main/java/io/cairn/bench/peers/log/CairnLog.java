@@ -41,8 +41,8 @@ final class CairnLog implements RecordLog {
     }
 
     @Override
-    public void open(final Path directory, final boolean isForcedNow) {
-        isSynced = isForcedNow;
+    public void open(final Path directory, final boolean shouldSync) {
+        isSynced = shouldSync;
         final int ahead = isSynced ? 1 : segments;
         log = new WriteAheadLog(new WalContext()
             .dir(directory)

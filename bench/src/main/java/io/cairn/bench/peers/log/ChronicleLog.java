@@ -31,10 +31,10 @@ final class ChronicleLog implements RecordLog {
     }
 
     @Override
-    public void open(final Path directory, final boolean isForcedNow) {
+    public void open(final Path directory, final boolean shouldSync) {
         System.setProperty("chronicle.analytics.disable", "true");
         System.setProperty("chronicle.announcer.disable", "true");
-        isSynced = isForcedNow;
+        isSynced = shouldSync;
         queue = SingleChronicleQueueBuilder.binary(directory).rollCycle(RollCycles.FAST_DAILY)
             .syncMode(isSynced ? SyncMode.SYNC : SyncMode.ASYNC).build();
         appender = queue.createAppender();

@@ -38,8 +38,8 @@ final class FileLog implements RecordLog {
     }
 
     @Override
-    public void open(final Path directory, final boolean isForcedNow) throws IOException {
-        isSynced = isForcedNow;
+    public void open(final Path directory, final boolean shouldSync) throws IOException {
+        isSynced = shouldSync;
         position = 0;
         channel = FileChannel.open(directory.resolve("records.log"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         final ByteBuffer page = ByteBuffer.allocateDirect(PAGE_BYTES);

@@ -199,7 +199,7 @@ public final class StoreWorker {
 
     private long delete() throws Exception {
         final ServiceData data = new ServiceData(0, isJson);
-        final List<byte[]> doomed = new ArrayList<>();
+        final List<byte[]> toDelete = new ArrayList<>();
         long bytes = 0;
         for (int number = 0; number < keys; number++) {
             final byte[] key = key(data, number);
@@ -208,11 +208,11 @@ public final class StoreWorker {
                 data.check(number, value);
                 bytes += key.length + value.length;
             } else {
-                doomed.add(key);
+                toDelete.add(key);
             }
-            if (doomed.size() == BATCH_ROWS || number == keys - 1 && !doomed.isEmpty()) {
-                client.deleteAll(doomed);
-                doomed.clear();
+            if (toDelete.size() == BATCH_ROWS || number == keys - 1 && !toDelete.isEmpty()) {
+                client.deleteAll(toDelete);
+                toDelete.clear();
             }
         }
         return bytes;

@@ -32,8 +32,8 @@ public final class SharedMvStore implements PeerStore {
     }
 
     @Override
-    public void open(final Path directory, final boolean isForcedNow) {
-        isSynced = isForcedNow;
+    public void open(final Path directory, final boolean shouldSync) {
+        isSynced = shouldSync;
         store = new MVStore.Builder().fileName(directory.resolve("kv.mv").toString()).cacheSize(CACHE_MIB).open();
         map = store.openMap("kv", new MVMap.Builder<byte[], byte[]>()
             .keyType(ByteArrayDataType.INSTANCE).valueType(ByteArrayDataType.INSTANCE).singleWriter());

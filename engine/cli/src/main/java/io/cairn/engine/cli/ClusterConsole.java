@@ -116,7 +116,7 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /** Sends a request to several members in parallel. Maps each endpoint to its reply, or to a string that explains the failure. */
-    private Map<String, Object> sendRequestAll(final Set<String> endpoints, final AdminRequest request, final long atMostNs) {
+    private Map<String, Object> sendToAll(final Set<String> endpoints, final AdminRequest request, final long atMostNs) {
         final Map<String, CompletableFuture<Object>> asked = new LinkedHashMap<>();
         final Duration patience = Duration.ofNanos(remainingNs(atMostNs));
         for (final String endpoint : endpoints) {
@@ -148,7 +148,7 @@ final class ClusterConsole implements AutoCloseable {
     /** Queries the given endpoints and all other members that they know. A member of another cluster is reported as unreachable. */
     View queryMembers() {
         final Map<String, Object> answers = new LinkedHashMap<>(
-            sendRequestAll(new LinkedHashSet<>(targets), AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
+            sendToAll(new LinkedHashSet<>(targets), AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
         final Map<String, Long> clusterIds = new LinkedHashMap<>();
         answers.forEach((endpoint, answer) -> clusterIds.put(endpoint, clusterIdOf(answer)));
         clusterIds.values().removeIf(id -> id == 0);
@@ -157,7 +157,7 @@ final class ClusterConsole implements AutoCloseable {
         excludeOtherClusters(answers, clusterId);
         final Set<String> others = new LinkedHashSet<>(endpointsById(answers).values());
         others.removeAll(answers.keySet());
-        answers.putAll(sendRequestAll(others, AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
+        answers.putAll(sendToAll(others, AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
         excludeOtherClusters(answers, clusterId);
 
         final Map<Integer, MemberResult> byId = new TreeMap<>();
@@ -252,7 +252,7 @@ final class ClusterConsole implements AutoCloseable {
         if (leader == null) {
             return digests;
         }
-        final Object marked = sendRequestAll(Set.of(leader.endpoint()), AdminRequest.withOperation(AdminRequest.MARK), statusTimeoutNs).get(
+        final Object marked = sendToAll(Set.of(leader.endpoint()), AdminRequest.withOperation(AdminRequest.MARK), statusTimeoutNs).get(
             leader.endpoint());
         if (atMostNs == Long.MAX_VALUE) {
             requirePermitted(marked);
@@ -265,7 +265,7 @@ final class ClusterConsole implements AutoCloseable {
         }
         final Set<String> present = new LinkedHashSet<>();
         view.members().stream().filter(member -> member.status() != null).forEach(member -> present.add(member.endpoint()));
-        sendRequestAll(present, AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
+        sendToAll(present, AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
             if (answer instanceof AdminReply reply) {
                 digests.put(reply.status().id(), reply);
             }
@@ -280,7 +280,7 @@ final class ClusterConsole implements AutoCloseable {
             final View view = requireAdmitted(queryOneCluster());
             final MemberResult leader = view.leader();
             if (leader != null) {
-                final Object answer = sendRequestAll(Set.of(leader.endpoint()), request, Long.MAX_VALUE).get(leader.endpoint());
+                final Object answer = sendToAll(Set.of(leader.endpoint()), request, Long.MAX_VALUE).get(leader.endpoint());
                 if (answer instanceof AdminReply reply) {
                     if (reply.code() == AdminReply.OK) {
                         return reply;
@@ -337,12 +337,12 @@ final class ClusterConsole implements AutoCloseable {
 
     /** Requests a snapshot from each of the given members. */
     Map<String, Object> snapshot(final Set<String> endpoints) {
-        return sendRequestAll(endpoints, AdminRequest.withOperation(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
+        return sendToAll(endpoints, AdminRequest.withOperation(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
     }
 
     /** Sends a request to one member. Returns its reply, or a string that explains the failure. */
-    Object sendRequestAll(final String endpoint, final AdminRequest request) {
-        return sendRequestAll(Set.of(endpoint), request, 4 * STATUS_TIMEOUT_NS).get(endpoint);
+    Object send(final String endpoint, final AdminRequest request) {
+        return sendToAll(Set.of(endpoint), request, 4 * STATUS_TIMEOUT_NS).get(endpoint);
     }
 
     @Override

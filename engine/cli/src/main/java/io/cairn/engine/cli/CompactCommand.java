@@ -160,14 +160,14 @@ final class CompactCommand implements Runnable {
             return "not started; raise --timeout";
         }
         final CopyProgress progress = new CopyProgress(root.console());
-        Object answer = console.sendRequestAll(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACT));
+        Object answer = console.send(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACT));
         while (answer instanceof AdminReply reply && reply.code() == AdminReply.TRY_AGAIN) {
             if (console.isTimedOut()) {
                 return "timed out, still running; raise --timeout";
             }
             show(progress, "compacting member " + member.id(), reply.index(), reply.digest());
             console.pause();
-            answer = console.sendRequestAll(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACTION));
+            answer = console.send(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACTION));
         }
         return answer;
     }

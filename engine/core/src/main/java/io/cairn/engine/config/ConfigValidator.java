@@ -103,41 +103,41 @@ final class ConfigValidator {
 
     /** Returns one warning for each setting that is valid but probably unintended. */
     static List<String> warnings(final EffectiveConfiguration configuration) {
-        final List<String> doubts = new ArrayList<>();
+        final List<String> warnings = new ArrayList<>();
         final ProcessLimits limits = configuration.limits();
         ThreadChoice.of(configuration, false, true).warning()
             .or(() -> ThreadChoice.of(configuration, true, true).warning().map(warning -> "on a cluster member, " + warning))
-            .ifPresent(doubts::add);
+            .ifPresent(warnings::add);
         final Durability durability = configuration.choice(DURABILITY, Durability.class);
         if (durability != Durability.GROUP && isSetByUser(configuration, DURABILITY_GATHER)) {
-            doubts.add(describeSetting(configuration, DURABILITY_GATHER) + " has no effect while durability=" + configuration.text(DURABILITY));
+            warnings.add(describeSetting(configuration, DURABILITY_GATHER) + " has no effect while durability=" + configuration.text(DURABILITY));
         }
         if (durability != Durability.INTERVAL && isSetByUser(configuration, DURABILITY_INTERVAL)) {
-            doubts.add(describeSetting(configuration, DURABILITY_INTERVAL) + " has no effect while durability=" + configuration.text(DURABILITY));
+            warnings.add(describeSetting(configuration, DURABILITY_INTERVAL) + " has no effect while durability=" + configuration.text(DURABILITY));
         }
         if (configuration.choice(THREADING_MODE, ThreadingMode.class) != ThreadingMode.DEDICATED && isSetByUser(configuration, IDLE_APPLIER)) {
-            doubts.add(describeSetting(configuration, IDLE_APPLIER) + " has no effect while threading.mode=" + configuration.text(THREADING_MODE));
+            warnings.add(describeSetting(configuration, IDLE_APPLIER) + " has no effect while threading.mode=" + configuration.text(THREADING_MODE));
         }
         if (!hasDriverThreads(configuration) && isSetByUser(configuration, IDLE_DRIVER)) {
-            doubts.add(describeSetting(configuration, IDLE_DRIVER) + " has no effect while cluster.driver=" + configuration.text(CLUSTER_DRIVER));
+            warnings.add(describeSetting(configuration, IDLE_DRIVER) + " has no effect while cluster.driver=" + configuration.text(CLUSTER_DRIVER));
         }
         final ThreadingMode mode = configuration.choice(THREADING_MODE, ThreadingMode.class);
-        final boolean forcesInline = mode != ThreadingMode.DEDICATED && mode != ThreadingMode.SHARED && durability == Durability.GROUP;
-        if (!forcesInline && configuration.bool(SYNCER_THREAD)) {
-            doubts.add(describeSetting(configuration, SYNCER_THREAD) +
+        final boolean syncsInline = mode != ThreadingMode.DEDICATED && mode != ThreadingMode.SHARED && durability == Durability.GROUP;
+        if (!syncsInline && configuration.bool(SYNCER_THREAD)) {
+            warnings.add(describeSetting(configuration, SYNCER_THREAD) +
                 " has no effect but with threading.mode=invoker, single, callers or auto and durability=group: elsewhere the Syncer has a thread " +
                 "anyway");
         }
         if (isSetByUser(configuration, STATE_CACHE_SIZE) && configuration.sizeBytes(STATE_CACHE_SIZE) > limits.memoryBytes()) {
-            doubts.add(describeSetting(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
+            warnings.add(describeSetting(configuration, STATE_CACHE_SIZE) + " is more than the memory limit of this process, " +
                 AutoValues.formatSize(limits.memoryBytes()) + ": the system would throttle or kill it before the cache is full");
         }
         final boolean neverSnapshots = configuration.integer(SNAPSHOT_TRIGGER_ENTRIES) == 0 && configuration.sizeBytes(SNAPSHOT_TRIGGER_BYTES) == 0 &&
             configuration.decimal(SNAPSHOT_TRIGGER_RATIO) == 0 && configuration.durationNs(SNAPSHOT_TRIGGER_INTERVAL) == 0;
         if (neverSnapshots) {
-            doubts.add("every snapshot.trigger is off: the log grows until a snapshot is taken on demand");
+            warnings.add("every snapshot.trigger is off: the log grows until a snapshot is taken on demand");
         }
-        return doubts;
+        return warnings;
     }
 
     private static boolean hasDriverThreads(final EffectiveConfiguration configuration) {

@@ -145,7 +145,7 @@ public final class ClusterSimulation<M extends StateMachine> {
         return queries != null && random.nextDouble() < QUERY_SHARE ? queries.apply(random) : null;
     }
 
-    void judge(final Exchange exchange) {
+    void checkExchange(final Exchange exchange) {
         answers.accept(exchange);
     }
 

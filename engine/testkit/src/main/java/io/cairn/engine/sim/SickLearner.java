@@ -70,7 +70,7 @@ final class SickLearner {
         if (membership().isVoter(id) && !removeFromCluster()) {
             return false;
         }
-        if (!membership().isMember(id) && !sendRequestChange(MemberChange.ADD_LEARNER, false)) {
+        if (!membership().isMember(id) && !requestChange(MemberChange.ADD_LEARNER, false)) {
             return false;
         }
         return await(() -> isStable() && membership().isLearner(id) && isReady(learner), STEP_MAX_NS);
@@ -78,12 +78,12 @@ final class SickLearner {
 
     private boolean removeFromCluster() {
         final int id = learner.id();
-        return sendRequestChange(MemberChange.REMOVE, false) && await(() -> isStable() && !membership().isMember(id), STEP_MAX_NS);
+        return requestChange(MemberChange.REMOVE, false) && await(() -> isStable() && !membership().isMember(id), STEP_MAX_NS);
     }
 
     private void promoteAfterHang() {
         hang();
-        if (!sendRequestChange(MemberChange.PROMOTE, random.nextBoolean())) {
+        if (!requestChange(MemberChange.PROMOTE, random.nextBoolean())) {
             return;
         }
         if (await(this::isVoter, observationNs)) {
@@ -92,17 +92,17 @@ final class SickLearner {
         awaitCommit();
         coverage.add(Coverage.Event.SICK_LEARNER_NOT_PROMOTED);
         if (random.nextBoolean()) {
-            sendRequestChange(MemberChange.ABANDON, false);
+            requestChange(MemberChange.ABANDON, false);
         }
     }
 
     private void hangDuringPromotion() {
-        if (!sendRequestChange(MemberChange.PROMOTE, false) || !await(this::isVoter, STEP_MAX_NS)) {
+        if (!requestChange(MemberChange.PROMOTE, false) || !await(this::isVoter, STEP_MAX_NS)) {
             return;
         }
         hang();
         final long term = status(leader()).term();
-        if (await(this::isStable, observationNs) || !sendRequestChange(MemberChange.ABANDON, false)) {
+        if (await(this::isStable, observationNs) || !requestChange(MemberChange.ABANDON, false)) {
             return;
         }
         // A leader that is deposed before it has logged the withdrawal loses it.
@@ -124,7 +124,7 @@ final class SickLearner {
     }
 
     /** Asks the leader for a change of the learner, and returns true if it was accepted. */
-    private boolean sendRequestChange(final int action, final boolean isForced) {
+    private boolean requestChange(final int action, final boolean isForced) {
         final SimulatedMember leader = leader();
         if (leader == null) {
             return false;

@@ -566,9 +566,9 @@ final class SimulatedMember {
         final int[] seen = new int[1];
         mayFail = true;
         final FaultPlan plan = (number, operation, path) -> {
-            final boolean isForce = operation == SimulatedOperation.FORCE || operation == SimulatedOperation.FORCE_RANGE;
+            final boolean isSync = operation == SimulatedOperation.FORCE || operation == SimulatedOperation.FORCE_RANGE;
             final boolean isIt = switch (choice) {
-                case 0 -> isForce;
+                case 0 -> isSync;
                 case 1 -> operation == SimulatedOperation.WRITE;
                 case RENAME -> operation == SimulatedOperation.RENAME;
                 default -> operation.isChanging();
@@ -576,7 +576,7 @@ final class SimulatedMember {
             if (!isIt || seen[0]++ != skip) {
                 return null;
             }
-            if (isForce) {
+            if (isSync) {
                 coverage.add(isFullNow ? Coverage.Event.NO_SPACE_ON_FORCE : Coverage.Event.FORCE_FAILED);
             } else if (operation == SimulatedOperation.RENAME) {
                 coverage.add(isFullNow ? Coverage.Event.NO_SPACE_ON_RENAME : Coverage.Event.RENAME_FAILED);

@@ -260,7 +260,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             final Exchange exchange = new Exchange(
                 client, isQuery, request, startNs, clock.getAsLong(), index, status, Payloads.copy(buffer, offset, length));
             exchanges.add(exchange);
-            simulation.judge(exchange);
+            simulation.checkExchange(exchange);
         }
 
         @Override

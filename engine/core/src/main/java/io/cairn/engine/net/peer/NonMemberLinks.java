@@ -68,7 +68,7 @@ final class NonMemberLinks {
     }
 
     /**
-     * Returns the link to a peer, which the first call requests. Returns null until the link exists, or if there are too many guests.
+     * Returns the link to a peer, which the first call requests. Returns null until the link exists, or if there are too many such peers.
      *
      * @param endpoint an endpoint that passed {@link #isUsable}.
      */
@@ -90,20 +90,20 @@ final class NonMemberLinks {
     int doWork(final Aeron aeron, final long nowNs) {
         int work = 0;
         for (int i = peers.size() - 1; i >= 0; i--) {
-            final NonMember guest = peers.get(i);
-            if (nowNs - guest.sinceNs > LIFETIME_NS) {
+            final NonMember peer = peers.get(i);
+            if (nowNs - peer.sinceNs > LIFETIME_NS) {
                 CloseHelper.close(peers.remove(i).link);
-            } else if (guest.link != null) {
-                work += guest.link.doWork(nowNs);
-            } else if (guest.channels.resolvedAddress(guest.member) != null) {
-                guest.link = new PeerLink(aeron, guest.channels.controlChannel(guest.member), guest.channels.controlStreamId(guest.member));
+            } else if (peer.link != null) {
+                work += peer.link.doWork(nowNs);
+            } else if (peer.channels.resolvedAddress(peer.member) != null) {
+                peer.link = new PeerLink(aeron, peer.channels.controlChannel(peer.member), peer.channels.controlStreamId(peer.member));
             }
         }
         return work;
     }
 
     void clear() {
-        peers.forEach(guest -> CloseHelper.close(guest.link));
+        peers.forEach(peer -> CloseHelper.close(peer.link));
         peers.clear();
     }
 }

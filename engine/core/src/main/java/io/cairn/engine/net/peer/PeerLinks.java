@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
 /**
- * The control and log publications to every member of the configuration, and to every guest, which is a peer outside the configuration that has
+ * The control and log publications to every member of the configuration, and to every peer outside the configuration that has
  * introduced itself. If a member's name resolves to a new address, its links are reopened there. Owned by the Sequencer thread.
  */
 final class PeerLinks {

@@ -177,7 +177,7 @@ final class PeerTls {
         return controlReceiver.refusedCount() + logReceiver.refusedCount() + transfers.receiver().refusedCount();
     }
 
-    /** Ends all inbound sessions and guest links, after the media driver has failed or the transport has closed. */
+    /** Ends all inbound sessions and links to non-members, after the media driver has failed or the transport has closed. */
     void clear() {
         controlReceiver.clear();
         logReceiver.clear();

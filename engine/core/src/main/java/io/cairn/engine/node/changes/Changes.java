@@ -29,7 +29,7 @@ public interface Changes extends AutoCloseable {
     }
 
     /**
-     * Passes the commands in up to {@code limit} committed entries to {@code handler}, which may close this stream. If the taker throws, the poll
+     * Passes the commands in up to {@code limit} committed entries to {@code handler}, which may close this stream. If the handler throws, the poll
      * ends and the same entry is delivered again by the next one.
      *
      * @return the number of entries consumed (0 if no more are committed), {@link #COMPACTED} or {@link #CLOSED}.

@@ -12,7 +12,7 @@ final class RemoteChanges implements Changes {
     private final Runnable driver;
     private final UnsafeBuffer details = new UnsafeBuffer(0, 0);
     private final UnsafeBuffer command = new UnsafeBuffer(0, 0);
-    /** An entry that was taken from the feed but not delivered yet, because the taker threw. */
+    /** An entry that was taken from the feed but not delivered yet, because the handler threw. */
     private WatchedEntry entry;
     private long nextIndex;
     private long sessionId;
@@ -83,7 +83,7 @@ final class RemoteChanges implements Changes {
         throw feed.exception();
     }
 
-    /** Delivers the details and the command of one entry together. If the taker throws, both are delivered again. */
+    /** Delivers the details and the command of one entry together. If the handler throws, both are delivered again. */
     private void deliverEntry(final Handler handler) {
         if (entry.details() != null && handler.wantsDetails()) {
             details.wrap(entry.details());
