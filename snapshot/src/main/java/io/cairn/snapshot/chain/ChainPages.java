@@ -75,17 +75,18 @@ public final class ChainPages implements PageProvider, AutoCloseable {
             RecordReader.onReadFailed(source.element, pages, e);
             throw e;
         }
-        final long place = pages.location();
-        final int length = PageRecord.length(place);
+        final long location = pages.location();
+        final int length = PageRecord.length(location);
         final int computed = record == 0 ? 0 : Checksums.of(record, length);
         if (record == 0 || computed != pages.checksum()) {
-            source.element.findings().addChecksum(PageFile.FILE_NAME, PageRecord.position(place), pages.page(), length, computed, pages.checksum());
+            source.element.findings().addChecksum(
+                PageFile.FILE_NAME, PageRecord.position(location), pages.page(), length, computed, pages.checksum());
             throw new StorageException(
                 StorageException.Kind.DAMAGED, Path.of(source.element.findings().snapshot()), "page " + pages.page() + " is damaged");
         }
         final boolean isRecord = source.element.header().hasRecords();
         UnsafeApi.copyMemory(record, isRecord ? target : encoder.pageAddress(), length);
-        return isRecord ? PageRecord.entry(place) : encoder.encode(target);
+        return isRecord ? PageRecord.entry(location) : encoder.encode(target);
     }
 
     @Override

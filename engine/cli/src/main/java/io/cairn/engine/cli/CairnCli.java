@@ -147,7 +147,7 @@ public final class CairnCli {
         console.out().flush();
         printError(console, ErrorMessages.describe(ex));
         if (System.getenv("CAIRN_TRACE") != null) {
-            ErrorMessages.printStackTrace(ex, console.err());
+            ErrorMessages.printTrace(ex, console.err());
         }
         return ExitCode.SOFTWARE;
     }

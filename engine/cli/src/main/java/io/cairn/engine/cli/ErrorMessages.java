@@ -59,13 +59,13 @@ final class ErrorMessages {
         return Arguments.formatForMessage(message.strip()).replaceAll("\\s*[\\r\\n]+\\s*", " ");
     }
 
-    static void printStackTrace(final Throwable error, final PrintWriter err) {
+    static void printTrace(final Throwable error, final PrintWriter err) {
         for (final StackTraceElement element : error.getStackTrace()) {
             err.println("    at " + element);
         }
         if (error.getCause() != null) {
             err.println("  caused by " + error.getCause());
-            printStackTrace(error.getCause(), err);
+            printTrace(error.getCause(), err);
         }
     }
 }
