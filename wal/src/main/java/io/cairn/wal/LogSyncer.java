@@ -187,7 +187,8 @@ final class LogSyncer {
                 failure.getMessage() + "; entries above " + LogPositions.index(positions.durable()) +
                     " may not be durable and the log is closed for writing: open it again",
                 failure);
-        } catch (final RuntimeException failure) {
+        } catch (final RuntimeException | Error failure) {
+            // The index may have advanced past entries whose fsync did not happen, and a later call would not repeat it.
             health.fail();
             throw failure;
         }

@@ -83,7 +83,7 @@ final class LogTruncation {
             metadata.endTruncation(from - 1, newTail.baseIndex(), newTail.id());
         } catch (final StorageException failure) {
             throw failLog("the suffix from index " + from + " could not be removed", failure);
-        } catch (final RuntimeException failure) {
+        } catch (final RuntimeException | Error failure) {
             // Fail the log, so that the entries being removed are never published again and nothing more is fsynced.
             health.fail();
             throw failure;
@@ -230,7 +230,7 @@ final class LogTruncation {
             return fresh;
         } catch (final StorageException failure) {
             throw failLog("the log could not be reset to index " + index, failure);
-        } catch (final RuntimeException failure) {
+        } catch (final RuntimeException | Error failure) {
             // Fail the log, so that the discarded entries are never published again and nothing more is fsynced.
             health.fail();
             throw failure;

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.OperationObserver;
+import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -134,6 +136,28 @@ class WriteAheadLogTest {
             assertEquals(index, fixture.log.termAt(index));
         }
         fixture.log.close();
+    }
+
+    @Test
+    void shouldRecordNoCleanCloseAfterAnErrorInterruptedAnFsync() {
+        final SimulatedStorageIo disk = new SimulatedStorageIo(1);
+        final LogFixture fixture = new LogFixture(Path.of("/wal"), disk);
+        try (WriteAheadLog log = fixture.open()) {
+            fixture.appendAll(1, 3, 1);
+            log.force();
+            fixture.appendAll(4, 6, 1);
+            disk.observer((number, operation, path) -> {
+                throw new OutOfMemoryError("Java heap space");
+            });
+            assertThrows(OutOfMemoryError.class, log::force);
+            disk.observer(OperationObserver.NONE);
+
+            assertThrows(WalException.class, log::force);
+            assertEquals(3, WriteAheadLog.index(log.durablePosition()));
+        }
+        try (WriteAheadLog log = new LogFixture(Path.of("/wal"), disk.afterPowerLoss(1)).open()) {
+            assertTrue(log.recovery().isUnclean() && log.lastIndex() >= 3, log.recovery().toString());
+        }
     }
 
     @Test
