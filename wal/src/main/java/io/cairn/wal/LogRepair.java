@@ -226,7 +226,7 @@ public final class LogRepair {
                 return MISMATCH;
             }
         } else if (alignedLength > room) {
-            segment = replaceLostSegment(range);
+            segment = replaceLostSegment(range, recordLength - RecordDescriptor.HEADER_LENGTH);
             if (segment == null) {
                 return NO_SPACE;
             }
@@ -268,12 +268,12 @@ public final class LogRepair {
     }
 
     /** Creates a segment to replace the lost one that held the range, and links it into the log. Returns null if that is not possible now. */
-    private Segment replaceLostSegment(final FaultyRange range) {
+    private Segment replaceLostSegment(final FaultyRange range, final int payloadLength) {
         if (range.prevChain() == FaultyRange.UNKNOWN || range.prevTerm() == FaultyRange.UNKNOWN) {
             return null;
         }
         final Segment before = range.segment();
-        final Segment fresh = allocator.createReplacement();
+        final Segment fresh = allocator.createReplacement(payloadLength);
         if (fresh == null) {
             return null;
         }

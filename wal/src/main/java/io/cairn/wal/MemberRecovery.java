@@ -210,7 +210,7 @@ final class MemberRecovery {
         }
         report.addFinding(new WalFinding(behind, 0, log.firstIndex, "the segment that held entries " + log.firstIndex + " to " + (next - 1) +
             " is missing; an empty one takes its place"));
-        final Segment empty = allocator.createReplacement();
+        final Segment empty = allocator.createReplacement(0);
         if (empty == null) {
             throw new WalException(
                 WalException.Kind.NO_SPACE,

@@ -465,15 +465,17 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Creates a segment to replace a lost one, as long as the free space allows. Returns null if the disk is full. The Syncer calls this while the
-     * Sequencer keeps running.
+     * Creates a segment to replace a lost one, with room for a record of the given payload. Returns null if the disk is full or no segment can hold
+     * that record. The Syncer calls this while the Sequencer keeps running.
      */
-    synchronized Segment createReplacement() {
-        if (closed || health.isFailed()) {
+    synchronized Segment createReplacement(final int payloadLength) {
+        // The record may have been written with a higher limit than this log has now.
+        if (closed || health.isFailed() || payloadLength > SegmentDescriptor.payloadMax(context.segmentBytes())) {
             return null;
         }
         measureSpace();
-        return create(sizing.lengthForFreeSpace(), true, true);
+        final int length = sizing.lengthForFreeSpace();
+        return create(payloadLength <= SegmentDescriptor.payloadMax(length) ? length : context.segmentBytes(), true, true);
     }
 
     /** Returns the next prepared segment, or null. Called by the Sequencer, or by the Syncer while the Sequencer is paused. */

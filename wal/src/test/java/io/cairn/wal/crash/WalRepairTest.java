@@ -5,6 +5,7 @@ import io.cairn.wal.ForceMethod;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.RecordSummary;
+import io.cairn.wal.WalContext;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WalFinding;
 import io.cairn.wal.WalInspector;
@@ -387,6 +388,37 @@ final class WalRepairTest {
             mend(where.toString(), damaged, false);
         }
         end();
+    }
+
+    private static WriteAheadLog openMemberLog(final SimulatedStorageIo io, final int segmentBytes) {
+        return new WriteAheadLog(
+            new WalContext().dir(DIR).storageIo(io).segmentBytes(segmentBytes).prepareInline(true).singleMember(false).conclude());
+    }
+
+    @Test
+    void shouldRefuseARepairedRecordThatNoNewSegmentCanHold() {
+        final int payloadLength = 3 * SEGMENT_BYTES;
+        final UnsafeBuffer large = new UnsafeBuffer(BufferUtil.allocateDirectAligned(4 * SEGMENT_BYTES, 8));
+        disk = new SimulatedStorageIo(1);
+        final int recordLength;
+        try (WriteAheadLog log = openMemberLog(disk, 4 * SEGMENT_BYTES); LogCursor cursor = log.newCursor()) {
+            for (long index = 1; index <= 3; index++) {
+                assertEquals(index, log.append(1, 0, index, 1, 5, Crc32c.compute(large, 0, payloadLength), large, 0, payloadLength));
+                log.publish();
+                log.force();
+            }
+            assertTrue(cursor.seek(2) && cursor.nextRun(2, large.capacity()));
+            recordLength = cursor.runLength();
+            large.putBytes(0, cursor.buffer(), cursor.runOffset(), recordLength);
+        }
+        disk.damageByLoss(segments().get(1));
+
+        try (WriteAheadLog log = openMemberLog(disk, SEGMENT_BYTES)) {
+            assertEquals(LogRepair.NO_SPACE, log.repairs().repair(2, large, 0, recordLength));
+        }
+        try (WriteAheadLog log = openMemberLog(disk, 4 * SEGMENT_BYTES)) {
+            assertEquals(LogRepair.REPAIRED, log.repairs().repair(2, large, 0, recordLength));
+        }
     }
 
     @Test
