@@ -479,7 +479,7 @@ final class SimulatedMember {
     }
 
     private static boolean isFullDisk(final Throwable cause) {
-        return cause instanceof EngineException && cause.getMessage().startsWith("the disk of the log is full");
+        return cause instanceof EngineException && String.valueOf(cause.getMessage()).startsWith("the disk of the log is full");
     }
 
     /** Crashes the member, either now or during one of its next disk operations. */
