@@ -6,6 +6,8 @@ package io.cairn.engine.raft;
  */
 final class Inbox {
     private static final int NONE = RaftState.NONE;
+    /** Elections cannot advance a term by this much. Accepting such a term would let one message exhaust the range of terms. */
+    private static final long TERM_ADVANCE_MAX = 1L << 48;
 
     private final RaftState state;
     private final Outbox outbox;
@@ -50,6 +52,9 @@ final class Inbox {
         }
         if (follower.isBusy()) {
             return Outcome.BUSY;
+        }
+        if (message.term > state.term && message.term - state.term > TERM_ADVANCE_MAX) {
+            return rejectImpossible();
         }
         if (isAbstention(message)) {
             return onAbstention(message);
@@ -161,7 +166,10 @@ final class Inbox {
             // down is safe because it has not proposed anything.
             roles.stepDown();
         }
-        RaftState.check(!state.isLeader(), "two leaders in one term");
+        final boolean hasOtherLeader = state.leaderId != NONE && state.leaderId != message.from;
+        if (state.isLeader() || hasOtherLeader || followsCommittedWithOlderTerm(message, entries)) {
+            return rejectImpossible();
+        }
         final boolean isRedelivery = follower.isRedelivery(message);
         follower.clearWaiting();
         if (isRedelivery && state.leaderId != message.from) {
@@ -170,7 +178,6 @@ final class Inbox {
             return Outcome.DONE;
         }
         if (state.leaderId != message.from) {
-            RaftState.check(state.leaderId == NONE, "two leaders in one term");
             if (state.role == Role.CANDIDATE) {
                 roles.stepDown();
             }
@@ -209,6 +216,18 @@ final class Inbox {
             before = entryTerm;
         }
         return before <= message.term;
+    }
+
+    /** Returns true if the message would append an entry of an older term to a committed one. Committed entries are not otherwise compared. */
+    private boolean followsCommittedWithOlderTerm(final Message message, final EntryTerms entries) {
+        final long firstNew = state.lastIndex - message.logIndex;
+        final boolean extendsLog = firstNew >= 0 && firstNew < entries.count();
+        return extendsLog && state.lastIndex <= state.commitIndex && entries.term((int)firstNew) < state.lastTerm;
+    }
+
+    private int rejectImpossible() {
+        rejectedMessageCount++;
+        return Outcome.IMPOSSIBLE;
     }
 
     private int onAcknowledged(final Message message) {

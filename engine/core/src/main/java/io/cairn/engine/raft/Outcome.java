@@ -25,6 +25,9 @@ public final class Outcome {
      */
     public static final int REPAIR = 5;
 
+    /** The message was dropped, because no correct peer could have sent it: a second leader in one term, for example. The owner should report it. */
+    public static final int IMPOSSIBLE = 6;
+
     private Outcome() {
     }
 }

@@ -331,6 +331,41 @@ final class ReplicationTest {
         assertEquals(0, follower.last());
     }
 
+    private static Message appendEntries(final int from, final int to, final long term) {
+        final Message message = new Message();
+        message.type = Message.APPEND;
+        message.from = from;
+        message.to = to;
+        message.term = term;
+        return message;
+    }
+
+    @Test
+    void shouldDropMessagesThatNoCorrectPeerSendsAndContinue() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        final Member follower = cluster.member(1);
+        cluster.exchange();
+        final long term = leader.core.term();
+        final Message olderEntry = appendEntries(0, 1, term);
+        olderEntry.logIndex = follower.last();
+        olderEntry.logTerm = term;
+        olderEntry.commitIndex = follower.last();
+        follower.receive(new Packet(olderEntry, List.of()));
+        olderEntry.logTerm = 0;
+
+        assertEquals(Outcome.IMPOSSIBLE, leader.receive(new Packet(appendEntries(2, 0, term), List.of())), "a second leader");
+        assertEquals(Outcome.IMPOSSIBLE, follower.receive(new Packet(appendEntries(2, 1, term), List.of())), "a second leader");
+        assertEquals(Outcome.IMPOSSIBLE, follower.receive(new Packet(appendEntries(2, 1, Long.MAX_VALUE), List.of())), "the last term");
+        assertEquals(Outcome.IMPOSSIBLE, follower.receive(new Packet(olderEntry, List.of(new Entry(term - 1, 9, null)))), "a term goes back");
+
+        leader.propose(5);
+        cluster.exchange();
+        assertEquals(term, follower.core.term());
+        assertEquals(leader.last(), follower.last());
+        assertEquals(leader.last(), leader.core.commitIndex());
+    }
+
     @Test
     void shouldIgnoreAnAcknowledgementBeyondItsLog() {
         final Cluster cluster = Cluster.of(3);
@@ -348,18 +383,6 @@ final class ReplicationTest {
         assertEquals(leader.last() + 1, leader.propose(5));
         cluster.exchange();
         assertEquals(leader.last(), leader.core.commitIndex());
-    }
-
-    @Test
-    void shouldStopWhenTwoLeadersOfOneTermAppear() {
-        final Cluster cluster = Cluster.of(3);
-        cluster.elect(0);
-        final Message message = new Message();
-        message.type = Message.APPEND;
-        message.from = 2;
-        message.to = 1;
-        message.term = cluster.member(1).core.term();
-        assertThrows(IllegalStateException.class, () -> cluster.member(1).receive(new Packet(message, List.of())));
     }
 
     private static Member leaderOfAMemberThatNeedsASnapshot(final Cluster cluster) {

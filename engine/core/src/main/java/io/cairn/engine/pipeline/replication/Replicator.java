@@ -74,6 +74,8 @@ public final class Replicator implements Transport.Receiver {
     private long unsendableIndex;
     /** Likewise, the last received entry that was reported as too large for this member's log. */
     private long tooLargeIndex;
+    /** Likewise, this member's term when it last reported a message that no correct peer sends, or -1. */
+    private long impossibleMessageTerm = -1;
     /** True from submitting a truncation to the Syncer until the Raft core has been told. Nothing is appended meanwhile. */
     private boolean isTruncating;
     private final LogClock logClock;
@@ -228,9 +230,22 @@ public final class Replicator implements Transport.Receiver {
                 repairer.submitRecords(message, records);
                 return true;
             }
+            case Outcome.IMPOSSIBLE -> {
+                reportImpossible(message);
+                return true;
+            }
             default -> {
                 return true;
             }
+        }
+    }
+
+    private void reportImpossible(final Message message) {
+        if (impossibleMessageTerm != core.term()) {
+            impossibleMessageTerm = core.term();
+            statistics.onError(new EngineException("dropped a message of term " + message.term + " from member " + message.from + " that " +
+                "contradicts this member's leader, term " + core.term() +
+                " or committed log; check that no data directory was copied or rolled back"));
         }
     }
 
