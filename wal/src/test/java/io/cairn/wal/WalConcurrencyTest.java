@@ -21,6 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * Readers follow, seek and let go while one thread appends, one forces and releases, and one recycles what they have just left: every entry that a
  * cursor gives is the one of its index, and nobody reads memory that was unmapped. Real threads, real files; the work is bounded, the order is not.
  */
+@Tag("c2")
 class WalConcurrencyTest {
     private static final long ENTRIES = 20_000;
     private static final int READERS = 3;

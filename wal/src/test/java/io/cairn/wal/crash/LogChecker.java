@@ -8,7 +8,6 @@ import io.cairn.wal.WalVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.Crc32c;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +21,6 @@ final class LogChecker {
     static final long CLUSTER_ID = 42;
     static final int PAYLOAD_MAX = 2_500;
 
-    private final UnsafeBuffer expected = new UnsafeBuffer(new byte[PAYLOAD_MAX]);
     private final ForceMethod method;
     private final int segmentBytes;
     private final boolean inline;
@@ -136,13 +134,10 @@ final class LogChecker {
             throw new AssertionError("entry is index=" + cursor.index() + " term=" + cursor.term() + " type=" + cursor.type() + " flags=" +
                 cursor.flags() + " time=" + cursor.timestampMs() + " length=" + cursor.payloadLength() + ", expected " + entry);
         }
-        entry.payload(expected);
-        for (int i = 0; i < entry.length(); i++) {
-            if (cursor.buffer().getByte(cursor.payloadOffset() + i) != expected.getByte(i)) {
-                throw new AssertionError("payload of " + entry + " differs at byte " + i);
-            }
+        if (!entry.hasPayload(cursor.buffer(), cursor.payloadOffset())) {
+            throw new AssertionError("payload of " + entry + " differs");
         }
-        if (!cursor.verifyPayload() || cursor.payloadCrc() != Crc32c.compute(expected, 0, entry.length())) {
+        if (!cursor.verifyPayload() || cursor.payloadCrc() != Crc32c.compute(cursor.buffer(), cursor.payloadOffset(), entry.length())) {
             throw new AssertionError("payload CRC of " + entry + " is wrong");
         }
     }

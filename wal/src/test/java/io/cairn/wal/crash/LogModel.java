@@ -1,5 +1,6 @@
 package io.cairn.wal.crash;
 
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayList;
@@ -15,11 +16,31 @@ final class LogModel {
     /** One entry. The salt is unique to one append, so that an entry that was truncated never equals the one that took its index. */
     record Entry(long index, long term, int type, int flags, long timestampMs, int length, long salt) {
         void payload(final UnsafeBuffer dst) {
-            long state = salt * 0x9E37_79B9_7F4A_7C15L + index;
-            for (int i = 0; i < length; i++) {
-                state = state * 6364136223846793005L + 1442695040888963407L;
-                dst.putByte(i, (byte)(state >>> 56));
+            int at = 0;
+            for (; at + Long.BYTES <= length; at += Long.BYTES) {
+                dst.putLong(at, word(at));
             }
+            for (; at < length; at++) {
+                dst.putByte(at, (byte)word(at));
+            }
+        }
+
+        /** Compares eight bytes at a time, because the crash tests spend much of their time here. */
+        boolean hasPayload(final DirectBuffer buffer, final int offset) {
+            long difference = 0;
+            int at = 0;
+            for (; at + Long.BYTES <= length; at += Long.BYTES) {
+                difference |= buffer.getLong(offset + at) ^ word(at);
+            }
+            for (; at < length; at++) {
+                difference |= buffer.getByte(offset + at) ^ (byte)word(at);
+            }
+            return difference == 0;
+        }
+
+        private long word(final int at) {
+            final long state = (salt * 0x9E37_79B9_7F4A_7C15L + (index << 20) + at) * 6364136223846793005L;
+            return state ^ state >>> 32;
         }
     }
 

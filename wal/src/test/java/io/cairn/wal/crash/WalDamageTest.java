@@ -11,7 +11,6 @@ import io.cairn.wal.WalVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -45,7 +44,6 @@ final class WalDamageTest {
      */
     private static final class Subject {
         private final LogChecker checker = new LogChecker(ForceMethod.PWRITE_FDATASYNC, SEGMENT_BYTES, true);
-        private final UnsafeBuffer expected = new UnsafeBuffer(new byte[LogChecker.PAYLOAD_MAX]);
         private final List<RecordSummary> records = new ArrayList<>();
         private final SimulatedStorageIo disk;
         private final LogModel model;
@@ -133,15 +131,12 @@ final class WalDamageTest {
                         throw new WalException(WalException.Kind.CORRUPT, cursor.location() + ": index " + index + ": a reader sees that");
                     }
                     final LogModel.Entry entry = model.entry(index);
-                    entry.payload(expected);
                     assertEquals(entry.length(), cursor.payloadLength());
                     assertEquals(entry.term(), cursor.term());
                     assertEquals(entry.type(), cursor.type());
                     assertEquals(entry.flags(), cursor.flags());
                     assertEquals(entry.timestampMs(), cursor.timestampMs());
-                    for (int i = 0; i < entry.length(); i++) {
-                        assertEquals(expected.getByte(i), cursor.buffer().getByte(cursor.payloadOffset() + i));
-                    }
+                    assertTrue(entry.hasPayload(cursor.buffer(), cursor.payloadOffset()), entry::toString);
                 }
             }
         }
