@@ -22,6 +22,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * Readers on other threads walk pinned roots while the writer churns. Every frozen state holds the same sum, spread over entries that
  * come and go, so that a page that changes or is reused under a reader shows. Bounded by work: the writer's rounds.
  */
+@Tag("c2")
 class PinnedReadersTest {
     private static final int KEYS = 3000;
     private static final int ROUNDS = 1500;

@@ -56,6 +56,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Under {@code callers} a store writes on its caller's thread, without rings or a session. That must change nothing but its speed. */
 @Timeout(120)
+@Tag("c2")
 final class LocalWritesTest {
     private static final byte[] COUNTER = bytes("counter");
 

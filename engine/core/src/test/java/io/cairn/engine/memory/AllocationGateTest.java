@@ -32,6 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
  * write to the file.
  */
 @Tag("full")
+@Tag("c2")
 final class AllocationGateTest {
     private static final int KEYS = 10_000;
     private static final int WARM_UP = 30_000;

@@ -32,6 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
  */
 @Timeout(240)
 @Tag("full")
+@Tag("c2")
 final class ClusterAllocationTest {
     private static final int MEMBERS = 3;
     private static final int OPERATIONS = 1_000;

@@ -32,6 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
  */
 @Timeout(240)
 @Tag("full")
+@Tag("c2")
 final class RemoteAllocationTest {
     private static final int OPERATIONS = 1_000;
     private static final int WARM_UP_ROUNDS = 40;

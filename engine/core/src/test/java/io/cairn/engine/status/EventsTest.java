@@ -148,7 +148,7 @@ final class EventsTest {
         assertEquals(List.of(), CollectedEvents.lines(""));
         mayGoOn.countDown();
         await(() -> CollectedEvents.lines("shut down cleanly").size() == 1);
-        assertEquals(4, CollectedEvents.lines("").size());
+        assertEquals(5, CollectedEvents.lines("").size());
     }
 
     @Test

@@ -32,6 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 /** Reads that take several requests, in a multiGet or a transaction. Keys a and b only change together. */
 @Timeout(300)
+@Tag("c2")
 final class ConsistentReadsTest {
     private static final byte[] A = bytes("a");
     private static final byte[] B = bytes("b");

@@ -32,6 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** Transactions that compete for the same keys all commit, without deadlock or starvation. */
 @Tag("full")
 @Timeout(300)
+@Tag("c2")
 final class TransactionContentionTest {
     private static final int THREADS = 200;
     private static final int ROUNDS = 5;

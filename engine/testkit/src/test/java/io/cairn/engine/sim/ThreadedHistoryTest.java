@@ -24,6 +24,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * Reads on the caller's thread are linearizable beside batches, transactions and snapshots, and the check notices when they are not.
  */
 @Tag("full")
+@Tag("c2")
 final class ThreadedHistoryTest {
     private static final int ROUNDS = 5;
     private static final int DEFECT_ROUNDS_MAX = 300;
