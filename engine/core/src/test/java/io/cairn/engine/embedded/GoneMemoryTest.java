@@ -37,7 +37,7 @@ final class GoneMemoryTest {
                 command.add(flag);
             }
         }
-        command.addAll(List.of("-Xmx512m", "-XX:ErrorFile=" + dir.resolve("crash"), "-XX:-CreateCoredumpOnCrash"));
+        command.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:ErrorFile=" + dir.resolve("crash"), "-XX:-CreateCoredumpOnCrash"));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), EveryMethod.class.getName(), mode, dir.resolve("data").toString()));
         final Path output = dir.resolve("output");
         // Where backups named by a relative path go.
