@@ -39,6 +39,8 @@ final class AllocationGateTest {
     private static final int MEASURED = 25_000;
     private static final int ROUNDS = 20;
     private static final int WINDOW = 256;
+    /** An invoker fsyncs in each poll, so a poll after every put would make the test wait for the disk most of the time. */
+    private static final int PUTS_PER_POLL = 32;
 
     private final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[16]);
@@ -149,7 +151,9 @@ final class AllocationGateTest {
             while (client.get(AsyncKeyValue.DEFAULT_TABLE, key, 0, 16) < 0) {
                 client.poll(handler, WINDOW, 0);
             }
-            client.poll(handler, WINDOW, 0);
+            if (i % PUTS_PER_POLL == 0) {
+                client.poll(handler, WINDOW, 0);
+            }
         }
         while (answers < expected) {
             client.poll(handler, WINDOW, 0);

@@ -3,8 +3,6 @@ package io.cairn.engine.sim;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.File;
 import java.io.IOException;
@@ -15,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -103,26 +102,29 @@ final class SimulationTest {
         assertEquals(List.of(), campaign.uncoveredEvents(), "what never happened was not tested");
     }
 
-    /** Each of them found something that has a test of its own as well: with the mix of faults a seed becomes another run. */
+    /** Each of these seeds once found a bug. Most bugs have a test of their own too, because a change to the faults makes a seed another run. */
     @Tag("full")
-    @ParameterizedTest
-    @ValueSource(longs = {
-        3, 10, 17, 151, 159, 2234, 2554, 3113, 3325, 3872, 6154, 8079, 3467, 4042, 8356, 8360, 40067, 41709, 1300745, 1300540, 1406861, 1412153,
-        1413196, 1423874, 2924306017052L, 21, 38, 67, 201, 7000767, 919178972188L, 8200835, 8201102, 477, 591, 926, 1801, 9300014, 9300230,
-        9307037, 9302195, 9308958, 1105, 5533, 656, 3049923207088L, 1204, 6794})
-    void shouldHoldEveryInvariantWhereOneOnceDidNot(final long seed) {
-        new Simulation(seed, Reduction.WITHOUT_VARIANTS).run();
+    @Test
+    void shouldHoldEveryInvariantWhereOneOnceDidNot() {
+        runAll(Reduction.WITHOUT_VARIANTS,
+            3, 10, 17, 151, 159, 2234, 2554, 3113, 3325, 3872, 6154, 8079, 3467, 4042, 8356, 8360, 40067, 41709, 1300745, 1300540, 1406861, 1412153,
+            1413196, 1423874, 2924306017052L, 21, 38, 67, 201, 7000767, 919178972188L, 8200835, 8201102, 477, 591, 926, 1801, 9300014, 9300230,
+            9307037, 9302195, 9308958, 1105, 5533, 656, 3049923207088L, 1204, 6794);
     }
 
     /** As above, for seeds that need their variants. */
     @Tag("full")
-    @ParameterizedTest
-    @ValueSource(longs = {
-        99, 911, 7000122, 7000165, 7100820, 7100853, 247, 101535, 101768, 101808, 102291, 102300, 102584, 201775, 202620, 202682, 104254,
-        104660, 107132, 7231, 630035, 631090, 637731, 638716, 638894, 652132, 653297, 653755, 664248, 666989, 694398, 694622,
-        700624, 700999, 701301, 753030018263L, 3752934763029L, 562})
-    void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne(final long seed) {
-        new Simulation(seed).run();
+    @Test
+    void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne() {
+        runAll(Reduction.NONE,
+            99, 911, 7000122, 7000165, 7100820, 7100853, 247, 101535, 101768, 101808, 102291, 102300, 102584, 201775, 202620, 202682, 104254, 104660,
+            107132, 7231, 630035, 631090, 637731, 638716, 638894, 652132, 653297, 653755, 664248, 666989, 694398, 694622, 700624, 700999, 701301,
+            753030018263L, 3752934763029L, 562, 1502);
+    }
+
+    private static void runAll(final Reduction reduction, final long... seeds) {
+        assertEquals(List.of(),
+            LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());
     }
 
     /** Simulations that run at the same time share nothing. */
