@@ -78,8 +78,9 @@ final class LogTimeChecker {
         seenTerm[id] = log.lastTerm();
         final long localWrites = EngineAccess.localWriteCount(engine);
         if (localWrites != seenLocalWrites) {
-            // A store's caller appends between the member's steps, so the newest entry may be older than this step.
-            localIndexMax = Math.max(localIndexMax, WriteAheadLog.index(heard)) + localWrites - seenLocalWrites;
+            // A store's caller appends between the member's steps, so the newest entry may be older than this step. The write may also be
+            // unpublished yet, behind a tick that the same call has published.
+            localIndexMax = Math.max(localIndexMax, log.lastIndex()) + localWrites - seenLocalWrites;
             seenLocalWrites = localWrites;
             return;
         }
