@@ -148,7 +148,11 @@ final class EventsTest {
         assertEquals(List.of(), CollectedEvents.lines(""));
         mayGoOn.countDown();
         await(() -> CollectedEvents.lines("shut down cleanly").size() == 1);
-        assertEquals(5, CollectedEvents.lines("").size());
+        assertLines(CollectedEvents.lines(""),
+            STARTING,
+            "INFO recovery created a new data directory: .*",
+            "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT + REQUESTED,
+            "INFO node shut down cleanly; the log ends with entry \\d+");
     }
 
     @Test
