@@ -22,6 +22,9 @@ public final class SpaceLedger {
     /** The wait of a committed entry. Posted by the Applier. */
     public final Request entryRequest = new Request();
 
+    /** The space that backups and spill files take. */
+    public final DiskHolders holders = new DiskHolders(() -> this.snapshotterWakeup.signal());
+
     /** The limits for logging a command that may add data, for logging any other, and for applying an entry. Writer: Snapshotter. */
     public volatile long growthLimit;
     public volatile long deleteLimit;

@@ -43,6 +43,7 @@ final class SpaceGrants {
         ledger.reservedBytes = ledger.freeBytes - plan.growthHeadroomBytes;
         ledger.isPinnedByViews = plan.isPinnedByViews;
         ledger.deleteReserveBytes = plan.deleteReserveBytes;
+        ledger.holders.limitSpills(ledger.holders.spilledTotalBytes() + Math.max(0, plan.growthHeadroomBytes) / 8, now.isFreeing);
         ledger.applyLimit = chargedBytes + plan.applyGrantBytes;
         ledger.deleteLimit = chargedBytes + plan.deleteGrantBytes;
         ledger.growthLimit = chargedBytes + plan.growthGrantBytes;

@@ -1,0 +1,125 @@
+package io.cairn.engine.pipeline.link;
+
+import io.cairn.wal.io.StorageException;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Tells the disk budget about space that other threads than the agents take: snapshot files that a backup has open, and a loader's spill files.
+ * Thread-safe.
+ */
+public final class DiskHolders {
+    /** A reservation waits this long for a new plan, and up to the longer time while the node is reclaiming space. */
+    private static final long WAIT_MIN_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    private final List<Hold> holds = new CopyOnWriteArrayList<>();
+    private final Runnable wakeSnapshotter;
+    /** The next three are written under this object's monitor. This one counts the changes of {@link #holds}. */
+    private volatile long holdChanges;
+    /** The bytes ever reserved for spill files, and those of them that are not released yet. */
+    private volatile long spilledTotalBytes;
+    private volatile long spillBytes;
+    /** The limit of {@link #spilledTotalBytes}, and whether waiting may raise it. Writer: Snapshotter. */
+    private volatile long spillLimit;
+    private volatile boolean isReclaiming;
+
+    DiskHolders(final Runnable wakeSnapshotter) {
+        this.wakeSnapshotter = wakeSnapshotter;
+    }
+
+    /**
+     * Records that files of a snapshot are open, so that deleting the snapshot frees no space until the result is closed.
+     *
+     * @param snapshot the name of the snapshot's directory.
+     * @param bytes the size of the open files.
+     */
+    public Hold hold(final String snapshot, final long bytes) {
+        final Hold hold = new Hold(snapshot, bytes);
+        holds.add(hold);
+        onHoldsChanged();
+        return hold;
+    }
+
+    private synchronized void onHoldsChanged() {
+        holdChanges++;
+        wakeSnapshotter.run();
+    }
+
+    /**
+     * Reserves space for bytes that are about to be written to a spill file. Reserve about a MiB at a time. Waits for at most 30 s.
+     *
+     * @throws StorageException of kind {@code NO_SPACE} if the store has no room for them.
+     */
+    public void reserveSpill(final Path file, final long bytes) {
+        final long startNs = System.nanoTime();
+        while (!tryReserveSpill(bytes)) {
+            if (System.nanoTime() - startNs > (isReclaiming ? WAIT_MAX_NS : WAIT_MIN_NS)) {
+                throw new StorageException(StorageException.Kind.NO_SPACE, file, "the store has no room for more than " + spillBytes +
+                    " bytes of spill files; load less at a time, free space or raise disk.max");
+            }
+            wakeSnapshotter.run();
+            LockSupport.parkNanos(POLL_NS);
+        }
+    }
+
+    private synchronized boolean tryReserveSpill(final long bytes) {
+        if (spilledTotalBytes + bytes > spillLimit) {
+            return false;
+        }
+        spillBytes += bytes;
+        spilledTotalBytes += bytes;
+        return true;
+    }
+
+    /** Returns reserved bytes after their file has been deleted and closed. */
+    public synchronized void releaseSpill(final long bytes) {
+        spillBytes -= bytes;
+        wakeSnapshotter.run();
+    }
+
+    public long spillBytes() {
+        return spillBytes;
+    }
+
+    public long spilledTotalBytes() {
+        return spilledTotalBytes;
+    }
+
+    /** Lets {@link #spilledTotalBytes} grow to {@code limit}. Called by the Snapshotter. */
+    public void limitSpills(final long limit, final boolean isReclaimingSpace) {
+        spillLimit = limit;
+        isReclaiming = isReclaimingSpace;
+    }
+
+    public List<Hold> holds() {
+        return holds;
+    }
+
+    public long holdChanges() {
+        return holdChanges;
+    }
+
+    /** Open files of one snapshot. Closing it again has no effect. */
+    public final class Hold implements AutoCloseable {
+        public final String snapshot;
+        public final long bytes;
+
+        private Hold(final String snapshot, final long bytes) {
+            this.snapshot = snapshot;
+            this.bytes = bytes;
+        }
+
+        @Override
+        public void close() {
+            if (holds.remove(this)) {
+                onHoldsChanged();
+            }
+        }
+    }
+}
