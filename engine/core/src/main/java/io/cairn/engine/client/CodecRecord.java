@@ -54,7 +54,8 @@ final class CodecRecord {
                     return table;
                 }
             } catch (final KeyValueException ex) {
-                if (existing == null || !NO_WRITES.contains(ex.status())) {
+                final boolean isReadable = existing != null && NO_WRITES.contains(ex.status());
+                if (!isReadable && ex.status() != ApplyStatus.TABLES_FULL) {
                     throw ex;
                 }
                 return table;

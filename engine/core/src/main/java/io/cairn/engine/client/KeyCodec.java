@@ -6,10 +6,12 @@ import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Converts keys to bytes whose unsigned order matches the keys' natural order, so that scans and ranges follow that order. The encodings are a
@@ -25,7 +27,8 @@ import java.util.function.Function;
 public final class KeyCodec<K> implements Codec<K> {
     /** Byte arrays in unsigned order. An array may be empty only as part of a tuple. */
     public static final KeyCodec<byte[]> BYTES =
-        new KeyCodec<>("bytes", KeyParts::writeBytes, KeyParts::readBytes, Codec.of(byte[]::clone, byte[]::clone), true);
+        new KeyCodec<>("bytes", KeyParts::writeBytes, KeyParts::readBytes,
+            Codec.of(byte[]::clone, byte[]::clone), List.of(RangeEncoding.TEXT));
     /**
      * Strings in code point order. This differs from {@link String#compareTo} only when U+E000 to U+FFFF are compared with supplementary characters.
      * Outside a tuple, a key is plain UTF-8 and must not be empty.
@@ -33,22 +36,25 @@ public final class KeyCodec<K> implements Codec<K> {
     public static final KeyCodec<String> STRING = BYTES.map(Utf8::encode, Utf8::decode).named("string");
     /** Integers in numeric order. */
     public static final KeyCodec<Integer> INT = new KeyCodec<>("int",
-        (value, out) -> KeyParts.writeNumber(value ^ Integer.MIN_VALUE, Integer.BYTES, out), in -> in.getInt() ^ Integer.MIN_VALUE, null, false);
+        (value, out) -> KeyParts.writeNumber(value ^ Integer.MIN_VALUE, Integer.BYTES, out), in -> in.getInt() ^ Integer.MIN_VALUE, null,
+        List.of("int"));
     /** Longs in numeric order. */
     public static final KeyCodec<Long> LONG = new KeyCodec<>("long",
-        (value, out) -> KeyParts.writeNumber(value ^ Long.MIN_VALUE, Long.BYTES, out), in -> in.getLong() ^ Long.MIN_VALUE, null, false);
+        (value, out) -> KeyParts.writeNumber(value ^ Long.MIN_VALUE, Long.BYTES, out), in -> in.getLong() ^ Long.MIN_VALUE, null,
+        List.of("long"));
     /** Doubles in the order of {@link Double#compare}: −0.0 sorts before 0.0, and NaN sorts last. */
     public static final KeyCodec<Double> DOUBLE = LONG.<Double>map(
-        value -> flipIfNegative(Double.doubleToLongBits(value)), bits -> Double.longBitsToDouble(flipIfNegative(bits))).named("double");
+        value -> flipIfNegative(Double.doubleToLongBits(value)), bits -> Double.longBitsToDouble(flipIfNegative(bits))).asOnePart("double", "double");
     /**
      * UUIDs in the order of their text (RFC 9562), so version 7 sorts by time. This differs from {@link java.util.UUID#compareTo}, which is signed.
      */
     public static final KeyCodec<UUID> UUID = pair(LONG, LONG).<UUID>map(
         id -> new Pair<>(id.getMostSignificantBits() ^ Long.MIN_VALUE, id.getLeastSignificantBits() ^ Long.MIN_VALUE),
-        halves -> new UUID(halves.first() ^ Long.MIN_VALUE, halves.second() ^ Long.MIN_VALUE)).named("uuid");
+        halves -> new UUID(halves.first() ^ Long.MIN_VALUE, halves.second() ^ Long.MIN_VALUE)).asOnePart("uuid", "uuid");
     /** Instants in chronological order, with nanosecond precision. */
     public static final KeyCodec<Instant> INSTANT = pair(LONG, INT).<Instant>map(
-        time -> new Pair<>(time.getEpochSecond(), time.getNano()), parts -> Instant.ofEpochSecond(parts.first(), parts.second())).named("instant");
+        time -> new Pair<>(time.getEpochSecond(), time.getNano()), parts -> Instant.ofEpochSecond(parts.first(), parts.second()))
+        .asOnePart("instant", "long,int");
 
     /** A key of two parts, ordered by the first and then by the second. A part may be a tuple itself. */
     public record Pair<A, B>(A first, B second) {
@@ -65,20 +71,24 @@ public final class KeyCodec<K> implements Codec<K> {
     private final Function<ByteBuffer, K> reader;
     /** The encoding used outside a tuple; null if it is the same as inside. */
     private final Codec<K> standaloneCodec;
-    /** True if the last part is a string or an array. */
-    private final boolean endsWithText;
+    /** The encoding of each part, with nested tuples flattened. Unlike the name, it survives {@link #map} and {@link #named}. */
+    private final List<String> partEncodings;
 
     private KeyCodec(
         final String name,
         final BiConsumer<K, ByteArrayOutputStream> writer,
         final Function<ByteBuffer, K> reader,
         final Codec<K> standaloneCodec,
-        final boolean endsWithText) {
+        final List<String> partEncodings) {
         this.name = name;
-        this.endsWithText = endsWithText;
+        this.partEncodings = partEncodings;
         this.writer = writer;
         this.reader = reader;
         this.standaloneCodec = standaloneCodec;
+    }
+
+    private KeyCodec<K> asOnePart(final String newName, final String encoding) {
+        return new KeyCodec<>(newName, writer, reader, standaloneCodec, List.of(encoding));
     }
 
     private static long flipIfNegative(final long bits) {
@@ -90,7 +100,8 @@ public final class KeyCodec<K> implements Codec<K> {
         return new KeyCodec<>(tupleName("pair", first.name, second.name), (key, out) -> {
             first.write(key.first(), out);
             second.write(key.second(), out);
-        }, in -> new Pair<>(first.reader.apply(in), second.reader.apply(in)), null, second.endsWithText);
+        }, in -> new Pair<>(first.reader.apply(in), second.reader.apply(in)), null,
+            Stream.concat(first.partEncodings.stream(), second.partEncodings.stream()).toList());
     }
 
     /** Returns a codec for keys of three parts. */
@@ -113,7 +124,7 @@ public final class KeyCodec<K> implements Codec<K> {
 
     @Override
     public KeyCodec<K> named(final String newName) {
-        return new KeyCodec<>(NamedCodec.checkName(newName), writer, reader, standaloneCodec, endsWithText);
+        return new KeyCodec<>(NamedCodec.checkName(newName), writer, reader, standaloneCodec, partEncodings);
     }
 
     /**
@@ -127,7 +138,7 @@ public final class KeyCodec<K> implements Codec<K> {
     private <U> KeyCodec<U> convert(
         final String newName, final Function<? super U, ? extends K> toStored, final Function<? super K, ? extends U> fromStored) {
         return new KeyCodec<>(newName, (key, out) -> write(toStored.apply(key), out), reader.andThen(fromStored),
-            standaloneCodec == null ? null : standaloneCodec.map(toStored, fromStored), endsWithText);
+            standaloneCodec == null ? null : standaloneCodec.map(toStored, fromStored), partEncodings);
     }
 
     @Override
@@ -159,9 +170,29 @@ public final class KeyCodec<K> implements Codec<K> {
 
     /** Returns the range from {@code from}, inclusive, to {@code to}, exclusive. */
     public KeyRange between(final K from, final K to) {
-        final byte[] end = encode(to);
-        // An empty upper bound would mean unbounded. Use the smallest valid key instead, which gives an empty range.
-        return KeyRange.between(encode(from), end.length == 0 ? new byte[1] : end);
+        return bounded(encode(from), encode(to));
+    }
+
+    /** Returns the range from a key, inclusive, to the end of the table. */
+    public KeyRange atLeast(final K from) {
+        final byte[] start = encode(from);
+        return KeyRange.all().from(start).encodedAs(encodingOf(start));
+    }
+
+    /** Returns the range from the start of the table to a key, exclusive. */
+    public KeyRange lessThan(final K to) {
+        return bounded(new byte[0], encode(to));
+    }
+
+    private KeyRange bounded(final byte[] from, final byte[] to) {
+        // An empty upper bound would mean unbounded. Use equal bounds instead, which give an empty range.
+        return (to.length == 0 ? KeyRange.between(new byte[1], new byte[1]) : KeyRange.between(from, to)).encodedAs(encodingOf(from, to));
+    }
+
+    /** Without a zero byte to escape, the bytes of a plain string or array also select by the first part of a tuple. */
+    private RangeEncoding encodingOf(final byte[]... bounds) {
+        final boolean isPlainOnly = isUnescaped() && Stream.of(bounds).anyMatch(KeyParts::hasZero);
+        return new RangeEncoding(partEncodings, isPlainOnly ? RangeEncoding.Keys.PLAIN : RangeEncoding.Keys.ANY);
     }
 
     /**
@@ -169,7 +200,7 @@ public final class KeyCodec<K> implements Codec<K> {
      * first two parts. A typed table whose keys are plain strings or arrays refuses this range; use {@link #withPrefix} there.
      */
     public KeyRange startingWith(final K first) {
-        return KeyRange.prefix(encodeTuplePart(first), KeyRange.Keys.TUPLES);
+        return KeyRange.prefix(encodeTuplePart(first)).encodedAs(new RangeEncoding(partEncodings, RangeEncoding.Keys.TUPLES));
     }
 
     /**
@@ -183,17 +214,15 @@ public final class KeyCodec<K> implements Codec<K> {
      * @throws IllegalArgumentException if the key or its last part is neither a string nor an array.
      */
     public KeyRange withPrefix(final K prefix) {
-        if (!endsWithText) {
+        if (!RangeEncoding.TEXT.equals(partEncodings.get(partEncodings.size() - 1))) {
             throw new IllegalArgumentException("the key " + prefix + " does not end with a string or an array; use between or startingWith");
         }
-        final byte[] part = encodeTuplePart(prefix);
-        final byte[] open = Arrays.copyOf(part, part.length - KeyParts.END_BYTES);
-        if (standaloneCodec == null) {
-            return KeyRange.prefix(open, KeyRange.Keys.TUPLES);
-        }
-        // Without a zero byte to escape, the same bytes also select by the first part of a tuple.
-        final byte[] plain = encode(prefix);
-        return KeyRange.prefix(plain, Arrays.equals(plain, open) ? KeyRange.Keys.ANY : KeyRange.Keys.PLAIN);
+        final byte[] bytes = encode(prefix);
+        return KeyRange.prefix(isUnescaped() ? bytes : Arrays.copyOf(bytes, bytes.length - KeyParts.END_BYTES)).encodedAs(encodingOf(bytes));
+    }
+
+    List<String> partEncodings() {
+        return partEncodings;
     }
 
     /** Returns true if this codec encodes a single string or byte array. Outside a tuple, such a key is stored without escapes. */

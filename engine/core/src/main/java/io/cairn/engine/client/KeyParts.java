@@ -34,6 +34,15 @@ final class KeyParts {
         out.write(END);
     }
 
+    static boolean hasZero(final byte[] bytes) {
+        for (final byte each : bytes) {
+            if (each == 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     static byte[] readBytes(final ByteBuffer in) {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         while (true) {

@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.fsm.Limits;
+
 import java.util.Arrays;
 import java.util.stream.Stream;
 
@@ -19,7 +21,7 @@ public final class KeyRange {
     /** The stored limit of a range without rows. Requests have no such limit, so the accessors give equal bounds instead. */
     private static final int NO_ROWS = -1;
     private static final byte[] OPEN = new byte[0];
-    private static final KeyRange ALL = new KeyRange(OPEN, OPEN, OPEN, OPEN, false, UNLIMITED, Keys.ANY);
+    private static final KeyRange ALL = new KeyRange(OPEN, OPEN, OPEN, OPEN, false, UNLIMITED, null);
 
     private final byte[] prefix;
     private final byte[] from;
@@ -27,22 +29,24 @@ public final class KeyRange {
     private final byte[] after;
     private final boolean reversed;
     private final int limit;
-    private final Keys keys;
-
-    /** The keys that a range was encoded for. Strings and arrays have another encoding inside a tuple than as a whole key. */
-    enum Keys {
-        ANY, TUPLES, PLAIN
-    }
+    /** Null for a range of raw bytes. */
+    private final RangeEncoding encoding;
 
     private KeyRange(
-        final byte[] prefix, final byte[] from, final byte[] to, final byte[] after, final boolean reversed, final int limit, final Keys keys) {
+        final byte[] prefix,
+        final byte[] from,
+        final byte[] to,
+        final byte[] after,
+        final boolean reversed,
+        final int limit,
+        final RangeEncoding encoding) {
         this.prefix = prefix;
         this.from = from;
         this.to = to;
         this.after = after;
         this.reversed = reversed;
         this.limit = limit;
-        this.keys = keys;
+        this.encoding = encoding;
     }
 
     /** Returns the range of all keys, in ascending order. */
@@ -52,36 +56,32 @@ public final class KeyRange {
 
     /** Returns the range of keys with the given prefix, in ascending order. An empty prefix matches all keys. */
     public static KeyRange prefix(final byte[] prefix) {
-        return prefix(prefix.clone(), Keys.ANY);
-    }
-
-    static KeyRange prefix(final byte[] prefix, final Keys keys) {
-        return new KeyRange(prefix, OPEN, OPEN, OPEN, false, UNLIMITED, keys);
+        return new KeyRange(prefix.clone(), OPEN, OPEN, OPEN, false, UNLIMITED, null);
     }
 
     /** Returns the range from {@code from}, inclusive, to {@code to}, exclusive, in ascending order. An empty array means no bound. */
     public static KeyRange between(final byte[] from, final byte[] to) {
-        return new KeyRange(OPEN, from.clone(), to.clone(), OPEN, false, UNLIMITED, Keys.ANY);
+        return new KeyRange(OPEN, from.clone(), to.clone(), OPEN, false, UNLIMITED, null);
     }
 
     /** Returns a copy with the given inclusive lower bound; empty for none. */
     public KeyRange from(final byte[] key) {
-        return new KeyRange(prefix, key.clone(), to, after, reversed, limit, keys);
+        return new KeyRange(prefix, key.clone(), to, after, reversed, limit, encoding);
     }
 
     /** Returns a copy with the given exclusive upper bound; empty for none. */
     public KeyRange to(final byte[] key) {
-        return new KeyRange(prefix, from, key.clone(), after, reversed, limit, keys);
+        return new KeyRange(prefix, from, key.clone(), after, reversed, limit, encoding);
     }
 
     /** Returns a copy that starts after the given key in the direction of the scan. Pass the last key of the previous page. */
     public KeyRange after(final byte[] key) {
-        return new KeyRange(prefix, from, to, key.clone(), reversed, limit, keys);
+        return new KeyRange(prefix, from, to, key.clone(), reversed, limit, encoding);
     }
 
     /** Returns a copy with the opposite direction and the same bounds. */
     public KeyRange reversed() {
-        return new KeyRange(prefix, from, to, after, !reversed, limit, keys);
+        return new KeyRange(prefix, from, to, after, !reversed, limit, encoding);
     }
 
     /** Returns a copy with the given maximum number of rows. With 0 the range is empty, and so is every range derived from it. */
@@ -107,7 +107,7 @@ public final class KeyRange {
 
     /** Sets the stored limit, where 0 means none. */
     KeyRange withLimit(final int rows) {
-        return new KeyRange(prefix, from, to, after, reversed, limit == NO_ROWS ? NO_ROWS : rows, keys);
+        return new KeyRange(prefix, from, to, after, reversed, limit == NO_ROWS ? NO_ROWS : rows, encoding);
     }
 
     /** Returns the prefix that keys must have; empty for none. */
@@ -140,8 +140,40 @@ public final class KeyRange {
         return limit == NO_ROWS ? 1 : limit;
     }
 
-    Keys keys() {
-        return keys;
+    RangeEncoding encoding() {
+        return encoding;
+    }
+
+    KeyRange encodedAs(final RangeEncoding madeBy) {
+        return new KeyRange(prefix, from, to, after, reversed, limit, madeBy);
+    }
+
+    /** Returns the part of this range above a key of any length. */
+    KeyRange above(final byte[] key, final boolean isInclusive) {
+        final byte[] bound = shortened(isInclusive ? key : successor(key));
+        if (bound.length == 0 && key.length > 0) {
+            return atMost(0);
+        }
+        return Arrays.compareUnsigned(bound, from) > 0 ? from(bound) : this;
+    }
+
+    /** Returns the part of this range below a key of any length. */
+    KeyRange below(final byte[] key, final boolean isInclusive) {
+        if (key.length == 0) {
+            return atMost(0);
+        }
+        final byte[] bound = shortened(isInclusive ? successor(key) : key);
+        return bound.length > 0 && (to.length == 0 || Arrays.compareUnsigned(bound, to) < 0) ? to(bound) : this;
+    }
+
+    /** Returns the smallest byte string that is greater than the key. */
+    static byte[] successor(final byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
+    }
+
+    /** Returns a bound that divides the valid keys in the same place, and that a request can carry; empty if all keys are below it. */
+    private static byte[] shortened(final byte[] bound) {
+        return bound.length <= Limits.KEY_BYTES_MAX ? bound : prefixEnd(Arrays.copyOf(bound, Limits.KEY_BYTES_MAX));
     }
 
     /** Returns the tightest inclusive lower bound; empty for none. */
@@ -152,6 +184,12 @@ public final class KeyRange {
 
     /** Returns the tightest exclusive upper bound; empty for none. */
     byte[] end() {
+        return Stream.of(prefixEnd(prefix), to(), reversed ? after : OPEN).filter(bound -> bound.length > 0).min(Arrays::compareUnsigned)
+            .orElse(OPEN);
+    }
+
+    /** Returns the smallest byte string that is greater than all strings with the prefix; empty if there is none. */
+    static byte[] prefixEnd(final byte[] prefix) {
         int length = prefix.length;
         while (length > 0 && prefix[length - 1] == (byte)0xFF) {
             length--;
@@ -160,7 +198,7 @@ public final class KeyRange {
         if (length > 0) {
             prefixEnd[length - 1]++;
         }
-        return Stream.of(prefixEnd, to(), reversed ? after : OPEN).filter(bound -> bound.length > 0).min(Arrays::compareUnsigned).orElse(OPEN);
+        return prefixEnd;
     }
 
     @Override

@@ -226,17 +226,8 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         };
     }
 
-    /** Refuses a range that was encoded for another kind of key, because it would silently select other rows. */
     private KeyRange requireMatchingKeys(final KeyRange range) {
-        if (range.keys() == KeyRange.Keys.TUPLES && keys.isUnescaped()) {
-            throw new IllegalArgumentException(
-                "table '" + raw.name() + "' has plain keys, and this range selects the parts of a tuple; use keys().withPrefix(prefix)");
-        }
-        if (range.keys() == KeyRange.Keys.PLAIN && !keys.isUnescaped()) {
-            throw new IllegalArgumentException(
-                "table '" + raw.name() + "' has no plain keys, and this prefix is for those; call withPrefix on the codec of a tuple");
-        }
-        return range;
+        return RangeEncoding.requireMatch(range, keys, "table", raw.name());
     }
 
     private byte[] encode(final V value) {

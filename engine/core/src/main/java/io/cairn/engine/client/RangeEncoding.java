@@ -1,0 +1,56 @@
+package io.cairn.engine.client;
+
+import java.util.List;
+
+/**
+ * How a {@link KeyCodec} encoded the bounds of a range. On keys of another encoding the same bytes would silently select other rows.
+ *
+ * @param parts the encoding of each part of a bound.
+ */
+record RangeEncoding(List<String> parts, Keys keys) {
+    /** The encoding of strings and arrays. */
+    static final String TEXT = "text";
+
+    /** The keys that the bounds fit. Strings and arrays have another encoding inside a tuple than as a whole key. */
+    enum Keys {
+        ANY, TUPLES, PLAIN
+    }
+
+    /**
+     * Returns the range if it is raw, or encoded like the codec's keys or their leading parts.
+     *
+     * @param kind "table" or "index", for the message.
+     */
+    static KeyRange requireMatch(final KeyRange range, final KeyCodec<?> codec, final String kind, final String name) {
+        final String mismatch = range.encoding() == null ? null : range.encoding().mismatch(codec);
+        if (mismatch != null) {
+            throw new IllegalArgumentException(kind + " '" + name + "' " + mismatch);
+        }
+        return range;
+    }
+
+    private String mismatch(final KeyCodec<?> codec) {
+        if (!isLeadingPartOf(codec.partEncodings())) {
+            return "has keys of (" + String.join(",", codec.partEncodings()) + "), and this range is for (" + String.join(",", parts) +
+                "); make it with the codec of the keys, or of their leading parts";
+        }
+        if (keys == Keys.TUPLES && codec.isUnescaped()) {
+            return "has plain keys, and this range selects the parts of a tuple; use keys().withPrefix(prefix)";
+        }
+        if (keys == Keys.PLAIN && !codec.isUnescaped()) {
+            return "has no plain keys, and this range is for those; make it with the codec of a tuple";
+        }
+        return null;
+    }
+
+    /** Compares the joined encodings, because an instant is one part that is encoded like a long and an int. */
+    private boolean isLeadingPartOf(final List<String> keyParts) {
+        final String own = String.join(",", parts);
+        for (int count = keyParts.size(); count > 0; count--) {
+            if (own.equals(String.join(",", keyParts.subList(0, count)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
