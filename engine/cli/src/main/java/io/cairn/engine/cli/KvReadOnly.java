@@ -45,7 +45,7 @@ final class KvReadOnly implements KvSource {
             // A JVM flag or a library is missing, which the engine's start names.
             return null;
         }
-        KvNode.warn(Stream.concat(node.warnings().stream(), configuration.ignoredProperties().stream()).toList(), console);
+        KvNode.warn(Stream.concat(node.warnings().stream(), configuration.inputWarnings().stream()).toList(), console);
         return new KvReadOnly(node, console.interruption());
     }
 

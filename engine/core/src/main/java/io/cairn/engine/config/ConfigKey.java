@@ -153,9 +153,12 @@ public final class ConfigKey {
         return range + (bounds.powerOfTwo() ? ", a power of two" : "") + (bounds.zeroIsOff() ? ", 0 = off" : "");
     }
 
-    /** Normalises a choice, which may be written in any case and with underscores. Other values are returned unchanged. */
+    /** Normalises a choice, which may be written in any case and with underscores, and a number, which may have underscores or be {@code off}. */
     String normalized(final String value) {
         final String word = canonicalName(value);
+        if (choices.isEmpty() && type != ValueType.TEXT) {
+            return bounds.zeroIsOff() && "off".equals(word) ? "0" : Units.withoutSeparators(value);
+        }
         return choices.contains(word) ? word : value;
     }
 

@@ -119,16 +119,20 @@ public final class ConfigurationBuilder {
                 put(settings, name, new Setting(fromFile.rawValue(name), "file " + path, Layer.FILE));
             }
         }
-        final List<String> warnings = putSystemProperties(settings);
+        final List<String> inputWarnings = putSystemProperties(settings);
         overrides.forEach((name, value) -> put(settings, name, new Setting(value.strip(), "code", Layer.CODE)));
 
         // A key set to auto behaves as if the user had not set it in any layer.
         settings.replaceAll((key, setting) -> key.isAuto(setting.value()) ? unset.get(key) : setting);
 
+        inputWarnings.addAll(fromFile.repeatedKeyWarnings());
+        inputWarnings.addAll(LikelyMistakes.find(settings));
+        final List<String> warnings = new ArrayList<>(inputWarnings);
+
         final ProcessLimits given = limits == null ? ProcessLimits.current() : limits;
         AutoValues.apply(settings, given, Runtime.getRuntime().maxMemory());
 
-        final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings);
+        final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings, inputWarnings);
         ProfileFit.apply(configuration, settings);
         ThreadChoice.explain(configuration, settings);
         ConfigValidator.validate(configuration);

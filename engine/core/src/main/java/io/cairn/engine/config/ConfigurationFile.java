@@ -4,8 +4,12 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -14,14 +18,27 @@ import java.util.TreeSet;
  * @hidden
  */
 public final class ConfigurationFile {
-    static final ConfigurationFile NONE = new ConfigurationFile(null, new Properties(), new Properties());
+    static final ConfigurationFile NONE = new ConfigurationFile(null, new RecordingProperties(), new Properties());
 
     private final Path path;
-    private final Properties properties;
+    private final RecordingProperties properties;
     /** The values without the backslashes that {@link LiteralBackslashes} keeps, as earlier releases read them. */
     private final Properties unescaped;
 
-    private ConfigurationFile(final Path path, final Properties properties, final Properties unescaped) {
+    /** Keeps every value of a key that is loaded more than once. */
+    private static final class RecordingProperties extends Properties {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Map<String, List<String>> allValues = new TreeMap<>();
+
+        @Override
+        public synchronized Object put(final Object key, final Object value) {
+            allValues.computeIfAbsent((String)key, name -> new ArrayList<>()).add(((String)value).strip());
+            return super.put(key, value);
+        }
+    }
+
+    private ConfigurationFile(final Path path, final RecordingProperties properties, final Properties unescaped) {
         this.unescaped = unescaped;
         this.path = path;
         this.properties = properties;
@@ -33,7 +50,7 @@ public final class ConfigurationFile {
      * @throws ConfigException if the file is missing or unreadable; the message names the file, the line if known, and the remedy.
      */
     public static ConfigurationFile read(final Path path) {
-        final Properties properties = new Properties();
+        final RecordingProperties properties = new RecordingProperties();
         try {
             final String text = SavedText.read(path);
             properties.load(new StringReader(LiteralBackslashes.escape(text)));
@@ -58,6 +75,18 @@ public final class ConfigurationFile {
     /** Returns the keys in the file, sorted. */
     public Set<String> names() {
         return new TreeSet<>(properties.stringPropertyNames());
+    }
+
+    /** Returns a warning for each key that the file gives different values. */
+    List<String> repeatedKeyWarnings() {
+        final List<String> warnings = new ArrayList<>();
+        properties.allValues.forEach((name, values) -> {
+            if (Set.copyOf(values).size() > 1) {
+                warnings.add(name + " is set " + values.size() + " times in the file " + path + " (" + String.join(", then ", values) +
+                    "), and only the last value counts; remove the others");
+            }
+        });
+        return warnings;
     }
 
     /** Returns the raw value, including any quotes and comment, or null if the key is absent. */

@@ -17,9 +17,15 @@ public final class EffectiveConfiguration {
     private final Map<ConfigKey, Setting> settings;
     private final ProcessLimits limits;
     private final List<String> warnings;
+    private final List<String> inputWarnings;
 
     EffectiveConfiguration(
-        final String profileName, final Map<ConfigKey, Setting> settings, final ProcessLimits limits, final List<String> warnings) {
+        final String profileName,
+        final Map<ConfigKey, Setting> settings,
+        final ProcessLimits limits,
+        final List<String> warnings,
+        final List<String> inputWarnings) {
+        this.inputWarnings = List.copyOf(inputWarnings);
         this.profileName = profileName;
         this.settings = settings;
         this.limits = limits;
@@ -81,6 +87,11 @@ public final class EffectiveConfiguration {
     /** Returns the {@link #warnings} about system properties that have the prefix {@code cairn.} but are not keys. */
     public List<String> ignoredProperties() {
         return warnings().stream().filter(warning -> warning.startsWith(PROPERTY_WARNING)).toList();
+    }
+
+    /** Returns the {@link #warnings} about input that is probably not read as it was meant, such as a repeated key. An engine logs these. */
+    public List<String> inputWarnings() {
+        return inputWarnings;
     }
 
     /** Returns the value of a key of any type, as text. */
@@ -156,13 +167,20 @@ public final class EffectiveConfiguration {
             .append("    Single node: ").append(ThreadChoice.of(this, false, true)).append('\n')
             .append("    Single node with a custom state machine: ").append(ThreadChoice.of(this, false, false)).append('\n')
             .append("    Cluster member: ").append(ThreadChoice.of(this, true, true)).append('\n');
-        ConfigKeys.all().forEach(key -> text.append('\n').append(explain(key)));
+        ConfigKeys.all().forEach(key -> text.append('\n').append(describe(key)));
         warnings.forEach(warning -> text.append("\nwarning: ").append(warning).append('\n'));
         return text.toString();
     }
 
-    /** Returns a human-readable report of one key, with its value, origin, meaning and cost. */
+    /** Returns a human-readable report of one key, with its value, origin, meaning and cost, and the warnings about it. */
     public String explain(final ConfigKey key) {
+        final StringBuilder text = new StringBuilder(describe(key));
+        inputWarnings.stream().filter(warning -> warning.startsWith(key.name() + "=") || warning.startsWith(key.name() + " "))
+            .forEach(warning -> text.append("    Warning: ").append(warning).append('\n'));
+        return text.toString();
+    }
+
+    private String describe(final ConfigKey key) {
         final Setting setting = settings.get(key);
         return key.name() + " = " + inEffect(key, setting) + ")\n" +
             "    " + key.doc() + "\n" +

@@ -4,7 +4,7 @@ package io.cairn.engine.config;
  * The type of a configuration value and how it is written.
  */
 public enum ValueType {
-    /** A size in bytes, written with the suffixes k, m or g (powers of 1,024; also kB, MiB and so on), or none. */
+    /** A size in bytes, written with the suffixes k, m, g or t (powers of 1,024; also kB, Mi, MiB and so on), or none. Example: 1.5g. */
     SIZE("bytes", "a size such as 64k, 16m or 1g"),
     /** A duration in nanoseconds, written with the suffixes ns, us, ms, s, m or min, h or d. */
     DURATION("nanoseconds", "a duration such as 500us, 10ms or 30s"),
@@ -42,10 +42,11 @@ public enum ValueType {
         if (text.isEmpty()) {
             throw new NumberFormatException("empty");
         }
+        final String number = Units.withoutSeparators(text);
         return switch (this) {
-            case SIZE -> Units.sizeBytes(text);
-            case DURATION -> Units.durationNs(text);
-            case INTEGER -> Long.parseLong(text);
+            case SIZE -> Units.sizeBytes(number);
+            case DURATION -> Units.durationNs(number);
+            case INTEGER -> Long.parseLong(number);
             default -> throw new IllegalStateException(this + " is not a whole number");
         };
     }
