@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -26,14 +27,20 @@ final class Lz4 {
     private Lz4() {
     }
 
+    /** Initializes this class, which throws an {@link Error} if no implementation loads. */
+    static void load() {
+        Objects.requireNonNull(FACTORY);
+    }
+
     private static LZ4Factory factory() {
         try {
             final LZ4Factory factory = LZ4Factory.nativeInstance();
             deleteExtractedLibrary();
             return factory;
         } catch (final LinkageError | AssertionError | RuntimeException unavailable) {
-            Fallbacks.report("lz4", "the native LZ4 library did not load (" + unavailable + "), so pages are compressed more slowly, in Java;" +
-                " set java.io.tmpdir to a writable directory that allows execution");
+            final boolean isRemoved = Lz4Classes.firstMissing("JNI") != null;
+            Fallbacks.report("lz4", "the native LZ4 library did not load (" + unavailable + "), so pages are compressed more slowly, in Java; " +
+                (isRemoved ? Lz4Classes.REMEDY : "set java.io.tmpdir to a writable directory that allows execution"));
             return LZ4Factory.safeInstance();
         }
     }

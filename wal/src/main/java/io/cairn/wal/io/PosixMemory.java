@@ -20,6 +20,8 @@ public final class PosixMemory {
     static final int ENOSPC = 28;
     static final int EDQUOT = 122;
 
+    /** jffi loads this class by name, so tools that minimize a jar remove it. */
+    private static final String STUB_LOADER = "com.kenai.jffi.internal.StubLoader";
     private static final int O_RDONLY = 0;
     private static final int O_RDWR = 2;
     private static final int O_CLOEXEC = 0x80000;
@@ -58,12 +60,24 @@ public final class PosixMemory {
     }
 
     private static CLibrary reportUnavailable() {
+        final boolean isRemoved = isMissing(STUB_LOADER);
         Fallbacks.report(
             Fallbacks.NATIVE_CODE,
-            "native code could not be loaded from " + System.getProperty("java.io.tmpdir") + ", so rings and buffers use direct memory," +
+            "native code could not be loaded " + (isRemoved ? "without the class " + STUB_LOADER : "from " + System.getProperty("java.io.tmpdir")) +
+                ", so rings and buffers use direct memory," +
                 " which -XX:MaxDirectMemorySize bounds (by default -Xmx), the cache never shrinks, and fallocate, madvise and huge pages are off;" +
-                " set -Djava.io.tmpdir to a writable directory that is not mounted noexec");
+                (isRemoved ? " keep all classes of jffi in a minimized jar (docs/examples/shaded)" :
+                    " set -Djava.io.tmpdir to a writable directory that is not mounted noexec"));
         return null;
+    }
+
+    private static boolean isMissing(final String className) {
+        try {
+            Class.forName(className, false, PosixMemory.class.getClassLoader());
+            return false;
+        } catch (final ClassNotFoundException ex) {
+            return true;
+        }
     }
 
     /** Returns true if native code is loaded, so that the system calls of this class work. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.node;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.snapshot.format.Lz4Classes;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,14 @@ public final class LibraryVersions {
         compare("agrona", agronaVersion(), usesAeron ? AGRONA : AGRONA.substring(0, AGRONA.indexOf('.')), found);
         if (!found.isEmpty() && !Boolean.getBoolean("io.cairn.skipVersionCheck")) {
             throw new EngineException(message(found));
+        }
+    }
+
+    /** Throws if snapshots could be neither written nor read. Without this check, a store would accept writes and stop at its first snapshot. */
+    public static void checkCompression() {
+        final String problem = Lz4Classes.problem();
+        if (problem != null) {
+            throw new EngineException(problem);
         }
     }
 
