@@ -79,8 +79,7 @@ public interface Codec<T> {
 
     /**
      * Returns a codec for chronicle-bytes objects, which calls {@code writeMarshallable} and {@code readMarshallable}. It has no name.
-     * Start the JVM with {@code --add-opens java.base/java.lang.reflect=ALL-UNNAMED}. Without that flag the library logs an error once, and the
-     * default, reflective implementation of the two methods fails.
+     * The first call opens the package {@code java.lang.reflect} to that library, as {@code --add-opens} would, because the library needs it.
      *
      * @param factory creates the empty object that {@code readMarshallable} fills.
      */

@@ -22,7 +22,6 @@ import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Typed tables, embedded and through a remote client. */
@@ -45,16 +44,17 @@ final class TypedTableTest {
         }
     }
 
-    /** Marshalled by reflection, which needs a JVM flag that the tests do not have. */
+    /** Marshalled by reflection, although the tests have no --add-opens flag. */
     static final class Reflected implements BytesMarshallable {
         private String text = "text";
     }
 
     @Test
-    void shouldNameTheFlagThatReflectionNeeds() {
+    void shouldMarshalByReflectionWithTheRequiredFlagAlone() {
         final Codec<Reflected> codec = Codec.marshallable(Reflected::new);
-        assertTrue(assertThrows(IllegalStateException.class, () -> codec.encode(new Reflected())).getMessage().contains("--add-opens"));
-        assertTrue(assertThrows(IllegalStateException.class, () -> codec.decode(new byte[] {1, 'a'})).getMessage().contains("--add-opens"));
+        final Reflected value = new Reflected();
+        value.text = "changed";
+        assertEquals("changed", codec.decode(codec.encode(value)).text);
     }
 
     private static Order order(final String customer, final long cents) {
