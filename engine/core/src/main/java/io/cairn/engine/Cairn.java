@@ -92,10 +92,12 @@ public final class Cairn implements KeyValueStore {
      */
     public static KeyValueStore openReadOnly(final EngineContext context) {
         LibraryVersions.check(false);
+        LibraryVersions.checkCompression();
         JvmFlags.check();
         final NodeSettings settings = context.conclude();
         final StoppedNode node = StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock());
         node.warnings().forEach(ApiEvents::onReadOnlyWarning);
+        settings.configuration().inputWarnings().forEach(ApiEvents::onReadOnlyWarning);
         return EmbeddedKeyValueStore.readOnly(node, node);
     }
 

@@ -118,7 +118,7 @@ public final class StorageEngine implements AutoCloseable {
             openedEvents = settings.backgroundThreads() ? EventLog.open(memberId) : EventLog.silent();
             new LifecycleEvents(openedEvents).onOpened(settings.dataDirectory(), storage, System.nanoTime() - startNs);
             settings.threads().warning().ifPresent(new LifecycleEvents(openedEvents)::onDegraded);
-            configuration.ignoredProperties().forEach(new LifecycleEvents(openedEvents)::onDegraded);
+            configuration.inputWarnings().forEach(new LifecycleEvents(openedEvents)::onDegraded);
             openedMonitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), openedEvents);
             openedNetwork = cluster == null ? ClusterNetwork.singleNode() :
                 ClusterNetwork.open(
@@ -212,6 +212,7 @@ public final class StorageEngine implements AutoCloseable {
      */
     public static StorageEngine launch(final EngineContext context) {
         LibraryVersions.check(context.cluster() != null);
+        LibraryVersions.checkCompression();
         JvmFlags.check();
         final ClassPreloader preloader = context.hasBackgroundThreads() ? ClassPreloader.startOnce() : null;
         try {
@@ -546,7 +547,7 @@ public final class StorageEngine implements AutoCloseable {
 
     /** Returns one line for each problem that recovery tolerated at startup, and for each ignored system property. */
     public List<String> warnings() {
-        return Stream.concat(storage.warnings().stream(), configuration.ignoredProperties().stream()).toList();
+        return Stream.concat(storage.warnings().stream(), configuration.inputWarnings().stream()).toList();
     }
 
     /**

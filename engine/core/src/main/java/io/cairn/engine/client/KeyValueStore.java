@@ -18,7 +18,8 @@ import java.util.function.Function;
  * store.write(new WriteBatch().ifAbsent(users.id(), other).put(users.id(), other, profile).delete(users.id(), id));
  * }</pre>
  *
- * <p>Every command runs in a session, so it takes effect at most once even if it is retried. An expired session is reopened automatically.
+ * <p>A command takes effect at most once. A store that may have to send it again, such as a remote one, uses a session for that, and reopens an
+ * expired session automatically. In the threading mode {@code callers}, the default of a single node, stores need no session.
  *
  * <p>Errors are described in {@link KeyValueTable}. Once the engine is closed or has failed, every operation fails with {@link ReplyStatus#CLOSED}.
  */
@@ -50,7 +51,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
 
     /**
      * Creates or opens a table of objects. The first call records the {@linkplain Codec#name() names} of the codecs, also for an existing table, and
-     * later calls refuse other names. A store that accepts no writes opens an existing table without recording them.
+     * later calls refuse other names. A store that accepts no writes, or has no room for {@link #CODECS_TABLE}, opens a table without recording them.
      *
      * @param name a name as for {@link #createTable}, or {@link #DEFAULT_TABLE}.
      * @throws IllegalArgumentException if a codec has no name, or the table has other codecs.
