@@ -15,9 +15,11 @@ public final class FeatureLevel {
     public static final int RULES = 2;
     /** From this feature level on, snapshots are written in format 3. */
     public static final int COMPRESSED_SNAPSHOTS = 3;
+    /** From this feature level on, the key-value machine accepts the commands and the condition of leases. */
+    public static final int LEASES = 4;
 
     /** The highest feature level that this program supports. */
-    public static final int CURRENT = 3;
+    public static final int CURRENT = 4;
 
     private FeatureLevel() {
     }
