@@ -19,6 +19,8 @@ public final class CopyThrottle implements ReadPace {
         checkInterrupt();
         return true;
     };
+    /** Gets the size of each read, and returns true to skip the wait after it; null while no copy is running. */
+    private LongPredicate urgency;
 
     /**
      * Creates a throttle.
@@ -40,7 +42,17 @@ public final class CopyThrottle implements ReadPace {
 
     @Override
     public void onRead(final long bytes) {
-        pacer.await(bytes, Long.MAX_VALUE, keepWaiting);
+        if (urgency != null && urgency.test(bytes)) {
+            checkInterrupt();
+            pacer.await(0, 0, nowNs -> false);
+            pacer.reset();
+        } else {
+            pacer.await(bytes, Long.MAX_VALUE, keepWaiting);
+        }
+    }
+
+    void suspendWhile(final LongPredicate value) {
+        urgency = value;
     }
 
     void checkInterrupt() {

@@ -5,11 +5,8 @@ import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.NativeMemory;
-import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import org.agrona.CloseHelper;
 import org.agrona.collections.MutableLong;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -22,9 +19,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Copies a snapshot and its chain from one directory to another. The source may belong to a running node: it is only read, and all files are opened
- * before the copy starts, so retention cannot delete them midway. Snapshots that the target already has are verified, and copied again only if
- * damaged.
+ * Copies a snapshot and its chain from one directory to another. The source may belong to a running node: it is only read, and its files are opened
+ * before the copy starts, so that retention does not disturb it. If the node runs short of space meanwhile, the copy ignores its rate limit, or
+ * starts over. Snapshots that the target already has are verified, and copied again only if damaged.
  *
  * <p>Crash safety: each snapshot goes through a {@link SnapshotInstaller}, which checks every byte against the manifest and fsyncs it before the
  * final rename. Bases are copied first, so every snapshot in the target is either restorable or marked as a base of a newer one. The next copy
@@ -35,10 +32,9 @@ import java.util.Set;
 public final class SnapshotCopy {
     private static final int CHUNK_BYTES = 256 << 10;
     private static final long SYNC_BYTES = 1 << 20;
-    /**
-     * How often to retry if the source deletes a snapshot while it is being opened. Nodes delete snapshots rarely, so even a second retry is
-     * unlikely.
-     */
+    /** Disk space that a copy leaves free for the small files beside the snapshots. */
+    private static final long SPACE_RESERVE_BYTES = 1 << 20;
+    /** How often to start, if the source deletes snapshots before they are opened or needs their space back. */
     private static final int ATTEMPTS = 10;
     /** Names allowed in the target besides snapshots and hidden files: the other files of a backup, and those of an empty file system. */
     private static final Set<String> ALLOWED_NAMES = Set.of(MappedStorageIo.LOCK_FILE_NAME, "backup.info", "backup.info.tmp", "log", "lost+found");
@@ -49,6 +45,7 @@ public final class SnapshotCopy {
     private final Path target;
     private Progress progress = (name, copiedBytes, allBytes) -> { };
     private Target owner = incoming -> { };
+    private SnapshotHolds holds = SnapshotHolds.NONE;
     private CopyThrottle throttle;
     private boolean isThrottled;
     private int retain;
@@ -111,6 +108,16 @@ public final class SnapshotCopy {
     }
 
     /**
+     * Sets how a source in this process learns which of its files are open.
+     *
+     * @hidden
+     */
+    public SnapshotCopy holds(final SnapshotHolds value) {
+        holds = value;
+        return this;
+    }
+
+    /**
      * Copies the named snapshot, or the newest one if {@code name} is null.
      *
      * @return the snapshot now in the target, and how many bytes had to be copied.
@@ -119,18 +126,32 @@ public final class SnapshotCopy {
      */
     public Result run(final String name) {
         for (int i = 1; ; i++) {
-            final List<Source> chain = new ArrayList<>();
-            try {
-                final SnapshotManifest top = open(name, chain);
-                return copy(top, chain);
-            } catch (final VanishedException e) {
+            try (OpenChain files = new OpenChain(sourceIo, source, holds)) {
+                final List<SnapshotManifest> chain = chain(name);
+                files.open(chain);
+                throttle.suspendWhile(files::isUrgent);
+                return copy(chain, files);
+            } catch (final OpenChain.VanishedException e) {
                 if (i == ATTEMPTS) {
-                    throw new SnapshotException(source + ": its snapshots are removed faster than they can be opened: " + e.getMessage(), e);
+                    throw new SnapshotException(source + ": its snapshots are removed faster than they can be copied (" + e.getMessage() +
+                        "); give its volume more space, or copy to a faster one", e);
                 }
             } finally {
-                CloseHelper.quietCloseAll(chain);
+                throttle.suspendWhile(null);
             }
         }
+    }
+
+    /**
+     * Hard-links the files of the named snapshot and its chain into an empty directory, without reading them. After a crash or an exception, the
+     * caller must start over.
+     *
+     * @return the size of the linked files, or 0 if the file system cannot link them, in which case the directory stays empty.
+     * @hidden
+     */
+    public long link(final String name) {
+        final List<SnapshotManifest> chain = chain(name);
+        return SnapshotLinks.link(io, source, chain, target) ? chain.stream().mapToLong(SnapshotManifest::lengthBytes).sum() : 0;
     }
 
     /**
@@ -176,26 +197,8 @@ public final class SnapshotCopy {
         return manifests;
     }
 
-    private SnapshotManifest open(final String name, final List<Source> chain) {
-        final List<SnapshotManifest> manifests = chain(name);
-        for (final SnapshotManifest manifest : manifests) {
-            final Source opened = new Source(manifest, new ArrayList<>());
-            chain.add(opened);
-            for (final SnapshotFile file : manifest.files()) {
-                try {
-                    opened.files.add(sourceIo.open(source.resolve(manifest.name()).resolve(file.name()), OpenMode.READ));
-                } catch (final StorageException e) {
-                    if (e.kind() == StorageException.Kind.NOT_FOUND && !sourceIo.exists(source.resolve(manifest.name()))) {
-                        throw new VanishedException(e);
-                    }
-                    throw e;
-                }
-            }
-        }
-        return manifests.get(manifests.size() - 1);
-    }
-
-    private Result copy(final SnapshotManifest top, final List<Source> chain) {
+    private Result copy(final List<SnapshotManifest> chain, final OpenChain files) {
+        final SnapshotManifest top = chain.get(chain.size() - 1);
         for (final String name : io.list(target)) {
             final int suffix = name.indexOf('.');
             if (!SnapshotNames.isSnapshot(suffix < 0 ? name : name.substring(0, suffix)) && suffix != 0 && !ALLOWED_NAMES.contains(name)) {
@@ -203,24 +206,25 @@ public final class SnapshotCopy {
             }
         }
         final SnapshotContext context = new SnapshotContext().dir(target).storageIo(io).clusterId(top.clusterId()).machineName(top.machineName())
-            .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).sliceBytes(CHUNK_BYTES)
+            .machineVersion(top.machineVersion()).retain(Math.max(2, retain)).sliceBytes(CHUNK_BYTES).spaceReserveBytes(SPACE_RESERVE_BYTES)
             .forceBytes(isThrottled && sourceIo.getClass() == io.getClass() ? CHUNK_BYTES : SYNC_BYTES);
         try (GradualRemoval removal = new GradualRemoval(io, target);
             SnapshotStore store = new SnapshotStore(context.removal(isThrottled ? removal : null).conclude())) {
             store.installPace(throttle);
             checkHistory(store.newest().orElse(top), top);
-            final List<SnapshotManifest> incoming = chain.stream().map(Source::manifest).toList();
-            owner.prepare(incoming);
+            owner.prepare(List.copyOf(chain));
             quarantineUnreadable(store);
             final Set<String> intact = new HashSet<>();
             final SnapshotManifest held = intactCopyOf(top, store, intact);
             long copiedBytes = 0;
-            for (final Source element : held == null ? chain : List.<Source>of()) {
-                if (!store.contains(element.manifest) || !verify(element.manifest, store, intact)) {
-                    copy(element, store.install(element.manifest, top.index(), element.manifest == top));
-                    copiedBytes += element.manifest.lengthBytes();
+            for (final SnapshotManifest element : held == null ? chain : List.<SnapshotManifest>of()) {
+                if (!store.contains(element) || !verify(element, store, intact)) {
+                    copy(element, files, store.install(element, top.index(), element == top));
+                    copiedBytes += element.lengthBytes();
                 }
+                files.release(element);
             }
+            files.close();
             // The leases exempt protected snapshots from retention until the store is closed.
             store.list().stream().filter(owner::isProtected).forEach(store::lease);
             while (retain > 0 && store.doWork(System.nanoTime()) > 0) {
@@ -289,20 +293,15 @@ public final class SnapshotCopy {
         }
     }
 
-    private void copy(final Source element, final SnapshotInstaller installer) {
-        final SnapshotManifest manifest = element.manifest;
+    private void copy(final SnapshotManifest manifest, final OpenChain files, final SnapshotInstaller installer) {
         final ByteBuffer memory = NativeMemory.allocate(CHUNK_BYTES);
         final UnsafeBuffer chunk = new UnsafeBuffer(memory);
         long copied = 0;
         try (installer) {
-            for (int i = 0; i < element.files.size(); i++) {
+            for (int i = 0; i < manifest.files().size(); i++) {
                 final SnapshotFile file = manifest.files().get(i);
                 for (long position = 0; position < file.lengthBytes(); ) {
-                    final int length = element.files.get(i).read(position, chunk, 0, (int)Math.min(CHUNK_BYTES, file.lengthBytes() - position));
-                    if (length <= 0) {
-                        throw new SnapshotException(
-                            element.files.get(i).path() + ": it ends at " + position + " of " + file.lengthBytes() + " bytes");
-                    }
+                    final int length = files.read(manifest, i, position, chunk, (int)Math.min(CHUNK_BYTES, file.lengthBytes() - position));
                     installer.onChunk(file.name(), position, chunk, 0, length);
                     position += length;
                     copied += length;
@@ -310,6 +309,7 @@ public final class SnapshotCopy {
                     throttle.onRead(length);
                 }
             }
+            files.release(manifest);
             installer.complete();
         } finally {
             NativeMemory.release(memory);
@@ -353,22 +353,5 @@ public final class SnapshotCopy {
      * @param copiedBytes the bytes copied; 0 if the target already had everything.
      */
     public record Result(SnapshotManifest manifest, long copiedBytes) {
-    }
-
-    /** The open files of a source snapshot, in manifest order. */
-    private record Source(SnapshotManifest manifest, List<StorageFile> files) implements AutoCloseable {
-        @Override
-        public void close() {
-            files.forEach(StorageFile::close);
-        }
-    }
-
-    /** Thrown if the source node deleted a snapshot before all its files could be opened. */
-    private static final class VanishedException extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        VanishedException(final StorageException cause) {
-            super(cause.getMessage(), cause);
-        }
     }
 }

@@ -1,0 +1,188 @@
+package io.cairn.snapshot;
+
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+import org.agrona.MutableDirectBuffer;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The source files of a {@link SnapshotCopy}. They are opened together, so that they stay readable if a running node deletes them. A deleted file
+ * keeps its disk space while it is open, and the node's writers come first:
+ * <ol>
+ * <li>Each snapshot's files are closed as soon as they are copied, oldest first, which is the order in which the node cleans them.</li>
+ * <li>While deleted files are open on a volume with little free space, the copy is {@linkplain #isUrgent urgent}.</li>
+ * <li>If they take more than the free space, or the node asks for it, all files are closed, and the copy starts over from a newer snapshot.</li>
+ * </ol>
+ *
+ * <p>The copy's thread owns this object. The node may {@linkplain #revoke revoke} it from another thread.
+ */
+final class OpenChain implements AutoCloseable {
+    private static final long CHECK_BYTES = 1 << 20;
+
+    private final StorageIo io;
+    private final Path dir;
+    private final SnapshotHolds holds;
+    /** Guards the use of the open files. The node never waits for it, because a read may wait for the disk. */
+    private final ReentrantLock lock = new ReentrantLock();
+    /** The snapshots whose files are open, by name. Guarded by {@link #lock}. */
+    private final Map<String, Element> elements = new LinkedHashMap<>();
+    private volatile boolean isRevoked;
+    private long uncheckedBytes;
+    private boolean isUrgent;
+
+    OpenChain(final StorageIo io, final Path dir, final SnapshotHolds holds) {
+        this.io = io;
+        this.dir = dir;
+        this.holds = holds;
+    }
+
+    /** @throws VanishedException if the source has deleted one of the snapshots. */
+    void open(final List<SnapshotManifest> chain) {
+        lock.lock();
+        try {
+            for (final SnapshotManifest manifest : chain) {
+                final Element element =
+                    new Element(manifest, new ArrayList<>(), holds.hold(manifest.name(), manifest.lengthBytes(), this::revoke));
+                elements.put(manifest.name(), element);
+                manifest.files().forEach(file -> element.files.add(open(manifest, file)));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private StorageFile open(final SnapshotManifest manifest, final SnapshotFile file) {
+        try {
+            return io.open(dir.resolve(manifest.name()).resolve(file.name()), OpenMode.READ);
+        } catch (final StorageException e) {
+            throw explain(manifest, e);
+        }
+    }
+
+    /** Reads from the file with the given position in the manifest, and returns the number of bytes, which is positive. */
+    int read(final SnapshotManifest manifest, final int file, final long position, final MutableDirectBuffer chunk, final int lengthMax) {
+        lock.lock();
+        try {
+            if (isRevoked) {
+                throw new VanishedException("it needed their disk space");
+            }
+            final StorageFile source = elements.get(manifest.name()).files.get(file);
+            final int length;
+            try {
+                length = source.read(position, chunk, 0, lengthMax);
+            } catch (final StorageException e) {
+                throw explain(manifest, e);
+            }
+            if (length <= 0) {
+                throw new SnapshotException(source.path() + ": it ends at " + position + " of " + manifest.files().get(file).lengthBytes() +
+                    " bytes");
+            }
+            return length;
+        } finally {
+            lock.unlock();
+            if (isRevoked) {
+                close();
+            }
+        }
+    }
+
+    private RuntimeException explain(final SnapshotManifest manifest, final StorageException failure) {
+        return io.exists(dir.resolve(manifest.name())) ? failure : new VanishedException(failure.getMessage());
+    }
+
+    /** Counts bytes that the copy has read anywhere, and returns true while it should ignore its rate limit. */
+    boolean isUrgent(final long readBytes) {
+        uncheckedBytes += readBytes;
+        if (uncheckedBytes >= CHECK_BYTES) {
+            uncheckedBytes = 0;
+            try {
+                checkSpace();
+            } catch (final StorageException unknown) {
+                // If the source is really broken, the next read reports it.
+            }
+        }
+        return isUrgent;
+    }
+
+    private void checkSpace() {
+        final List<SnapshotManifest> open;
+        lock.lock();
+        try {
+            open = elements.values().stream().map(Element::manifest).toList();
+        } finally {
+            lock.unlock();
+        }
+        final long freeBytes = open.isEmpty() ? Long.MAX_VALUE : io.usableSpaceBytes(dir);
+        isUrgent = false;
+        if (freeBytes / 2 < open.stream().mapToLong(SnapshotManifest::lengthBytes).sum()) {
+            final Set<String> present = new HashSet<>(io.list(dir));
+            final long deletedBytes = open.stream().filter(each -> !present.contains(each.name())).mapToLong(SnapshotManifest::lengthBytes).sum();
+            isUrgent = deletedBytes > 0;
+            if (deletedBytes > freeBytes) {
+                revoke();
+            }
+        }
+    }
+
+    /** Closes all files now, or else when the read in progress ends. */
+    private void revoke() {
+        isRevoked = true;
+        if (lock.tryLock()) {
+            try {
+                close();
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** Closes the files of a snapshot that need not be read any more. */
+    void release(final SnapshotManifest manifest) {
+        lock.lock();
+        try {
+            CloseHelper.close(elements.remove(manifest.name()));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void close() {
+        lock.lock();
+        try {
+            elements.values().forEach(Element::close);
+            elements.clear();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The open files of a snapshot, in manifest order. */
+    private record Element(SnapshotManifest manifest, List<StorageFile> files, AutoCloseable hold) implements AutoCloseable {
+        @Override
+        public void close() {
+            CloseHelper.quietCloseAll(files);
+            CloseHelper.quietClose(hold);
+        }
+    }
+
+    /** Thrown if the source deleted a snapshot before it could be copied. */
+    static final class VanishedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        VanishedException(final String message) {
+            super(message);
+        }
+    }
+}

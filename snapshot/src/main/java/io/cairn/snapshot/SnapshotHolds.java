@@ -1,0 +1,19 @@
+package io.cairn.snapshot;
+
+/**
+ * Tells a running node which of its snapshot files a backup has open, because deleting them frees no disk space until they are closed. Thread-safe.
+ *
+ * @hidden
+ */
+@FunctionalInterface
+public interface SnapshotHolds {
+    /** For a source in another process, or one that no node has open. */
+    SnapshotHolds NONE = (snapshot, bytes, revoke) -> () -> { };
+
+    /**
+     * Records open files until the result is closed.
+     *
+     * @param revoke closes the files without waiting for the disk. The node runs it on its own thread if its writers need the space.
+     */
+    AutoCloseable hold(String snapshot, long bytes, Runnable revoke);
+}
