@@ -37,9 +37,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -50,8 +47,6 @@ import java.util.function.LongSupplier;
  * <p>Not thread-safe. Only one process at a time may write to a backup directory; a second one is refused.
  */
 public final class Backup {
-    private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
-
     private final StorageIo storageIo;
     private final Path directory;
     private SnapshotCopy.Progress progress = (name, copiedBytes, allBytes) -> { };
@@ -248,23 +243,10 @@ public final class Backup {
 
     /** Backs up a node in this process. Runs on the caller's thread and shares the I/O budget of the node's log. */
     SnapshotCopy.Result takeFromNode(final NodeSource node, final IoBudget budget, final Runnable pause) {
-        final NodeSettings settings = node.settings();
-        final Path snapshots = NodeStorage.snapshotDirectory(settings);
-        checkDistinct(snapshots);
-        final EpochClock wallClock = clock == null ? settings.epochClock() : clock;
-        final long currentAtMs = isStaleAllowed && settings.member() ? 0 : wallClock.time();
-        final long index = node.awaitCurrent(isStaleAllowed, CONFIRM_NS, pause);
-        final long askedMs = wallClock.time();
-        final long offsetMs = BackupSource.offsetMs(node.logTimeMs(!isStaleAllowed), askedMs, wallClock.time());
-        final CompletableFuture<SnapshotManifest> taken = node.takeSnapshot();
-        while (!taken.isDone()) {
-            pause.run();
-        }
+        checkDistinct(NodeStorage.snapshotDirectory(node.settings()));
+        final EpochClock wallClock = clock == null ? node.settings().epochClock() : clock;
         try (SegmentLogSource log = node.openLog()) {
-            taken.join();
-            return write(new BackupSource(settings.storageIo(), snapshots, log, null, index, currentAtMs, offsetMs), budget, wallClock);
-        } catch (final CompletionException ex) {
-            throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
+            return write(node.capture(isStaleAllowed, wallClock, log, pause), budget, wallClock);
         }
     }
 

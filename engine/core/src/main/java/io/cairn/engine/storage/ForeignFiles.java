@@ -52,8 +52,9 @@ public final class ForeignFiles {
             WriteAheadLog.isFormatted(io, dir.resolve(NodeStorage.WAL_DIRECTORY));
     }
 
-    /** @throws EngineException if a file is in the way. A simulated disk holds no files of others, and is not checked. */
+    /** @throws EngineException if a file is in the way, or a directory is a backup. A simulated disk holds no files of others. */
     static void check(final NodeSettings settings) {
+        BackupDirectory.checkNotUsedBy(settings);
         if (settings.storageIo() instanceof MappedStorageIo && !areDirectoriesEmpty(settings)) {
             new ForeignFiles(settings).check();
         }

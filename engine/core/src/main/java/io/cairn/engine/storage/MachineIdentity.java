@@ -53,7 +53,7 @@ public final class MachineIdentity {
     }
 
     /** Records the state machine's name, unless the directory already has one. */
-    static void claim(final StorageIo storageIo, final Path dir, final String name) {
+    public static void claim(final StorageIo storageIo, final Path dir, final String name) {
         final CheckedLine line = new CheckedLine(storageIo, dir, FILE_NAME, TITLE);
         if (!line.exists()) {
             line.write(name);

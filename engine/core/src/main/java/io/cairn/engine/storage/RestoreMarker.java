@@ -20,7 +20,7 @@ public final class RestoreMarker {
     /** @throws EngineException if a restore into the directory has not finished. A directory that does not exist passes. */
     public static void check(final StorageIo io, final Path dir) {
         if (exists(io, dir)) {
-            throw new EngineException(dir + ": a restore into this directory has not finished; run the restore again");
+            throw new EngineException(dir + ": a restore into this directory has not finished; run the restore again, or the checkpoint");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.CheckedLine;
 import io.cairn.wal.io.StorageIo;
 
@@ -17,7 +18,7 @@ import java.util.regex.Pattern;
  * @param clockOffsetMs log time minus wall-clock time.
  */
 record BackupInfo(long historyId, long inheritedIndex, long index, long term, long currentAtMs, long clockOffsetMs) {
-    static final String FILE_NAME = "backup.info";
+    static final String FILE_NAME = BackupDirectory.INFO_FILE_NAME;
 
     private static final Pattern TEXT =
         Pattern.compile("history=(\\p{XDigit}+) inherited=(\\d+) index=(\\d+) term=(\\d+) current=(\\d+) clock=(-?\\d+)");

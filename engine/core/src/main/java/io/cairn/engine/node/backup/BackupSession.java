@@ -32,6 +32,8 @@ public final class BackupSession implements Version {
      * size.
      */
     static final byte READ_LOG = 8;
+    /** Query that confirms again that the member is up to date, and returns a committed index that covers every acknowledged write, as an i64. */
+    static final byte CONFIRM = 9;
 
     /**
      * The timeout for confirming that the member is up to date. It is short because other readers are blocked meanwhile; the client tries the next
@@ -42,15 +44,17 @@ public final class BackupSession implements Version {
     private final NodeSource node;
     private final long index;
     private final boolean isCurrent;
+    private final Runnable pause;
     private final SnapshotFiles files;
     private final SegmentLogSource log;
     private DirectBuffer batch = new UnsafeBuffer(new byte[0]);
 
-    private BackupSession(final NodeSource node, final long index, final boolean isCurrent) {
+    private BackupSession(final NodeSource node, final long index, final boolean isCurrent, final Runnable pause) {
+        this.pause = pause;
         this.node = node;
         this.index = index;
         this.isCurrent = isCurrent;
-        files = new SnapshotFiles(node.settings().storageIo(), NodeStorage.snapshotDirectory(node.settings()), node::takeSnapshot);
+        files = new SnapshotFiles(node.settings().storageIo(), NodeStorage.snapshotDirectory(node.settings()), node::takeSnapshot, node.holds());
         log = node.openLog();
     }
 
@@ -59,7 +63,7 @@ public final class BackupSession implements Version {
      * @throws EngineException if the member cannot confirm in time that it has every acknowledged write.
      */
     public static BackupSession open(final NodeSource node, final long leastIndex, final Runnable pause) {
-        return new BackupSession(node, node.awaitCurrent(leastIndex == STALE_ALLOWED, CONFIRM_NS, pause), leastIndex != STALE_ALLOWED);
+        return new BackupSession(node, node.awaitCurrent(leastIndex == STALE_ALLOWED, CONFIRM_NS, pause), leastIndex != STALE_ALLOWED, pause);
     }
 
     /** Returns the log index that the backup must include at least. */
@@ -76,7 +80,8 @@ public final class BackupSession implements Version {
         final UnsafeBuffer request = new UnsafeBuffer(query);
         final long position = request.getLong(1, ByteOrder.LITTLE_ENDIAN);
         return switch (query[0]) {
-            case CLOCK -> longAnswer(node.logTimeMs(isCurrent));
+            case CLOCK -> SnapshotFiles.longAnswer(node.logTimeMs(isCurrent));
+            case CONFIRM -> confirm();
             case LOAD_LOG -> load(position, request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
             case READ_LOG -> position < 0 || position >= batch.capacity() ? SnapshotFiles.failed("the position is outside the batch") : new Answer(
                 SnapshotFiles.OK, new UnsafeBuffer(batch, (int)position, Math.min(batch.capacity() - (int)position, SnapshotFiles.LENGTH_MAX)));
@@ -90,16 +95,20 @@ public final class BackupSession implements Version {
         }
         try {
             batch = log.read(fromIndex, fromIndex + count - 1);
-            return longAnswer(batch.capacity());
+            return SnapshotFiles.longAnswer(batch.capacity());
         } catch (final StorageException ex) {
             return SnapshotFiles.failed(ex.getMessage());
         }
     }
 
-    private static Answer longAnswer(final long value) {
-        final UnsafeBuffer body = new UnsafeBuffer(new byte[Long.BYTES]);
-        body.putLong(0, value, ByteOrder.LITTLE_ENDIAN);
-        return new Answer(SnapshotFiles.OK, body);
+    private Answer confirm() {
+        // The reader may have buffered entries that were not committed then, and have been replaced since.
+        log.close();
+        try {
+            return SnapshotFiles.longAnswer(node.awaitCurrent(false, CONFIRM_NS, pause));
+        } catch (final EngineException ex) {
+            return SnapshotFiles.failed(ex.getMessage());
+        }
     }
 
     @Override

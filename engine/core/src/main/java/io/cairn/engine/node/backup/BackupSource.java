@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.storage.ClockFile;
+import io.cairn.snapshot.SnapshotHolds;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -12,11 +13,20 @@ import java.nio.file.Path;
  * @param indexMin the index that the newest snapshot must include.
  * @param currentAtMs the source has every write acknowledged before this wall-clock time; 0 if that was not confirmed.
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
+ * @param holds tells a source in this process which files are open.
  */
 public record BackupSource(
-    StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs) {
+    StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs,
+    SnapshotHolds holds) {
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
+
+    /** Describes a source that is not running in this process. */
+    public BackupSource(
+        final StorageIo io, final Path snapshots, final LogSource log, final DirectorySource directory, final long indexMin, final long currentAtMs,
+        final long clockOffsetMs) {
+        this(io, snapshots, log, directory, indexMin, currentAtMs, clockOffsetMs, SnapshotHolds.NONE);
+    }
 
     /**
      * Returns the smallest offset between log time and the wall clock that is consistent with a source's answer, or {@link ClockFile#UNKNOWN}.

@@ -72,7 +72,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
             throw ownSnapshotsError(dir);
         }
         final SnapshotCopy copy = new SnapshotCopy(source.io(), source.snapshots(), io, dir)
-            .throttle(options.throttle()).progress(options.progress()).retain(options.retain()).target(this);
+            .throttle(options.throttle()).progress(options.progress()).retain(options.retain()).holds(source.holds()).target(this);
         copy.find(null);
         if (io instanceof MappedStorageIo && new SnapshotVerifier(io).names(dir).isEmpty()) {
             ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
@@ -97,6 +97,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return new EngineException(dir + ": here a node keeps its own snapshots; name a directory outside of it");
     }
 
+    static EngineException outdatedSnapshotError(final SnapshotManifest newest, final BackupSource source) {
+        return new EngineException("the newest readable snapshot of the source ends at entry " + newest.index() + ", before entry " +
+            source.indexMin() + "; check the source with 'cairn snapshot verify' and back up again");
+    }
+
     private void skipTail(final UnreadableTailException cause) {
         final String problem = "the writes after the newest snapshot cannot be copied (" + cause.getMessage() + ")";
         if (!options.isStaleAllowed()) {
@@ -110,8 +115,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     public void prepare(final List<SnapshotManifest> incoming) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
         if (top.index() < source.indexMin()) {
-            throw new EngineException("the newest readable snapshot of the source ends at entry " + top.index() + ", before entry " +
-                source.indexMin() + "; check the source with 'cairn snapshot verify' and back up again");
+            throw outdatedSnapshotError(top, source);
         }
         existing = options.catalog();
         final LogPoint snapshot = LogPoint.of(top);
@@ -235,7 +239,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
             final Deque<LogPoint> starts = new ArrayDeque<>(List.of(from));
             log.filesAfter(from, to.index()).forEach(file -> starts.addFirst(file.last()));
             for (final LogPoint start : starts) {
-                if (start.index() < to.index() && log.copy(source.log(), start, to.index(), options.progress())) {
+                if (start.index() < to.index() && log.copy(source.log(), start, to.index(), options.progress()) != null) {
                     break;
                 }
             }

@@ -16,6 +16,7 @@ final class EntryCursor {
     private static final int HEADER_LENGTH = RecordDescriptor.CHAIN_OFFSET + Integer.BYTES;
 
     private final UnsafeBuffer batch = new UnsafeBuffer(0, 0);
+    private final UnsafeBuffer payload = new UnsafeBuffer(0, 0);
     private int offset;
     private int end;
     private long index;
@@ -95,6 +96,26 @@ final class EntryCursor {
         return end - offset - HEADER_LENGTH;
     }
 
+    int type() {
+        return batch.getShort(offset + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
+    }
+
+    int flags() {
+        return batch.getShort(offset + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
+    }
+
+    /** Returns the current entry's payload, which is valid until the cursor moves. */
+    DirectBuffer payload() {
+        payload.wrap(batch, offset + HEADER_LENGTH, payloadLength());
+        return payload;
+    }
+
+    /** Copies the current entry to offset {@code at}, and returns the offset after it. */
+    int copyTo(final MutableDirectBuffer buffer, final int at) {
+        buffer.putBytes(at, batch, offset, end - offset);
+        return at + end - offset;
+    }
+
     LogPoint point() {
         return new LogPoint(index, term, timestampMs, chain);
     }
@@ -102,7 +123,7 @@ final class EntryCursor {
     /** Appends the current entry to a log, and returns the result of {@link WriteAheadLog#append}. */
     long appendTo(final WriteAheadLog log) {
         return log.append(
-            batch.getShort(offset + RecordDescriptor.TYPE_OFFSET) & 0xFFFF, batch.getShort(offset + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF,
-            index, term, timestampMs, batch.getInt(offset + RecordDescriptor.PAYLOAD_CRC_OFFSET), batch, offset + HEADER_LENGTH, payloadLength());
+            type(), flags(), index, term, timestampMs, batch.getInt(offset + RecordDescriptor.PAYLOAD_CRC_OFFSET), batch, offset + HEADER_LENGTH,
+            payloadLength());
     }
 }

@@ -5,18 +5,27 @@ import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
+import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -25,7 +34,8 @@ import java.util.regex.Pattern;
  * two files continue the same entry, the newer one wins. This lets a later backup supersede uncommitted entries that were copied from the end of a
  * data directory's log, without modifying any file.
  *
- * <p>Crash safety: each file is written under a temporary name, fsynced, read back, and then renamed. Not thread-safe.
+ * <p>Crash safety: each file is written under a temporary name, fsynced, read back, and then renamed. A merged file is durable before the
+ * files that it replaces are deleted, so a reader that finds a file gone lists the directory again. Not thread-safe.
  */
 final class LogArchive {
     static final String DIRECTORY = "log";
@@ -34,13 +44,17 @@ final class LogArchive {
     private static final String DAMAGED = ".damaged";
     private static final Pattern NAME = Pattern.compile("(\\d{10})-(0\\d{18})-(0\\d{18})\\.log(\\.damaged)?");
     private static final long FSYNC_BYTES = IoBudget.SLICE_BYTES_MIN;
+    private static final int BATCH_BYTES = 256 << 10;
+    private static final int ATTEMPTS = 10;
 
     private final StorageIo io;
     private final Path dir;
     private final ReadPace pace;
-    /** The usable log files, newest first. */
-    private final Deque<LogFile> files = new ArrayDeque<>();
+    /** The usable log files, by the index of their last entry. */
+    private final NavigableMap<Long, List<LogFile>> files = new TreeMap<>();
     private final List<Path> damaged = new ArrayList<>();
+    /** The most entries that one of the {@link #files} has had. */
+    private long entryCountMax;
     private long sequence;
     private long writtenBytes;
 
@@ -49,35 +63,74 @@ final class LogArchive {
         this.io = io;
         this.dir = backup.resolve(DIRECTORY);
         this.pace = pace;
-        for (final String name : io.list(dir)) {
-            final Matcher parts = NAME.matcher(name);
-            if (parts.matches()) {
-                sequence = Math.max(sequence, Long.parseLong(parts.group(1)));
-                if (!name.endsWith(DAMAGED)) {
-                    add(dir.resolve(name));
-                }
+        load();
+    }
+
+    private void load() {
+        for (int attempt = 1; ; attempt++) {
+            files.clear();
+            damaged.clear();
+            try {
+                final List<String> names = io.list(dir);
+                names.forEach(this::load);
+                // A listing that overlaps a merge can miss both the new file and the old ones. The next listing then has the new one.
+                final Set<String> listed = new HashSet<>(names);
+                io.list(dir).stream().filter(name -> !listed.contains(name)).forEach(this::load);
+                return;
+            } catch (final StorageException ex) {
+                rethrowUnlessMerged(ex, attempt);
             }
         }
     }
 
-    private void add(final Path path) {
-        final LogFile file = LogFile.open(io, path);
-        if (file == null) {
-            damaged.add(path);
-        } else {
-            files.addFirst(file);
+    private static void rethrowUnlessMerged(final StorageException failure, final int attempt) {
+        if (failure.kind() != StorageException.Kind.NOT_FOUND || attempt == ATTEMPTS) {
+            throw failure;
+        }
+    }
+
+    private void load(final String name) {
+        final Matcher parts = NAME.matcher(name);
+        if (parts.matches()) {
+            sequence = Math.max(sequence, Long.parseLong(parts.group(1)));
+            final LogFile file = name.endsWith(DAMAGED) ? null : LogFile.open(io, dir.resolve(name));
+            if (file != null) {
+                add(file);
+            } else if (!name.endsWith(DAMAGED)) {
+                damaged.add(dir.resolve(name));
+            }
+        }
+    }
+
+    private void add(final LogFile file) {
+        files.computeIfAbsent(file.last().index(), index -> new ArrayList<>(1)).add(file);
+        entryCountMax = Math.max(entryCountMax, file.last().index() - file.previous().index());
+    }
+
+    /** Runs a read, and repeats it on a new list of files if a running backup has merged one of them. */
+    private <T> T read(final Supplier<T> action) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return action.get();
+            } catch (final StorageException ex) {
+                rethrowUnlessMerged(ex, attempt);
+                load();
+            }
         }
     }
 
     /** Verifies every file that has entries after {@code afterIndex}, and stops using the damaged ones. Returns all files known to be damaged. */
     List<Path> verify(final long afterIndex) {
-        for (final LogFile file : List.copyOf(files)) {
-            if (file.last().index() > afterIndex && !isIntact(file)) {
-                files.remove(file);
-                damaged.add(file.path());
+        final Map<LogFile, Boolean> results = new HashMap<>();
+        return read(() -> {
+            for (final LogFile file : files.tailMap(afterIndex, false).values().stream().flatMap(List::stream).toList()) {
+                if (!results.computeIfAbsent(file, this::isIntact)) {
+                    files.get(file.last().index()).remove(file);
+                    damaged.add(file.path());
+                }
             }
-        }
-        return List.copyOf(damaged);
+            return List.copyOf(damaged);
+        });
     }
 
     private boolean isIntact(final LogFile file) {
@@ -92,68 +145,116 @@ final class LogArchive {
 
     /** Returns the sequence of files that continues the log after {@code from}, until it reaches {@code toIndex} or a gap. */
     List<LogFile> filesAfter(final LogPoint from, final long toIndex) {
-        final List<LogFile> found = new ArrayList<>();
-        for (LogPoint at = from; at.index() < toIndex; ) {
-            final LogPoint previous = at;
-            final LogFile file = files.stream().filter(candidate -> continues(candidate, previous)).findFirst().orElse(null);
-            if (file == null) {
-                break;
+        return read(() -> {
+            final List<LogFile> found = new ArrayList<>();
+            for (LogPoint at = from; at.index() < toIndex; ) {
+                final LogFile file = fileAfter(at);
+                if (file == null) {
+                    break;
+                }
+                found.add(file);
+                at = file.last();
             }
-            found.add(file);
-            at = file.last();
-        }
-        return found;
+            return found;
+        });
+    }
+
+    /** Returns the newest file that has the entry after {@code point}, or null. */
+    private LogFile fileAfter(final LogPoint point) {
+        return files.subMap(point.index(), false, point.index() + entryCountMax, true).values().stream().flatMap(List::stream)
+            .filter(file -> file.previous().index() <= point.index()).sorted(Comparator.comparing(LogFile::path).reversed())
+            .filter(file -> continues(file, point)).findFirst().orElse(null);
+    }
+
+    /** Opens the file that has the entry after {@code point}. */
+    LogFile.Reader openAfter(final LogPoint point) {
+        return read(() -> {
+            final LogFile file = fileAfter(point);
+            if (file == null) {
+                throw new EngineException(dir.getParent() + ": the backup changed while it was read; run this again");
+            }
+            return new LogFile.Reader(io, file, pace);
+        });
     }
 
     private boolean continues(final LogFile file, final LogPoint point) {
-        if (point.index() < file.previous().index() || point.index() >= file.last().index()) {
-            return false;
-        }
         final LogPoint own = point.index() == file.previous().index() ? file.previous() : file.scan(io, point.index(), pace, entry -> true);
         return own != null && own.chain() == point.chain();
     }
 
     /** Returns the last entry up to {@code toIndex} that can be reached from {@code from} without a gap. */
     LogPoint lastContiguous(final LogPoint from, final long toIndex) {
-        final List<LogFile> found = filesAfter(from, toIndex);
-        if (found.isEmpty()) {
-            return from;
-        }
-        final LogFile last = found.get(found.size() - 1);
-        return last.last().index() <= toIndex ? last.last() : scan(last, toIndex, entry -> true);
+        return read(() -> {
+            final List<LogFile> found = filesAfter(from, toIndex);
+            if (found.isEmpty()) {
+                return from;
+            }
+            final LogFile last = found.get(found.size() - 1);
+            return last.last().index() <= toIndex ? last.last() : scan(last, toIndex, entry -> true);
+        });
     }
 
     /** Returns the last entry up to {@code toIndex} and at or before {@code timestampMs} that can be reached from {@code from} without a gap. */
     LogPoint lastContiguousUntil(final LogPoint from, final long toIndex, final long timestampMs) {
-        for (final LogFile file : filesAfter(from, toIndex)) {
-            if (file.last().timestampMs() > timestampMs) {
-                return scan(file, toIndex, entry -> entry.timestampMs() <= timestampMs);
+        return read(() -> {
+            for (final LogFile file : filesAfter(from, toIndex)) {
+                if (file.last().timestampMs() > timestampMs) {
+                    return scan(file, toIndex, entry -> entry.timestampMs() <= timestampMs);
+                }
             }
-        }
-        return lastContiguous(from, toIndex);
+            return lastContiguous(from, toIndex);
+        });
     }
 
     /** Scans a file like {@link LogFile#scan}, but throws if the file is damaged. */
-    LogPoint scan(final LogFile file, final long toIndex, final Predicate<EntryCursor> visitor) {
+    private LogPoint scan(final LogFile file, final long toIndex, final Predicate<EntryCursor> visitor) {
         final LogPoint end = file.scan(io, toIndex, pace, visitor);
         if (end == null) {
-            throw new EngineException(file.path() + ": this log file is damaged; restore until entry " + file.previous().index() +
-                " or earlier, or from a later snapshot");
+            throw damageError(file);
         }
         return end;
+    }
+
+    static EngineException damageError(final LogFile file) {
+        return new EngineException(file.path() + ": this log file is damaged; restore until entry " + file.previous().index() +
+            " or earlier, or from a later snapshot");
+    }
+
+    /** Replaces consecutive files with one that has the same entries, and returns it. */
+    LogFile merge(final List<LogFile> parts) {
+        final LogPoint from = parts.get(0).previous();
+        final long toIndex = parts.get(parts.size() - 1).last().index();
+        final ExpandableArrayBuffer batch = new ExpandableArrayBuffer();
+        final LogFile merged;
+        try (ArchiveCursor entries = new ArchiveCursor(this, from, toIndex)) {
+            final LogSource source = (first, last) -> {
+                int length = 0;
+                while (length < BATCH_BYTES && entries.next()) {
+                    length = entries.entry().copyTo(batch, length);
+                }
+                return new UnsafeBuffer(batch.byteArray(), 0, length);
+            };
+            merged = copy(source, from, toIndex, (name, copiedBytes, allBytes) -> { });
+        }
+        sync();
+        for (final LogFile part : parts) {
+            io.delete(part.path());
+            files.computeIfPresent(part.last().index(), (index, same) -> same.remove(part) && same.isEmpty() ? null : same);
+        }
+        return merged;
     }
 
     /**
      * Copies the entries after {@code from} into a new file, up to {@code toIndex} or as far as the source has them.
      *
-     * @return false if the source has no entry that continues {@code from}.
+     * @return the new file, or null if the source has no entry that continues {@code from}.
      */
-    boolean copy(final LogSource source, final LogPoint from, final long toIndex, final SnapshotCopy.Progress progress) {
+    LogFile copy(final LogSource source, final LogPoint from, final long toIndex, final SnapshotCopy.Progress progress) {
         final EntryCursor cursor = new EntryCursor(from);
         DirectBuffer batch = source.read(from.index() + 1, toIndex);
         int length = cursor.wrap(batch).skipValid();
         if (length == 0) {
-            return false;
+            return null;
         }
         final Path temporary = dir.resolve(TEMPORARY_NAME);
         io.createDirectories(dir);
@@ -175,9 +276,8 @@ final class LogArchive {
             file.write(0, new LogFile(temporary, from, cursor.point()).header(), 0, LogFile.HEADER_LENGTH);
             file.force();
         }
-        publish(temporary);
         writtenBytes += position;
-        return true;
+        return publish(temporary);
     }
 
     /** Reports progress, extrapolating the total size from the entries copied so far. */
@@ -185,7 +285,7 @@ final class LogArchive {
         progress.onCopied(DIRECTORY, bytes, Math.round((double)bytes * allEntries / entries));
     }
 
-    private void publish(final Path temporary) {
+    private LogFile publish(final Path temporary) {
         final LogFile written = LogFile.open(io, temporary);
         if (written == null || !isIntact(written)) {
             throw new EngineException(temporary + ": the file does not read back as it was written; check the disk");
@@ -193,7 +293,9 @@ final class LogArchive {
         final Path path = dir.resolve(
             String.format(Locale.ROOT, "%010d-%019d-%019d.log", ++sequence, written.previous().index() + 1, written.last().index()));
         io.rename(temporary, path);
-        files.addFirst(new LogFile(path, written.previous(), written.last()));
+        final LogFile published = new LogFile(path, written.previous(), written.last());
+        add(published);
+        return published;
     }
 
     /** Fsyncs the log directory, which also makes the renames of an earlier, killed run durable. */
@@ -209,7 +311,7 @@ final class LogArchive {
             final Matcher parts = NAME.matcher(name);
             if (parts.matches() && Long.parseLong(parts.group(2)) > afterIndex && Long.parseLong(parts.group(3)) <= toIndex) {
                 deletion.accept(dir.resolve(name));
-                files.removeIf(file -> file.path().endsWith(name));
+                files.getOrDefault(Long.parseLong(parts.group(3)), new ArrayList<>()).removeIf(file -> file.path().endsWith(name));
             }
         }
     }

@@ -76,30 +76,16 @@ record LogFile(Path path, LogPoint previous, LogPoint last) {
      * @return the last entry that the visitor accepted, or null if the scan hit damage.
      */
     LogPoint scan(final StorageIo io, final long toIndex, final ReadPace pace, final Predicate<EntryCursor> visitor) {
-        final EntryCursor cursor = new EntryCursor(previous);
-        final UnsafeBuffer prefix = new UnsafeBuffer(new byte[2 * Integer.BYTES]);
-        final ExpandableArrayBuffer memory = new ExpandableArrayBuffer();
-        final long lastIndex = Math.min(toIndex, last.index());
         LogPoint accepted = previous;
-        try (StorageFile file = io.open(path, OpenMode.READ)) {
-            for (long position = HEADER_LENGTH; cursor.index() < lastIndex; ) {
-                if (!read(file, position, prefix) || prefix.getInt(0) <= 0 || prefix.getInt(0) != ~prefix.getInt(Integer.BYTES)) {
+        try (Reader reader = new Reader(io, this, pace)) {
+            while (accepted.index() < toIndex && !reader.isAtEnd()) {
+                if (!reader.next()) {
                     return null;
                 }
-                memory.checkLimit(prefix.getInt(0));
-                final UnsafeBuffer batch = new UnsafeBuffer(memory.byteArray(), 0, prefix.getInt(0));
-                if (!read(file, position + prefix.capacity(), batch)) {
-                    return null;
+                if (!visitor.test(reader.entry())) {
+                    break;
                 }
-                position += prefix.capacity() + batch.capacity();
-                pace.onRead(batch.capacity());
-                cursor.wrap(batch);
-                while (cursor.index() < lastIndex && cursor.next()) {
-                    if (!visitor.test(cursor)) {
-                        return accepted;
-                    }
-                    accepted = cursor.point();
-                }
+                accepted = reader.entry().point();
             }
         }
         return accepted;
@@ -124,5 +110,59 @@ record LogFile(Path path, LogPoint previous, LogPoint last) {
             done += count;
         }
         return true;
+    }
+
+    /** Reads and verifies the entries of an open file in order. Not thread-safe. */
+    static final class Reader implements AutoCloseable {
+        private final LogFile file;
+        private final StorageFile bytes;
+        private final ReadPace pace;
+        private final EntryCursor cursor;
+        private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[2 * Integer.BYTES]);
+        private final ExpandableArrayBuffer memory = new ExpandableArrayBuffer();
+        /** The file position of the next batch. */
+        private long position = HEADER_LENGTH;
+
+        Reader(final StorageIo io, final LogFile file, final ReadPace pace) {
+            this.file = file;
+            this.pace = pace;
+            cursor = new EntryCursor(file.previous());
+            bytes = io.open(file.path(), OpenMode.READ);
+        }
+
+        /** Moves to the next entry. Returns false if it is damaged or missing. */
+        boolean next() {
+            while (!cursor.next()) {
+                if (!read(bytes, position, prefix) || prefix.getInt(0) <= 0 || prefix.getInt(0) != ~prefix.getInt(Integer.BYTES)) {
+                    return false;
+                }
+                memory.checkLimit(prefix.getInt(0));
+                final UnsafeBuffer batch = new UnsafeBuffer(memory.byteArray(), 0, prefix.getInt(0));
+                if (!read(bytes, position + prefix.capacity(), batch)) {
+                    return false;
+                }
+                position += prefix.capacity() + batch.capacity();
+                pace.onRead(batch.capacity());
+                cursor.wrap(batch);
+            }
+            return true;
+        }
+
+        boolean isAtEnd() {
+            return cursor.index() >= file.last().index();
+        }
+
+        EntryCursor entry() {
+            return cursor;
+        }
+
+        LogFile file() {
+            return file;
+        }
+
+        @Override
+        public void close() {
+            bytes.close();
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
@@ -60,7 +61,16 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
     /** Returns the member's log time, or an empty value if it runs an older release that serves only snapshots. */
     public OptionalLong logTimeMs() {
-        final Version.Answer answer = member.query(SnapshotFiles.encode(BackupSession.CLOCK, 0, 0, ""));
+        return queryLong(BackupSession.CLOCK);
+    }
+
+    /** Returns a committed index that covers every write acknowledged so far, or an empty value if the member cannot confirm one now. */
+    OptionalLong confirm() {
+        return queryLong(BackupSession.CONFIRM);
+    }
+
+    private OptionalLong queryLong(final byte operation) {
+        final Version.Answer answer = member.query(SnapshotFiles.encode(operation, 0, 0, ""));
         return answer.status() == SnapshotFiles.OK ? OptionalLong.of(answer.body().getLong(0, ByteOrder.LITTLE_ENDIAN)) : OptionalLong.empty();
     }
 
@@ -78,13 +88,16 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     }
 
     private Version.Answer request(final byte operation, final long position, final int length, final Path path) {
-        // Always send forward slashes, because the member may run on another operating system.
-        final String name = ROOT.relativize(path).toString().replace(File.separatorChar, '/');
-        final Version.Answer answer = member.query(SnapshotFiles.encode(operation, position, length, name));
+        final Version.Answer answer = query(operation, position, length, path);
         if (answer.status() == SnapshotFiles.FAILED) {
             throw new EngineException("the member: " + SnapshotFiles.text(answer.body()));
         }
         return answer;
+    }
+
+    private Version.Answer query(final byte operation, final long position, final int length, final Path path) {
+        // Always send forward slashes, because the member may run on another operating system.
+        return member.query(SnapshotFiles.encode(operation, position, length, ROOT.relativize(path).toString().replace(File.separatorChar, '/')));
     }
 
     @Override
@@ -155,9 +168,10 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         throw readOnly();
     }
 
+    /** Members of older releases do not tell, and count as having enough. */
     @Override
     public long usableSpaceBytes(final Path dir) {
-        throw readOnly();
+        return queryLong(SnapshotFiles.SPACE).orElse(Long.MAX_VALUE);
     }
 
     @Override
@@ -165,7 +179,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         member.close();
     }
 
-    /** A remote snapshot file, which the member keeps open until the session ends. */
+    /** A remote snapshot file, which the member keeps open until it is closed here or the session ends. */
     private final class MemberFile implements StorageFile {
         private final Path path;
         private final long size;
@@ -187,7 +201,11 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
         @Override
         public int read(final long position, final MutableDirectBuffer dst, final int offset, final int length) {
-            final DirectBuffer bytes = request(SnapshotFiles.READ, position, length, path).body();
+            final Version.Answer answer = query(SnapshotFiles.READ, position, length, path);
+            final DirectBuffer bytes = answer.body();
+            if (answer.status() != SnapshotFiles.OK) {
+                throw new StorageException(StorageException.Kind.IO, path, "the member: " + SnapshotFiles.text(bytes));
+            }
             dst.putBytes(offset, bytes, 0, bytes.capacity());
             return bytes.capacity() == 0 && length > 0 ? -1 : bytes.capacity();
         }
@@ -219,7 +237,10 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
         @Override
         public void close() {
-            // The member closes all files together when the session ends.
+            // The member closes a manifest by itself. A member of an older release refuses the query, and closes all files with the session.
+            if (!path.endsWith(SnapshotManifest.FILE_NAME)) {
+                query(SnapshotFiles.CLOSE, 0, 0, path);
+            }
         }
     }
 }

@@ -8,11 +8,14 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotHolds;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.EpochClock;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -22,6 +25,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class NodeSource {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final NodeSettings settings;
     private final Pipeline pipeline;
@@ -83,6 +87,32 @@ public final class NodeSource {
                 return positions.readIndex.get();
             }
         }
+    }
+
+    /**
+     * Waits until this node has every acknowledged write, takes a snapshot, and returns the node as a source that has that snapshot.
+     *
+     * @param log reads this node's log for the caller.
+     */
+    public BackupSource capture(final boolean isStaleAllowed, final EpochClock wallClock, final LogSource log, final Runnable pause) {
+        final long currentAtMs = isStaleAllowed && settings.member() ? 0 : wallClock.time();
+        final long index = awaitCurrent(isStaleAllowed, CONFIRM_NS, pause);
+        final long askedMs = wallClock.time();
+        final long offsetMs = BackupSource.offsetMs(logTimeMs(!isStaleAllowed), askedMs, wallClock.time());
+        final CompletableFuture<SnapshotManifest> taken = takeSnapshot();
+        while (!taken.isDone()) {
+            pause.run();
+        }
+        try {
+            taken.join();
+        } catch (final CompletionException ex) {
+            throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
+        }
+        return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds());
+    }
+
+    SnapshotHolds holds() {
+        return (snapshot, bytes, revoke) -> pipeline.positions().space.holders.hold(snapshot, bytes);
     }
 
     /** Requests a snapshot of the applied state. The future completes when the snapshot is durable or the engine stops. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotHolds;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
@@ -16,13 +17,14 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Serves this member's snapshot directory to a reader in another process. An opened file stays readable even if retention deletes it; a manifest
- * stays open only until the next manifest is opened. Paths outside the directory are rejected, and the only modification that a reader can request is
- * a new snapshot.
+ * Serves this member's snapshot directory to a reader in another process. An opened file stays readable even if retention deletes it, unless the
+ * member needs its space; a manifest stays open only until the next manifest is opened. Paths outside the directory are rejected, and the only
+ * modification that a reader can request is a new snapshot.
  *
  * <p>A query is {@code u8 operation, i64 position, i32 length, path} in little-endian order, with slashes between the path's components.
  */
@@ -37,6 +39,10 @@ public final class SnapshotFiles implements Version {
     static final byte READ = 4;
     /** Query that starts a snapshot, or polls the one in progress. */
     static final byte TAKE = 5;
+    /** Query that closes an opened file. Operations 6 to 9 are those of {@link BackupSession}. */
+    static final byte CLOSE = 10;
+    /** Query that returns the free space of the directory's volume as an i64. */
+    static final byte SPACE = 11;
 
     /** Response status: the query succeeded. */
     static final int OK = 0;
@@ -60,12 +66,19 @@ public final class SnapshotFiles implements Version {
     private final StorageIo io;
     private final Path directory;
     private final Supplier<CompletableFuture<SnapshotManifest>> snapshots;
-    private final Map<String, StorageFile> open = new HashMap<>();
+    private final SnapshotHolds holds;
+    private final Map<String, OpenFile> open = new HashMap<>();
     private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH_MAX]);
     private CompletableFuture<SnapshotManifest> pendingSnapshot;
-    private String openManifest;
+    private String openManifest = "";
 
     public SnapshotFiles(final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots) {
+        this(io, directory, snapshots, SnapshotHolds.NONE);
+    }
+
+    SnapshotFiles(
+        final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots, final SnapshotHolds holds) {
+        this.holds = holds;
         this.io = io;
         this.directory = directory;
         this.snapshots = snapshots;
@@ -94,6 +107,8 @@ public final class SnapshotFiles implements Version {
                 case OPEN -> openFile(path);
                 case READ -> read(path, request.getLong(1, ByteOrder.LITTLE_ENDIAN), request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
                 case TAKE -> takeSnapshot();
+                case CLOSE -> close(path);
+                case SPACE -> longAnswer(io.usableSpaceBytes(directory));
                 default -> failed("this member does not know the request: it may be of an older version");
             };
         } catch (final StorageException ex) {
@@ -110,25 +125,35 @@ public final class SnapshotFiles implements Version {
     }
 
     private Answer openFile(final String path) {
-        if (path.endsWith('/' + SnapshotManifest.FILE_NAME)) {
+        final boolean isManifest = path.endsWith('/' + SnapshotManifest.FILE_NAME);
+        if (isManifest) {
             // Keep only one manifest open, because a reader scans the manifests of all snapshots however few it copies.
-            CloseHelper.close(open.remove(openManifest));
+            close(openManifest);
             openManifest = path;
         }
         if (open.size() == FILES_MAX && !open.containsKey(path)) {
             return failed("a snapshot of more than " + FILES_MAX + " files can only be copied on its own machine");
         }
-        buffer.putLong(0, open.computeIfAbsent(path, name -> io.open(directory.resolve(name), OpenMode.READ)).size(), ByteOrder.LITTLE_ENDIAN);
-        return new Answer(OK, new UnsafeBuffer(buffer, 0, Long.BYTES));
+        return longAnswer(open.computeIfAbsent(path, name -> new OpenFile(name, isManifest ? SnapshotHolds.NONE : holds)).size);
+    }
+
+    static Answer longAnswer(final long value) {
+        final UnsafeBuffer body = new UnsafeBuffer(new byte[Long.BYTES]);
+        body.putLong(0, value, ByteOrder.LITTLE_ENDIAN);
+        return new Answer(OK, body);
     }
 
     private Answer read(final String path, final long position, final int length) {
-        final StorageFile file = open.get(path);
+        final OpenFile file = open.get(path);
         if (file == null || position < 0 || length < 0) {
             return failed(path + " is not open, or not as long");
         }
-        final int count = file.read(position, buffer, 0, Math.min(length, LENGTH_MAX));
-        return new Answer(OK, new UnsafeBuffer(buffer, 0, Math.max(0, count)));
+        return file.read(position, Math.min(length, LENGTH_MAX));
+    }
+
+    private Answer close(final String path) {
+        CloseHelper.close(open.remove(path));
+        return text(OK, "");
     }
 
     private Answer takeSnapshot() {
@@ -145,7 +170,7 @@ public final class SnapshotFiles implements Version {
 
     @Override
     public void close() {
-        open.values().forEach(StorageFile::close);
+        open.values().forEach(OpenFile::close);
         open.clear();
     }
 
@@ -162,5 +187,57 @@ public final class SnapshotFiles implements Version {
     /** Decodes the body of a response as UTF-8 text. */
     static String text(final DirectBuffer body) {
         return body.getStringWithoutLengthUtf8(0, body.capacity());
+    }
+
+    /** A file that the member may close from another thread, unless it is being read at that moment. */
+    private final class OpenFile implements AutoCloseable {
+        private final ReentrantLock lock = new ReentrantLock();
+        private final StorageFile file;
+        private final long size;
+        /** This field and the next are guarded by {@link #lock}. */
+        private AutoCloseable hold;
+        private boolean isClosed;
+
+        OpenFile(final String path, final SnapshotHolds registry) {
+            file = io.open(directory.resolve(path), OpenMode.READ);
+            size = file.size();
+            lock.lock();
+            try {
+                hold = registry.hold(path.split("/")[0], size, this::revoke);
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        Answer read(final long position, final int length) {
+            lock.lock();
+            try {
+                return isClosed ? failed("it needed the disk space of " + file.path()) :
+                    new Answer(OK, new UnsafeBuffer(buffer, 0, Math.max(0, file.read(position, buffer, 0, length))));
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        private void revoke() {
+            if (lock.tryLock()) {
+                try {
+                    close();
+                } finally {
+                    lock.unlock();
+                }
+            }
+        }
+
+        @Override
+        public void close() {
+            lock.lock();
+            try {
+                isClosed = true;
+                CloseHelper.quietCloseAll(file, hold);
+            } finally {
+                lock.unlock();
+            }
+        }
     }
 }

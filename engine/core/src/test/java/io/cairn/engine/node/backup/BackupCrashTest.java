@@ -38,7 +38,7 @@ final class BackupCrashTest {
     }
 
     /** Runs an action once, and shows the check the disk as each kind of crash would leave it at each operation. */
-    private static void crashEverywhere(final SimulatedStorageIo disk, final Runnable action, final Consumer<SimulatedStorageIo> check) {
+    static void crashEverywhere(final SimulatedStorageIo disk, final Runnable action, final Consumer<SimulatedStorageIo> check) {
         final List<SimulatedStorageIo> images = new ArrayList<>();
         disk.observer((number, operation, path) -> {
             images.add(disk.afterProcessCrash());

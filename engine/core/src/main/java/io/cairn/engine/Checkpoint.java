@@ -1,0 +1,107 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.BackupSource;
+import io.cairn.engine.node.backup.CheckpointWriter;
+import io.cairn.engine.node.backup.DirectorySource;
+import io.cairn.engine.node.backup.LogSource;
+import io.cairn.engine.node.backup.NodeSource;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.CopyThrottle;
+import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.wal.io.IoBudget;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Makes an independent store from a running or stopped one, for a test, a report or a rollback. {@link Cairn#open} opens the result as a single
+ * node in a new history. Use {@link StorageEngine#checkpoint} for a node in this process.
+ *
+ * <p>On the source's file system the snapshot files are hard-linked and not read, so a checkpoint is no protection against a bad disk, and those
+ * files free no space until both stores have deleted them. On another file system they are copied and verified, at the source's
+ * {@code snapshot.rate}. If a checkpoint is interrupted, no node opens the directory until it has been repeated. Not thread-safe.
+ */
+public final class Checkpoint {
+    private final Path directory;
+    private SnapshotCopy.Progress progress = (name, copiedBytes, allBytes) -> { };
+    private boolean isStaleAllowed;
+
+    /** @param directory a new or empty directory. It gets all files, whatever the source's {@code wal.dir} and {@code snapshot.dir}. */
+    public Checkpoint(final Path directory) {
+        this.directory = directory;
+    }
+
+    /** Sets a listener that is called after each chunk is copied. */
+    public Checkpoint progress(final SnapshotCopy.Progress value) {
+        progress = value;
+        return this;
+    }
+
+    /**
+     * Sets whether to accept a source that may lack acknowledged writes: a cluster member's directory, or one whose log cannot be read. The default
+     * is false.
+     */
+    public Checkpoint allowStale(final boolean value) {
+        isStaleAllowed = value;
+        return this;
+    }
+
+    /** Like {@link #take(EngineContext)}, for a store with the default settings. */
+    public Report take(final Path dataDirectory) {
+        return take(new EngineContext().dataDirectory(dataDirectory));
+    }
+
+    /**
+     * Makes a checkpoint of a data directory, which another process may have open. It has every write acknowledged before this call.
+     *
+     * @param source the directory and the settings that its node runs with; the state machine may be omitted. Cannot be reused.
+     * @throws EngineException if the target is not empty, or the source's log cannot be read.
+     * @throws io.cairn.snapshot.SnapshotException if a snapshot file is missing, or is damaged and had to be copied.
+     */
+    public Report take(final EngineContext source) {
+        JvmFlags.check();
+        final NodeSettings settings = source.conclude();
+        final Path dir = settings.dataDirectory();
+        if (!DirectorySource.isDataDirectory(settings.storageIo(), dir)) {
+            throw new EngineException(dir + ": there is no store here; name a data directory (to make one from a backup, restore it)");
+        }
+        try (DirectorySource files = new DirectorySource(settings.storageIo(), dir)) {
+            final BackupSource opened = files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time());
+            if (opened.currentAtMs() == 0 && !isStaleAllowed) {
+                throw new EngineException(dir + ": belongs to a cluster member, whose files do not tell what is committed; restore a backup of " +
+                    "the cluster, or accept what this member has with --allow-stale");
+            }
+            return write(settings, opened, null);
+        }
+    }
+
+    /** Makes a checkpoint of a node in this process, on the caller's thread. {@code budget} is the I/O budget of its log, or null. */
+    Report takeFromNode(final NodeSource node, final IoBudget budget, final Runnable pause) {
+        return write(node.settings(), node.capture(isStaleAllowed, node.settings().epochClock(), LogSource.NONE, pause), budget);
+    }
+
+    private Report write(final NodeSettings settings, final BackupSource source, final IoBudget budget) {
+        final CopyThrottle throttle = new CopyThrottle(settings.configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE), budget, directory);
+        final BackupOptions options = new BackupOptions(settings.storageIo(), directory, throttle, 0, false, isStaleAllowed, progress);
+        final CheckpointWriter.Outcome outcome = new CheckpointWriter(options, settings, source).run();
+        return new Report(
+            outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.linkedBytes(), outcome.isCurrent(), outcome.warnings());
+    }
+
+    /**
+     * The outcome of a checkpoint.
+     *
+     * @param index the index of the source's last entry that it includes.
+     * @param time the log time of that entry.
+     * @param linkedBytes the size of the files that it shares with the source; 0 if everything was copied.
+     * @param isCurrent true if it is known to include every write acknowledged before it began.
+     * @param warnings one line for each piece of damage found in the source, and one if the volume is too full to keep the checkpoint for long.
+     */
+    public record Report(long index, Instant time, long linkedBytes, boolean isCurrent, List<String> warnings) {
+    }
+}

@@ -1,0 +1,130 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.storage.LogLocation;
+import io.cairn.engine.storage.MachineIdentity;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Fills a {@link NewDataDirectory} from a running or stopped node: hard links to the files of its newest snapshot, or else copies, and a new log with
+ * the entries after it. Log segments are never linked, because the node recycles them. Not thread-safe.
+ */
+public final class CheckpointWriter {
+    /** A running source may delete the snapshot or compact the log meanwhile. Each attempt starts from its newest snapshot. */
+    private static final int ATTEMPTS = 10;
+    private static final LogPoint ORIGIN = new LogPoint(0, 0, 0, 0);
+
+    private final BackupOptions options;
+    private final NodeSettings settings;
+    private final BackupSource source;
+    private final StorageIo io;
+    private final NewDataDirectory target;
+    private final long historyId;
+
+    /** @param settings those of the source. */
+    public CheckpointWriter(final BackupOptions options, final NodeSettings settings, final BackupSource source) {
+        this.options = options;
+        this.settings = settings;
+        this.source = source;
+        io = options.io();
+        final Path dir = options.directory();
+        target = new NewDataDirectory(io, dir, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY), dir.resolve(NodeStorage.WAL_DIRECTORY), "checkpoint");
+        historyId = io.randomId();
+    }
+
+    /** Creates the checkpoint, and returns once it is durable. */
+    public Outcome run() {
+        final Path absolute = target.dir().toAbsolutePath().normalize();
+        for (final Path own : List.of(source.snapshots(), NodeStorage.walDirectory(settings))) {
+            if (absolute.startsWith(own.toAbsolutePath().normalize())) {
+                throw new EngineException(target.dir() + ": a node keeps its own files in " + own + "; name a directory outside of it");
+            }
+        }
+        return target.create(historyId, this::writeWithRetries, () -> source.clockOffsetMsOr(0));
+    }
+
+    private Outcome writeWithRetries() {
+        for (int attempt = 1; ; attempt++) {
+            final List<String> names = new SnapshotVerifier(io).names(source.snapshots());
+            try {
+                return write(names.isEmpty() && source.directory() != null ? null : copy().find(null));
+            } catch (final EngineException | SnapshotException | StorageException | UnreadableTailException ex) {
+                // Links that are left behind would keep the source from freeing space.
+                target.clear();
+                final boolean hasChanged = !names.equals(new SnapshotVerifier(io).names(source.snapshots()));
+                if (attempt == ATTEMPTS || !hasChanged && !(ex instanceof UnreadableTailException)) {
+                    throw ex instanceof UnreadableTailException ?
+                        new EngineException("the writes after the newest snapshot cannot be copied (" + ex.getMessage() + ")", ex) : ex;
+                }
+            }
+        }
+    }
+
+    private SnapshotCopy copy() {
+        return new SnapshotCopy(io, source.snapshots(), target.snapshots()).throttle(options.throttle()).progress(options.progress())
+            .holds(source.holds());
+    }
+
+    /** @param snapshot null if the log holds the whole state. */
+    private Outcome write(final SnapshotManifest snapshot) {
+        if (snapshot != null && snapshot.index() < source.indexMin()) {
+            throw BackupWriter.outdatedSnapshotError(snapshot, source);
+        }
+        // What the source may delete soonest comes first. Links take no time, but a copy could outlast the log.
+        final long linkedBytes = snapshot == null ? 0 : copy().link(snapshot.name());
+        final LogPoint end = writeLog(snapshot);
+        if (snapshot != null && linkedBytes == 0) {
+            copy().restore(snapshot.name());
+        }
+        final String machineName = snapshot != null ? snapshot.machineName() : MachineIdentity.nameOf(io, settings.dataDirectory());
+        if (machineName != null) {
+            MachineIdentity.claim(io, target.dir(), machineName);
+        }
+        final List<String> warnings = new ArrayList<>();
+        if (linkedBytes > io.usableSpaceBytes(target.dir())) {
+            warnings.add(target.dir() + ": the checkpoint keeps " + linkedBytes + " bytes in use as the source changes, more than the volume has " +
+                "free; delete it before the source runs out of space");
+        }
+        return new Outcome(end.index(), end.timestampMs(), linkedBytes, source.currentAtMs() != 0, warnings);
+    }
+
+    private LogPoint writeLog(final SnapshotManifest snapshot) {
+        final LogPoint start = snapshot == null ? ORIGIN : LogPoint.of(snapshot);
+        final LogPoint end = source.directory() == null ? start : source.directory().log().tail(start, options.throttle()).end();
+        final long logId = snapshot != null ? snapshot.clusterId() : WriteAheadLog.clusterIdOf(io, LogLocation.find(io, settings.dataDirectory()));
+        try (NewLog log = new NewLog(settings, target.wal(), logId, options.progress())) {
+            log.begin(start, end.index());
+            final EntryCursor entries = new EntryCursor(start);
+            while (entries.index() < end.index()) {
+                if (!entries.wrap(source.log().read(entries.index() + 1, end.index())).next()) {
+                    throw new UnreadableTailException("the log was compacted or truncated while it was read");
+                }
+                do {
+                    log.append(entries);
+                } while (entries.next());
+            }
+            final boolean isOfCluster = snapshot != null && ConfigurationCodec.decode(snapshot.configuration()).clusterId() != 0;
+            if (isOfCluster || log.configuration() != null) {
+                log.appendSingleNode(end, historyId);
+            }
+        }
+        return end;
+    }
+
+    /** The result of a checkpoint; {@code Checkpoint.Report} documents the fields. */
+    public record Outcome(long index, long timestampMs, long linkedBytes, boolean isCurrent, List<String> warnings) {
+    }
+}

@@ -1,0 +1,103 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.raft.Membership;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.layout.Crc32c;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.file.Path;
+import java.util.function.LongSupplier;
+
+/** Writes the log of a {@link NewDataDirectory}: the entries after its snapshot, which the node applies when it starts. Not thread-safe. */
+final class NewLog implements AutoCloseable {
+    private static final int APPEND_ATTEMPTS_MAX = 1_000_000;
+    private static final long FSYNC_BYTES = 8 << 20;
+
+    private final Path dir;
+    private final WriteAheadLog log;
+    private final SnapshotCopy.Progress progress;
+    private long startIndex;
+    private long endIndex;
+    private long appendedBytes;
+    private long syncedBytes;
+    /** The newest configuration entry that was appended, or null. */
+    private ClusterConfiguration configuration;
+
+    /** @param logId the id of the source's log, which its snapshots carry too. */
+    NewLog(final NodeSettings settings, final Path dir, final long logId, final SnapshotCopy.Progress progress) {
+        this.dir = dir;
+        this.progress = progress;
+        log = new WriteAheadLog(NodeStorage.walContext(settings).dir(dir).singleMember(true).preparingGently(false).newClusterId(logId).conclude());
+    }
+
+    /** Starts the log after a snapshot, if there is one. It is durable once the entry at {@code lastIndex} has been appended. */
+    void begin(final LogPoint start, final long lastIndex) {
+        startIndex = start.index();
+        endIndex = lastIndex;
+        if (startIndex > 0) {
+            log.reset(start.index(), start.term(), start.chain());
+        }
+    }
+
+    void append(final EntryCursor entry) {
+        append(entry.index(), entry.payloadLength(), () -> entry.appendTo(log));
+        if (entry.type() == RecordDescriptor.CONFIGURATION) {
+            configuration = ConfigurationCodec.decode(entry.payload(), 0, entry.payloadLength());
+        }
+        appendedBytes += RecordDescriptor.alignedLength(entry.payloadLength());
+        if (appendedBytes - syncedBytes >= FSYNC_BYTES || entry.index() == endIndex) {
+            sync();
+            syncedBytes = appendedBytes;
+            LogArchive.reportProgress(progress, appendedBytes, entry.index() - startIndex, endIndex - startIndex);
+        }
+    }
+
+    /** Returns the newest configuration entry that was appended, or null. */
+    ClusterConfiguration configuration() {
+        return configuration;
+    }
+
+    /** Appends a configuration that replaces the members and the history id of earlier ones, so that a single node can open the log. */
+    void appendSingleNode(final LogPoint last, final long historyId) {
+        final UnsafeBuffer payload = new UnsafeBuffer(ConfigurationCodec.encode(
+            ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(FeatureLevel.CURRENT).withSingleHistoryId(historyId)));
+        final int length = payload.capacity();
+        final int crc = Crc32c.compute(payload, 0, length);
+        log.stableStore().store(last.term() + 1, 0);
+        append(last.index() + 1, length,
+            () -> log.append(RecordDescriptor.CONFIGURATION, 0, last.index() + 1, last.term() + 1, last.timestampMs(), crc, payload, 0, length));
+        sync();
+    }
+
+    private void append(final long index, final int length, final LongSupplier attempt) {
+        long result = attempt.getAsLong();
+        for (int i = 0; result == WriteAheadLog.NOT_READY && i < APPEND_ATTEMPTS_MAX; i++) {
+            sync();
+            log.allocator().doWork();
+            result = attempt.getAsLong();
+        }
+        if (result != index) {
+            throw new EngineException(dir + ": entry " + index + (result == WriteAheadLog.TOO_LARGE ?
+                " has " + length + " bytes, more than wal.record.max; run this again with the settings of the original node" :
+                " cannot be written; free some disk space and run this again"));
+        }
+    }
+
+    private void sync() {
+        log.publish();
+        log.force();
+    }
+
+    @Override
+    public void close() {
+        log.close();
+    }
+}

@@ -1,0 +1,44 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+
+/** Tells a backup from a data directory, so that no node creates a store in a backup or applies its retention to one. */
+public final class BackupDirectory {
+    /** Backups of early releases lack this file, and consist of snapshots only. */
+    public static final String INFO_FILE_NAME = "backup.info";
+
+    private BackupDirectory() {
+    }
+
+    /** Returns true if the directory holds a backup, or only snapshots, and is not the data directory of a store. */
+    public static boolean isBackup(final StorageIo io, final Path dir) {
+        final boolean isStore = io.exists(dir.resolve(MachineIdentity.FILE_NAME)) || io.exists(dir.resolve(History.FILE_NAME));
+        return !isStore && (io.exists(dir.resolve(INFO_FILE_NAME)) || !new SnapshotVerifier(io).names(dir).isEmpty());
+    }
+
+    /** Throws if one of a node's directories is a backup. It must run before anything is created. */
+    static void checkNotUsedBy(final NodeSettings settings) {
+        final StorageIo io = settings.storageIo();
+        final Path dir = settings.dataDirectory();
+        final Path snapshots = NodeStorage.snapshotDirectory(settings);
+        final Path wal = NodeStorage.walDirectory(settings);
+        if (!dir.equals(snapshots) && isBackup(io, dir)) {
+            throw writeError(dir);
+        }
+        for (final Path place : new Path[] {snapshots, wal}) {
+            if (io.exists(place.resolve(INFO_FILE_NAME)) && isBackup(io, place)) {
+                throw writeError(place);
+            }
+        }
+    }
+
+    /** Returns the error for an attempt to open a backup for writing. */
+    public static EngineException writeError(final Path dir) {
+        return new EngineException(dir + ": this is a backup or a snapshot directory, not a store; read it with Cairn.openReadOnly, " +
+            "'cairn kv scan' or 'cairn export', or make a store from it with 'cairn restore'");
+    }
+}
