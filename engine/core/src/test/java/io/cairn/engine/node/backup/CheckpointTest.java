@@ -1,0 +1,175 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.Cairn;
+import io.cairn.engine.Checkpoint;
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.node.backup.BackupRig.Source;
+import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.OperationObserver;
+import io.cairn.wal.io.SimulatedOperation;
+import io.cairn.wal.io.SimulatedStorageIo;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+
+import static io.cairn.engine.node.backup.BackupRig.BACKUP;
+import static io.cairn.engine.node.backup.BackupRig.DATA;
+import static io.cairn.engine.node.backup.BackupRig.assertRefused;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class CheckpointTest {
+    private static final Path TARGET = Path.of("/checkpoint");
+
+    private final BackupRig rig = new BackupRig();
+
+    @AfterEach
+    void close() {
+        rig.close();
+    }
+
+    private Checkpoint.Report take(final SimulatedStorageIo disk) {
+        return new Checkpoint(TARGET).take(rig.context(disk, DATA));
+    }
+
+    private long fill() {
+        rig.launch(DATA);
+        rig.put(40);
+        rig.snapshot();
+        rig.put(3);
+        rig.snapshot();
+        return rig.put(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"engine,true", "engine,false", "running,true", "running,false", "stopped,true"})
+    void shouldHaveEveryWriteAndStayIndependentOfItsSource(final String source, final boolean hasLinks) {
+        rig.io.linksSupported(hasLinks);
+        final long last = fill();
+        final long historyId = rig.engine.historyId();
+        if (source.equals("stopped")) {
+            rig.stop();
+        }
+        final Checkpoint.Report report = source.equals("engine") ? EngineAccess.takeCheckpoint(rig.engine, TARGET, rig::step) : take(rig.io);
+        assertTrue(report.isCurrent() && report.index() >= last, report.toString());
+        assertEquals(hasLinks, report.linkedBytes() > 0);
+        rig.files(TARGET, "pages.dat").forEach(file -> assertEquals(!hasLinks, rig.io.isUnshared(file), file.toString()));
+        rig.files(TARGET.resolve("wal"), "").forEach(file -> assertTrue(rig.io.isUnshared(file), file.toString()));
+
+        rig.settings.put("snapshot.incremental", "false");
+        for (final Path changed : List.of(DATA, TARGET)) {
+            rig.launch(changed);
+            assertEquals(rig.digests.get(last), rig.engine.digest(false).value());
+            assertEquals(changed.equals(DATA), rig.engine.historyId() == historyId);
+            final long expected = rig.digests.get(last);
+            for (int i = 0; i < 4; i++) {
+                rig.put(2);
+                rig.snapshot();
+            }
+            rig.digests.put(last, expected);
+        }
+    }
+
+    @Test
+    void shouldCopyTheWholeLogOfAStoreWithoutASnapshot() {
+        rig.launch(DATA);
+        final long last = rig.put(5);
+        assertEquals(0, take(rig.io).linkedBytes());
+        assertEquals(rig.digests.get(last), rig.digestOf(rig.io, TARGET));
+    }
+
+    @Test
+    void shouldStartOverIfTheSourceDeletesItsSnapshotMeanwhile() {
+        rig.settings.put("snapshot.incremental", "false");
+        fill();
+        rig.io.observer((number, operation, path) -> {
+            if (operation == SimulatedOperation.LINK) {
+                rig.io.observer(OperationObserver.NONE);
+                final Path first = rig.files(DATA, "pages.dat").get(rig.files(DATA, "pages.dat").size() - 1);
+                while (rig.io.exists(first)) {
+                    rig.put(1);
+                    rig.snapshot();
+                }
+            }
+        });
+        assertTrue(take(rig.io).index() >= rig.digests.lastKey());
+        assertEquals(rig.digests.lastEntry().getValue(), rig.digestOf(rig.io, TARGET));
+    }
+
+    @Test
+    void shouldRefuseATargetThatIsInUseAndASourceThatIsNoStore() {
+        fill();
+        rig.take(rig.backup(), Source.ENGINE);
+        final List<Path> before = rig.io.files();
+        assertRefused("checkpoint into a new one", () -> new Checkpoint(BACKUP).take(rig.context(rig.io, DATA)));
+        assertRefused("keeps its own files", () -> new Checkpoint(DATA.resolve("snapshots/mine")).take(rig.context(rig.io, DATA)));
+        assertRefused("there is no store here", () -> new Checkpoint(TARGET).take(rig.context(rig.io, BACKUP)));
+        assertEquals(before, rig.io.files());
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldBeCompleteOrRefusedAfterACrashAtAnyOperation(final boolean hasLinks) {
+        rig.io.linksSupported(hasLinks);
+        final long digest = rig.digests.get(fill());
+        rig.stop();
+        BackupCrashTest.crashEverywhere(rig.io, () -> take(rig.io), disk -> {
+            final boolean isMarked = RestoreMarker.exists(disk, TARGET);
+            if (isMarked) {
+                assertRefused("has not finished", () -> rig.digestOf(disk, TARGET));
+            }
+            if (isMarked || disk.list(TARGET).stream().allMatch(MappedStorageIo.LOCK_FILE_NAME::equals)) {
+                take(disk);
+                disk.powerLoss(7);
+            }
+            assertEquals(digest, rig.digestOf(disk, TARGET));
+        });
+    }
+
+    @Tag("full")
+    @Test
+    void shouldOpenTheCheckpointOfAMemberAsASingleNode(@TempDir final Path dir) {
+        final long digest;
+        final long clusterId;
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3)) {
+            IntStream.range(0, 3).forEach(cluster::launch);
+            cluster.put(5);
+            cluster.awaitEqualStates();
+            final int follower = (cluster.leader() + 1) % 3;
+            digest = cluster.member(follower).digest(false).value();
+            clusterId = cluster.member(follower).historyId();
+            assertTrue(EngineAccess.takeCheckpoint(cluster.member(follower), dir.resolve("live"), cluster::cycle).isCurrent());
+            assertRefused("--allow-stale", () -> new Checkpoint(dir.resolve("files")).take(cluster.directory(follower)));
+            assertFalse(new Checkpoint(dir.resolve("files")).allowStale(true).take(cluster.directory(follower)).isCurrent());
+        }
+        new Checkpoint(dir.resolve("second")).take(dir.resolve("live"));
+        for (final String name : List.of("live", "files", "second")) {
+            for (int start = 0; start < 2; start++) {
+                try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir.resolve(name)).profile("small"))) {
+                    final StorageEngine engine = cairn.engine();
+                    assertEquals(digest, engine.digest(false).value(), name);
+                    cairn.put(new byte[] {99}, new byte[] {1});
+                    assertTrue(cairn.delete(new byte[] {99}));
+                    assertNotEquals(clusterId, engine.historyId());
+                    assertEquals(engine.historyId(), History.of(engine.takeSnapshot().join()), name);
+                }
+            }
+        }
+    }
+}
