@@ -69,6 +69,11 @@ public final class EngineAccess {
         }
     }
 
+    /** Works like {@link StorageEngine#checkpoint}, on the caller's thread. {@code pause} is called while it waits, and must drive the engine. */
+    public static Checkpoint.Report takeCheckpoint(final StorageEngine engine, final Path directory, final Runnable pause) {
+        return new Checkpoint(directory).takeFromNode(engine.backupSource(), null, pause);
+    }
+
     /** Returns the member's interface for administrative operations. */
     public static MemberControl control(final StorageEngine engine) {
         return engine.control();

@@ -400,9 +400,23 @@ public final class StorageEngine implements AutoCloseable {
      * the backup lacks. Do not use the {@code Backup} object until the future completes.
      */
     public CompletableFuture<SnapshotManifest> backup(final Backup backup) {
-        final Supplier<SnapshotManifest> copy = () -> {
+        return inBackground(() -> backup.takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park).manifest());
+    }
+
+    /**
+     * Takes a snapshot, and makes an independent store of it in the background: a {@link Checkpoint} with every write acknowledged before this call.
+     * A cluster member fails unless a quorum confirms within 30 seconds that it is up to date.
+     *
+     * @param directory a new or empty directory.
+     */
+    public CompletableFuture<Checkpoint.Report> checkpoint(final Path directory) {
+        return inBackground(() -> new Checkpoint(directory).takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park));
+    }
+
+    private <T> CompletableFuture<T> inBackground(final Supplier<T> work) {
+        final Supplier<T> copy = () -> {
             try {
-                return backup.takeFromNode(backupSource, storage.log().ioBudget(), NodeSource::park).manifest();
+                return work.get();
             } catch (final OutOfMemoryError ex) {
                 // Wait for free heap, because failing the future also allocates.
                 heapWait.await();
