@@ -45,8 +45,8 @@ public final class SnapshotPolicy {
 
     private final PlanLimits limits;
     private final SnapshotHistory history;
-    private final Measurements now = new Measurements();
-    private final Plan plan = new Plan();
+    private final Planner planner;
+    private final Measurements now;
 
     /**
      * Validates the settings and creates a policy.
@@ -62,6 +62,8 @@ public final class SnapshotPolicy {
             throw new IllegalArgumentException(
                 "backOffMaxNs=" + settings.backOffMaxNs + " is below backOffMinNs=" + settings.backOffMinNs + ": give at least the same value");
         }
+        planner = new Planner(limits);
+        now = planner.now;
         history = new SnapshotHistory(settings.backOffMinNs, settings.backOffMaxNs, nowNs);
     }
 
@@ -100,7 +102,7 @@ public final class SnapshotPolicy {
 
     /** Sets whether the log is out of space, which makes a snapshot due so that the log can be compacted. */
     public void logFull(final boolean value) {
-        now.isLogFull = value;
+        planner.budget.use.isLogFull = value;
     }
 
     /** Sets whether dirty pages have filled their share of the page cache, which makes a snapshot due. */
@@ -132,8 +134,9 @@ public final class SnapshotPolicy {
      * @param logBytes the total bytes ever appended to the log.
      */
     public Trigger evaluate(final long appliedIndex, final long logBytes, final long nowNs) {
-        history.measure(appliedIndex, logBytes, nowNs, now);
-        Planner.plan(limits, now, plan);
+        history.measure(appliedIndex, logBytes, nowNs, now.isCacheDirty, now);
+        planner.plan();
+        final Plan plan = planner.plan;
         if (plan.action != Plan.Action.SNAPSHOT) {
             return Trigger.NONE;
         }

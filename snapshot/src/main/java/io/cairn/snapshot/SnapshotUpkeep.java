@@ -5,6 +5,7 @@ import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.PinnedSpace;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.plan.DiskBudget;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.io.StorageException;
 
@@ -47,9 +48,6 @@ public final class SnapshotUpkeep {
     private boolean isFallbackDropped;
     private boolean isShortOfSpace;
     private boolean isCompactionPaused;
-    private boolean isIdle;
-    /** True if the current compaction was started because the store is {@linkplain #idle idle}. */
-    private boolean isIdleCompaction;
     private long checkedChangeCount = NOT_CHECKED;
     private long measuredChangeCount = -1;
     private boolean isLogOnOtherVolume;
@@ -261,7 +259,7 @@ public final class SnapshotUpkeep {
         if (newest == null) {
             return 0;
         }
-        final long files = Math.min(Planner.FILES_PER_CHAIN, inventory.catalog.chain(newest).size());
+        final long files = Math.min(DiskBudget.FILES_PER_CHAIN, inventory.catalog.chain(newest).size());
         return Math.max(0, deadBytes() - (files - 1) * SnapshotBuild.fixedBytes(newest.pages().pageCount()));
     }
 
@@ -333,15 +331,16 @@ public final class SnapshotUpkeep {
         return writer != null ? writer.copiedBytes() : rewrite != null ? rewrite.bytesExpected() : 0;
     }
 
-    /** Sets whether the store is idle. An idle store compacts the newest chain and its fallback if that frees at least the size of the state. */
+    /**
+     * With true, requests a compaction if it frees at least the size of the state. With false, withdraws the request.
+     *
+     * @deprecated use {@link #compact}.
+     */
+    @Deprecated
     public void idle(final boolean value) {
-        if (value != isIdle) {
-            isIdle = value;
-            checkedChangeCount = NOT_CHECKED;
-            if (isIdleCompaction) {
-                compact(0);
-            }
-        }
+        final SnapshotManifest newest = value ? inventory.catalog.newest() : null;
+        final boolean isDue = newest != null && Planner.isWorthCompacting(wasteBytes(), newest.liveStoredBytes(), context.smallStateBytes() / 4);
+        compact(isDue ? newest.index() : 0);
     }
 
     /**
@@ -351,7 +350,6 @@ public final class SnapshotUpkeep {
      */
     public void compact(final long index) {
         chain.compactionIndex = index;
-        isIdleCompaction = false;
         allowRetries();
     }
 
@@ -572,10 +570,6 @@ public final class SnapshotUpkeep {
         if (newest == null || newest.name().equals(failedRewriteName) || chain.isClosing || isCompactionPaused) {
             return false;
         }
-        if (isIdle && isIdleCompactionDue(newest)) {
-            chain.compactionIndex = newest.index();
-            isIdleCompaction = true;
-        }
         if (chain.compactionIndex == 0 || newest.index() < chain.compactionIndex || isCompacted()) {
             return false;
         }
@@ -585,11 +579,6 @@ public final class SnapshotUpkeep {
             rewriteFailed(newest, e);
         }
         return true;
-    }
-
-    private boolean isIdleCompactionDue(final SnapshotManifest newest) {
-        final boolean mayStart = chain.compactionIndex == 0 || isIdleCompaction && isCompacted();
-        return mayStart && Planner.isWorthCompacting(wasteBytes(), newest.liveStoredBytes(), context.smallStateBytes() / 4);
     }
 
     private int rewriteSlice(final long nowNs) {

@@ -260,6 +260,7 @@ class SnapshotUpkeepTest {
 
     @ParameterizedTest
     @CsvSource({"true, 2", "true, 3", "false, 2", "false, 3"})
+    @SuppressWarnings("deprecation")
     void shouldKeepOnlyLivePagesAfterDeletes(final boolean isRequested, final int format) {
         state.formatVersionMax(format);
         try (SnapshotStore store = new SnapshotStore(large().conclude())) {
@@ -270,8 +271,11 @@ class SnapshotUpkeepTest {
                 state.tables().table("$a").remove(bytes, 0, 8);
             }
             final long liveBytes = take(store, state, 2, true).liveStoredBytes();
-            store.upkeep().idle(!isRequested);
-            store.upkeep().compact(isRequested ? 2 : 0);
+            if (isRequested) {
+                store.upkeep().compact(2);
+            } else {
+                store.upkeep().idle(true);
+            }
             settle(store);
             assertTrue(store.upkeep().isSettled() && store.upkeep().isCompacted());
             assertEquals(2 * liveBytes, store.listWithParts().stream().mapToLong(SnapshotManifest::contentBytes).sum());

@@ -20,8 +20,6 @@ public final class Plan {
     public boolean isUnthrottled;
     /** True if a compaction that the planner started should continue. */
     public boolean continuesCompaction;
-    /** The maximum number of bytes that one snapshot may copy from older files. */
-    public long cleaningBytesMax;
 
     /**
      * To bound the replay time, write throttling starts after {@code throttleAfterBytes} more bytes of log. The bytes remaining up to
@@ -32,38 +30,4 @@ public final class Plan {
     /** The minimum bytes of log allowed per {@code horizonNs}, so that writers never stall completely. */
     public long allowanceBytesMin;
     public long horizonNs;
-
-    /** True if the trailing log and spare segments should be deleted to free space. */
-    public boolean isShortOfSpace;
-    /** True if damaged snapshots, and the log that is kept for a member that receives a snapshot, should be deleted too. */
-    public boolean isExhausted;
-
-    /** True if commands that could grow the state must be rejected. */
-    public boolean isFull;
-    /** The cost that may be added from now on: by commands that may add data, by other commands, and by applying committed entries. */
-    public long growthGrantBytes;
-    public long deleteGrantBytes;
-    public long applyGrantBytes;
-
-    /** A delete of up to this cost is accepted on a full volume. */
-    public long deleteReserveBytes;
-
-    /** True if the waiting command does not fit, and waiting would not help. */
-    public boolean refusesCommand;
-
-    /** True if cleaning would free little, because open views need most of the dead pages. */
-    public boolean isPinnedByViews;
-
-    /** The part of the free space that commands which add data may take; negative on a full volume. */
-    public long growthHeadroomBytes;
-
-    /** The space that the log must leave free on its volume. */
-    public long reservedBytes;
-    /** The space that the pages of views may take in scratch files, which free deleted snapshots. It includes the cleaning reserve. */
-    public long scratchBytesMax;
-
-    /** The space that a temporary file may use on the snapshot volume. */
-    public long temporaryBytesMax;
-    /** The bytes that can still be written before the volume counts as full, after all reserves. */
-    public long headroomBytes;
 }

@@ -1,19 +1,10 @@
 package io.cairn.snapshot.plan;
 
 /**
- * Decides what the Snapshotter does next, why and how fast, and how much writers may write. It is a pure function from measurements to a
- * plan, and allocates nothing.
- *
- * <p>As a volume fills, the planner escalates in this order: take snapshots early, drop the fallback, clean continuously, make writers wait,
- * and finally reject commands that could grow the state.
+ * Decides what the Snapshotter does next, why and how fast, and how fast writers may write. What concerns disk space it leaves to its
+ * {@link DiskBudget}. It does no I/O and allocates nothing. Owned by the Snapshotter.
  */
 public final class Planner {
-    /** A byte of log adds at most this many bytes to the stored state: a key with a time to live is stored twice. */
-    public static final int STORED_PER_LOG_BYTE_MAX = 2;
-
-    /** On a volume that is short of space, cleaning divides the state into about this many files. */
-    public static final int FILES_PER_CHAIN = 32;
-
     private static final long HORIZON_MIN_NS = 20_000_000L;
     /**
      * Sets the minimum write rate. Past the replay limit, writers may still log the size of the throttling range once in this time, or in sixteen
@@ -28,17 +19,21 @@ public final class Planner {
     /** A snapshot ignores its rate limit if the used fraction of the next snapshot's trigger exceeds HEAD_START + COMPLETION_TARGET * progress. */
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
-    /** Cleaning a full volume copies at most this many bytes per byte freed, unless the node is idle or a writer waits. */
-    private static final int COPIED_PER_FREED_MAX = 16;
     private static final int IDLE_WASTE_UNITS = 4;
 
-    /**
-     * The interval between snapshots on a full volume, because the space that deletes free is known only after a snapshot. A waiting command or entry
-     * triggers one sooner.
-     */
-    private static final long FULL_INTERVAL_NS = 500_000_000L;
+    /** The input, together with the budget's {@link DiskUse}. */
+    public final Measurements now = new Measurements();
+    /** The output, together with the budget's state and {@link Grants}. */
+    public final Plan plan = new Plan();
+    public final DiskBudget budget;
 
-    private Planner() {
+    private final PlanLimits limits;
+    private final DiskUse use;
+
+    public Planner(final PlanLimits limits) {
+        this.limits = limits;
+        budget = new DiskBudget(limits, now);
+        use = budget.use;
     }
 
     /** Returns true if an idle store should compact, which requires that it frees at least the size of the state. */
@@ -50,112 +45,35 @@ public final class Planner {
      * Returns true if enough log or enough dirty pages have accumulated. Both count, because a short log can dirty many pages of a large state, and a
      * replay would read each from disk.
      */
-    public static boolean isWorthASnapshot(final long unitBytes, final long logBytes, final long dirtyBytes) {
-        return logBytes >= unitBytes || dirtyBytes >= unitBytes;
+    public boolean isWorthASnapshot(final long logBytes, final long dirtyBytes) {
+        return logBytes >= limits.unitBytes() || dirtyBytes >= limits.unitBytes();
     }
 
-    /** Computes the plan for the given measurements, overwriting every field of {@code plan}. */
-    public static void plan(final PlanLimits limits, final Measurements now, final Plan plan) {
-        final long neededBytes = Headroom.neededBytes(limits, now);
-        final long margin = Headroom.marginBytes(limits, now.freeBytes + now.usedBytes);
-        final long spareBytes = now.freeBytes - neededBytes - Grants.ungrantedBytes(margin);
-        final long takenBytes = neededBytes + Grants.ungrantedBytes(margin) + Grants.divide(limits, now, spareBytes, margin, plan);
-        plan.temporaryBytesMax = Math.max(0, now.freeBytes - takenBytes - margin / 4);
-        plan.scratchBytesMax = now.freeBytes - takenBytes + neededBytes - Headroom.snapshotBytes(now);
-        plan.deleteReserveBytes = now.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
-
-        final long potentialBytes = Headroom.spareAfterReclaimBytes(limits, now);
-        final long capacityLeft = potentialBytes - Headroom.unusableBytes(now, margin);
-        final boolean isSettled = !now.isWriting && now.writingBytes == 0 && !now.isFreeing && !now.isLargestDeleteGuessed;
-        final boolean isAtCapacity = capacityLeft < 0 && (now.isFull || isSettled);
-
-        long headroom = now.freeBytes - neededBytes - margin;
-        long tighterMargin = margin;
-        final long logMargin = Headroom.marginBytes(limits, now.logFreeBytes + now.logUsedBytes);
-        if (now.isLogOnOtherVolume && (double)(now.logFreeBytes - logMargin) / logMargin < (double)headroom / margin) {
-            tighterMargin = logMargin;
-            headroom = now.logFreeBytes - logMargin;
-        }
-        plan.headroomBytes = now.isLogFull ? Math.min(0, headroom) : headroom;
-        plan.growthHeadroomBytes = Math.min(headroom, capacityLeft);
-
-        // The stored size of new pages is known only after a snapshot. Until then, stop growth once their uncompressed size exceeds the capacity that
-        // is left.
-        final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && now.grownBytes <= capacityLeft + margin / 8;
-        plan.growthGrantBytes = mayGrow ? plan.growthGrantBytes : 0;
-        final boolean neverFits = neverFits(limits, now, potentialBytes, margin, plan);
-        final boolean isCommandWaiting = !neverFits && !fitsGrant(now, plan);
-        final boolean isAwaited = isCommandWaiting || now.entryBytes > plan.applyGrantBytes;
-        plan.isShortOfSpace = isAwaited || capacityLeft < 0 || plan.headroomBytes < Headroom.lowWaterBytes(tighterMargin);
-        plan.isPinnedByViews = plan.isShortOfSpace && now.pinnedBytes >= Math.max(margin / 8, now.deadBytes / 2);
-        final boolean isLow = headroom < tighterMargin / 4;
-        plan.cleaningBytesMax = plan.isPinnedByViews || isLow && now.hasUnfreedFiles ? 0 : plan.cleaningBytesMax;
-        chooseAction(limits, now, tighterMargin, isAwaited, plan);
-
-        final boolean isReclaiming = isReclaiming(now, plan);
-        final boolean staysLow = isLow && (now.isFull || !isReclaiming);
-        final boolean isStalled = isAwaited && !isReclaiming;
-        plan.isFull = isAtCapacity || staysLow;
-        plan.isExhausted = isLow || now.isLogFull || isStalled;
-        if (plan.isExhausted && !isReclaiming) {
-            Grants.grantFromReserve(now, margin, plan);
-        }
-        final boolean mustWait = now.commandBytes > 0 && (now.isLogFull || !fitsGrant(now, plan));
-        final boolean isWaitUseless = !isReclaiming || neverFits && isSettled;
-        plan.refusesCommand = mustWait && isWaitUseless;
-        plan.reservedBytes = Grants.logReserveBytes(now, takenBytes, margin, isReclaiming, plan);
-
-        // With a mandatory fallback, a half-finished cleaning cycle has used space and freed none, so it must continue.
-        final boolean isCycleNeeded = Headroom.mustKeepFallback(limits) && headroom < 2 * now.liveStoredBytes + Headroom.lowWaterBytes(tighterMargin);
-        plan.continuesCompaction = now.isIdle || plan.isShortOfSpace || isCycleNeeded;
-        limitReplay(limits, now, plan);
-        plan.isUnthrottled = now.isClosing || plan.isShortOfSpace || isRunningSnapshotUrgent(limits, now, plan);
+    /** Computes the plan and the budget for the current measurements. */
+    public void plan() {
+        budget.assess();
+        chooseAction();
+        budget.settle(plan.action != Plan.Action.NONE);
+        plan.continuesCompaction = now.isIdle || budget.needsCompactionFinished();
+        limitReplay();
+        final boolean areWritersWaiting = now.isCacheDirty || now.hasTooManyCopies || plan.throttleAfterBytes == 0 || isLate();
+        plan.isUnthrottled = now.isClosing || budget.isShort() || now.isWriting && areWritersWaiting;
     }
 
-    /** Returns true if a snapshot is being written, and writers are waiting for it or soon will be. */
-    private static boolean isRunningSnapshotUrgent(final PlanLimits limits, final Measurements now, final Plan plan) {
-        if (!now.isWriting) {
-            return false;
-        }
-        return now.isCacheDirty || now.hasTooManyCopies || plan.throttleAfterBytes == 0 || isLate(limits, now);
-    }
-
-    private static boolean fitsGrant(final Measurements now, final Plan plan) {
-        return now.commandBytes <= (now.isCommandGrowth ? plan.growthGrantBytes : plan.deleteGrantBytes);
-    }
-
-    /** Returns true if the waiting command would not fit even after everything is reclaimed. */
-    private static boolean neverFits(final PlanLimits limits, final Measurements now, final long potentialBytes, final long margin, final Plan plan) {
-        final boolean isReserved = !now.isCommandGrowth && now.commandBytes <= plan.deleteReserveBytes;
-        return !isReserved && Grants.commandBytes(limits, now, margin) > potentialBytes - Grants.ungrantedBytes(margin);
-    }
-
-    /** Returns true if work that frees space is running or about to start. Trailing log and spare segments go when a volume becomes short. */
-    private static boolean isReclaiming(final Measurements now, final Plan plan) {
-        if (now.isFailing) {
-            return false;
-        }
-        final boolean isCleaning = now.writingBytes > 0 || now.isCompacting && plan.cleaningBytesMax > 0;
-        final boolean hasBecomeShort = plan.isShortOfSpace && !now.wasShortOfSpace;
-        return now.isWriting || now.isFreeing || isCleaning || hasBecomeShort || plan.action != Plan.Action.NONE;
-    }
-
-    /** @param isAwaited true if a command or an entry waits for space. */
-    private static void chooseAction(final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
+    private void chooseAction() {
         plan.action = Plan.Action.NONE;
         plan.reason = Reason.NONE;
         if (now.isWriting) {
             return;
         }
-        final boolean mayDropFallback = limits.mayDropFallback() && !now.isFallbackDropped && !now.isFallbackNeeded;
-        if (mayDropFallback && (isAwaited || plan.headroomBytes < Headroom.lowWaterBytes(margin) / 2)) {
+        if (budget.wantsFallbackDropped()) {
             // Wait while files are still being deleted, because that may free enough space.
-            plan.action = now.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
+            plan.action = use.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
             plan.reason = Reason.SPACE;
             return;
         }
-        final Reason snapshot = snapshotReason(limits, now, margin, isAwaited, plan);
-        final Reason compaction = compactionReason(limits, now, margin, isAwaited, plan);
+        final Reason snapshot = snapshotReason();
+        final Reason compaction = compactionReason();
         // Start a compaction for space before any snapshot, because snapshots advance a compaction once it is running.
         final boolean isCompactionFirst = snapshot == Reason.NONE || compaction == Reason.SPACE && !now.isCompacting;
         if (compaction != Reason.NONE && isCompactionFirst) {
@@ -164,59 +82,53 @@ public final class Planner {
         } else if (snapshot != Reason.NONE) {
             plan.action = Plan.Action.SNAPSHOT;
             plan.reason = snapshot;
-        } else if (now.isFallbackDropped && !plan.isShortOfSpace && Headroom.fitsFallback(limits, now)) {
+        } else if (use.isFallbackDropped && !budget.isShort() && budget.fitsFallback()) {
             plan.action = Plan.Action.KEEP_FALLBACK;
         }
     }
 
-    private static Reason snapshotReason(
-        final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
+    private Reason snapshotReason() {
         if (now.entries <= 0) {
             return Reason.NONE;
         }
         if (now.isRequested) {
             return Reason.ON_DEMAND;
         }
-        // Every snapshot has a fixed overhead. Without headroom, skip a tiny snapshot if more entries are about to be applied.
-        final long contentBytes = now.nextDirtyBytes + now.logBytes + (plan.isPinnedByViews ? 0 : now.shrunkBytes);
-        final boolean isTooSmall = plan.headroomBytes < 0 && now.hasUnapplied && contentBytes < margin / 8;
-        final boolean mayPostpone = isTooSmall && !now.isCacheDirty && !now.isFailing;
+        final boolean mayPostpone = budget.isSnapshotTooSmall() && !now.isCacheDirty && !now.isFailing;
         if (now.isBackingOff || mayPostpone) {
             return Reason.NONE;
         }
-        final Reason configured = configuredTrigger(limits, now);
+        final Reason configured = configuredTrigger();
         if (configured != Reason.NONE) {
             return configured;
         }
         // With a mandatory fallback, only a compaction frees log space, and ordinary snapshots would use up the space that it needs.
-        if (now.isLogFull && !now.isFreeing && !Headroom.copiesFreeNothing(limits, now)) {
+        if (use.isLogFull && !use.isFreeing && !budget.copiesFreeNothing()) {
             return Reason.LOG_FULL;
         }
         if (now.isCacheDirty) {
             return Reason.DIRTY;
         }
-        final boolean isUrgent = isAwaited || now.isFull && now.ageNs >= FULL_INTERVAL_NS;
-        final long dueBytes = Math.max(margin / 8, isUrgent ? 0 : (plan.headroomBytes + (now.isFull ? margin : 0)) / 2);
-        if (plan.isShortOfSpace && contentBytes >= dueBytes) {
+        if (budget.wantsSnapshot()) {
             return Reason.SPACE;
         }
-        final boolean isWorthIt = isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes);
+        final boolean isWorthIt = isWorthASnapshot(now.logBytes, now.dirtyBytes);
         // Also check whether the state has shrunk, because one small entry can delete a whole range or table.
-        if (now.isIdle && (isWorthIt || now.shrunkBytes >= Math.max(limits.unitBytes(), now.liveBytes / 4))) {
+        if (now.isIdle && (isWorthIt || use.shrunkBytes >= Math.max(limits.unitBytes(), use.liveBytes / 4))) {
             return Reason.IDLE;
         }
         // A snapshot during startup replay would compete with the replay for the disk, and would be outdated when the replay ends.
         if (isWorthIt && !now.isStarting && limits.replayNs() > 0 && now.replayNs >= REPLAY_DUE * limits.replayNs()) {
             return Reason.REPLAY;
         }
-        if (now.hasNearlyEmptySegment && !now.hasUnapplied) {
+        if (now.hasNearlyEmptySegment && !use.hasUnapplied) {
             return Reason.TERMS;
         }
         // A member whose snapshots fail cannot be leader, so it retries even if no trigger fires.
         return now.isFailing ? Reason.RETRY : Reason.NONE;
     }
 
-    private static Reason configuredTrigger(final PlanLimits limits, final Measurements now) {
+    private Reason configuredTrigger() {
         if (limits.entries() > 0 && now.entries >= limits.entries()) {
             return Reason.ENTRIES;
         }
@@ -229,33 +141,20 @@ public final class Planner {
         return limits.intervalNs() > 0 && now.ageNs >= limits.intervalNs() ? Reason.TIME : Reason.NONE;
     }
 
-    private static Reason compactionReason(
-        final PlanLimits limits, final Measurements now, final long margin, final boolean isAwaited, final Plan plan) {
-        if (now.isClosing || now.isCompactionBlocked || plan.isPinnedByViews || !Headroom.canCompact(limits, now)) {
+    private Reason compactionReason() {
+        if (now.isClosing || now.isCompactionBlocked || budget.grants.isPinnedByViews || !budget.canCompact()) {
             return Reason.NONE;
         }
-        if (plan.isShortOfSpace) {
-            // The more headroom is left, the more a cleaning cycle must free to be worthwhile. An optional fallback is dropped first, because it
-            // doubles the cycles needed.
-            final boolean isIdleAndFull = now.isFull && now.isIdle;
-            final boolean isLastResort = isAwaited || isIdleAndFull || plan.headroomBytes < margin / 4;
-            final long worthBytes = Math.max(now.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(plan.headroomBytes, now.liveStoredBytes / 2));
-            final long wanted = Math.max(margin / 8 + now.overheadBytes, isLastResort ? 0 : worthBytes);
-            final boolean hasFallback = limits.hasFallback() && !now.isFallbackDropped;
-            final long gainBytes = (hasFallback ? now.wasteBytes : now.deadBytes + Headroom.excessReserveBytes(limits, now)) - now.pinnedBytes;
-            final boolean dropsFallbackFirst = hasFallback && limits.mayDropFallback();
-            if (!dropsFallbackFirst && (now.isCompacting || gainBytes >= wanted)) {
-                return Reason.SPACE;
-            }
+        if (budget.wantsCompaction()) {
+            return Reason.SPACE;
         }
-        final boolean wantsFallback = now.lacksFallback && Headroom.fitsFallback(limits, now);
-        final boolean isWorthIt = now.isCompacting || wantsFallback ||
-            isWorthCompacting(now.wasteBytes, now.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
+        final boolean isWorthIt = now.isCompacting || use.lacksFallback && budget.fitsFallback() ||
+            isWorthCompacting(use.wasteBytes, use.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
         return now.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
     }
 
     /** Sets the write throttle. The remaining replay time is converted into bytes of log, at the cost per byte since the newest snapshot. */
-    private static void limitReplay(final PlanLimits limits, final Measurements now, final Plan plan) {
+    private void limitReplay() {
         plan.throttleAfterBytes = Long.MAX_VALUE / 4;
         plan.throttleUntilBytes = Long.MAX_VALUE / 4;
         plan.allowanceBytesMin = 1;
@@ -264,7 +163,7 @@ public final class Planner {
         // Only a leader enforces the limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots fail, and
         // during startup replay or shutdown.
         final boolean boundsReplay = now.isLeading && !now.isFailing && !now.isStarting && !now.isClosing && limits.replayNs() > 0;
-        if (!boundsReplay || now.replayNs <= 0 || !isWorthASnapshot(limits.unitBytes(), now.logBytes, now.dirtyBytes)) {
+        if (!boundsReplay || now.replayNs <= 0 || !isWorthASnapshot(now.logBytes, now.dirtyBytes)) {
             return;
         }
         final double bytesPerNs = (double)now.logBytes / now.replayNs;
@@ -278,7 +177,7 @@ public final class Planner {
     }
 
     /** Returns true if the log approaches the next snapshot's trigger faster than the current snapshot is being written. */
-    private static boolean isLate(final PlanLimits limits, final Measurements now) {
+    private boolean isLate() {
         // The part of the replay limit that was still unused when this snapshot started.
         final double roomNs = REPLAY_THROTTLE * limits.replayNs() - Math.max(0, now.replayNs - now.nextReplayNs);
         final double used = Math.max(

@@ -86,8 +86,8 @@ public final class SnapshotHistory {
         return failures;
     }
 
-    /** Fills in the history's fields of {@code now}. The caller must have set {@code isCacheDirty} and {@code isFull} first. */
-    public void measure(final long appliedIndex, final long logPosition, final long nowNs, final Measurements now) {
+    /** Fills in the history's fields of {@code now}. The backoff is capped if {@code isUrgent}, because writes are being refused. */
+    public void measure(final long appliedIndex, final long logPosition, final long nowNs, final boolean isUrgent, final Measurements now) {
         now.entries = appliedIndex - index;
         isRequested &= isWriting || now.entries > 0;
         now.logBytes = Math.max(0, logPosition - logBytes);
@@ -95,7 +95,6 @@ public final class SnapshotHistory {
         now.ageNs = nowNs - timeNs;
         now.isWriting = isWriting;
         now.isRequested = isRequested;
-        final boolean isUrgent = now.isCacheDirty || now.isFull;
         now.isBackingOff = failures > 0 && nowNs - failedNs < (isUrgent ? Math.min(backoffNs, URGENT_BACKOFF_MAX_NS) : backoffNs);
     }
 }

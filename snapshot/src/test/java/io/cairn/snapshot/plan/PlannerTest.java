@@ -1,6 +1,7 @@
 package io.cairn.snapshot.plan;
 
 import com.sun.management.ThreadMXBean;
+import io.cairn.snapshot.plan.DiskBudget.State;
 import io.cairn.snapshot.plan.Plan.Action;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,22 +30,32 @@ final class PlannerTest {
     private static final PlanLimits EXPLICIT_FALLBACK = limits(false, true);
     private static final PlanLimits NO_FALLBACK = limits(false, false);
 
-    private final Measurements now = new Measurements();
-    private final Plan plan = new Plan();
-    private PlanLimits limits = DEFAULT;
+    private Planner planner;
+    private Measurements now;
+    private DiskUse use;
+    private Plan plan;
+    private Grants grants;
 
     PlannerTest() {
+        start(DEFAULT);
+    }
+
+    private void start(final PlanLimits limits) {
+        planner = new Planner(limits);
+        now = planner.now;
+        use = planner.budget.use;
+        plan = planner.plan;
+        grants = planner.budget.grants;
         now.entries = 1;
         now.ageNs = SECOND;
-        now.liveBytes = 600 * MIB;
-        now.liveStoredBytes = 300 * MIB;
+        use.liveBytes = 600 * MIB;
+        use.liveStoredBytes = 300 * MIB;
         now.chainBytes = 300 * MIB;
-        now.cleaningSpaceBytes = 100 * MIB;
-        now.cycleSpaceBytes = 300 * MIB;
-        now.usedBytes = 600 * MIB;
-        now.freeBytes = VOLUME - now.usedBytes;
+        use.cleaningSpaceBytes = 100 * MIB;
+        use.cycleSpaceBytes = 300 * MIB;
+        use.usedBytes = 600 * MIB;
+        use.freeBytes = VOLUME - use.usedBytes;
         now.isLeading = true;
-        now.wasShortOfSpace = true;
     }
 
     private static PlanLimits limits(final boolean mayDropFallback, final boolean hasFallback) {
@@ -83,8 +94,7 @@ final class PlannerTest {
             row("half the replay bound", Reason.NONE, someLog.andThen(m -> m.replayNs = 2 * SECOND)),
             row("nearly empty segment", Reason.TERMS, m -> m.hasNearlyEmptySegment = true),
             row("idle", Reason.IDLE, idle.andThen(someLog)),
-            row("idle after a few entries", Reason.NONE, idle),
-            row("idle after a range delete", Reason.IDLE, idle.andThen(m -> m.shrunkBytes = 150 * MIB)));
+            row("idle after a few entries", Reason.NONE, idle));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -101,8 +111,28 @@ final class PlannerTest {
     }
 
     @Test
+    void shouldSnapshotAnIdleNodeAfterARangeDelete() {
+        now.isIdle = true;
+        use.shrunkBytes = 150 * MIB;
+        assertPlan(Action.SNAPSHOT, Reason.IDLE);
+    }
+
+    @Test
+    void shouldPassThroughTheStatesAsTheHeadroomFalls() {
+        start(NO_FALLBACK);
+        now.isWriting = true;
+        assertEquals(State.AMPLE, planWithHeadroom(4 * MARGIN).budget.state());
+        assertEquals(State.SHORT, planWithHeadroom(4 * MARGIN - 1).budget.state());
+        assertEquals(State.TIGHT, planWithHeadroom(2 * MARGIN - 1).budget.state());
+        assertEquals(State.EXHAUSTED, planWithHeadroom(MARGIN / 4 - 1).budget.state());
+        now.isWriting = false;
+        assertEquals(State.FULL, plan().budget.state());
+        assertEquals(State.AT_CAPACITY, planWithoutWaste(MARGIN).budget.state());
+    }
+
+    @Test
     void shouldNotSnapshotWhenEveryTriggerIsOff() {
-        limits = new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true);
+        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true));
         now.entries = 1L << 40;
         now.logBytes = 1L << 40;
         now.ageNs = 1L << 60;
@@ -112,23 +142,23 @@ final class PlannerTest {
 
     @Test
     void shouldGiveUpTheFallbackAndThenSnapshotWhenTheLogIsFull() {
-        now.isLogFull = true;
+        use.isLogFull = true;
         assertPlan(Action.DROP_FALLBACK, Reason.SPACE);
-        now.isFallbackDropped = true;
+        use.isFallbackDropped = true;
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
-        now.isFreeing = true;
-        assertEquals(Action.NONE, plan().action, "what was released may be enough");
+        use.isFreeing = true;
+        assertEquals(Action.NONE, plan().plan.action, "what was released may be enough");
     }
 
     @Test
     void shouldCompactAnIdleNodeOnlyIfThatFreesAsMuchAsTheStateTakes() {
         now.isIdle = true;
-        now.wasteBytes = 299 * MIB;
+        use.wasteBytes = 299 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
         now.isCompacting = true;
         assertPlan(Action.COMPACT, Reason.IDLE);
         now.isCompacting = false;
-        now.wasteBytes = 300 * MIB;
+        use.wasteBytes = 300 * MIB;
         assertPlan(Action.COMPACT, Reason.IDLE);
 
         now.isClosing = true;
@@ -148,61 +178,61 @@ final class PlannerTest {
 
     @Test
     void shouldNeverGiveUpAnExplicitFallback() {
-        limits = EXPLICIT_FALLBACK;
+        start(EXPLICIT_FALLBACK);
         assertEquals(List.of("clean", "snapshot", "wait"), stepsOfAFillingVolume());
         now.isCompacting = false;
-        now.wasteBytes = 0;
-        assertTrue(plan().isFull);
+        use.wasteBytes = 0;
+        assertTrue(isFull(plan()));
     }
 
     @Test
     void shouldTakeNoSnapshotForAFullLogThatOnlyAnExplicitFallbackKeeps() {
-        limits = EXPLICIT_FALLBACK;
-        now.isLogFull = true;
+        start(EXPLICIT_FALLBACK);
+        use.isLogFull = true;
         now.isCompactionBlocked = true;
         assertPlan(Action.NONE, Reason.NONE);
     }
 
     @Test
     void shouldGoOnWithAnInterruptedCompactionThatFitsBesideAnExplicitFallback() {
-        limits = EXPLICIT_FALLBACK;
-        now.wasteBytes = now.liveStoredBytes;
-        now.freeBytes = now.cycleSpaceBytes / 2;
-        now.usedBytes = VOLUME - now.freeBytes;
-        assertEquals(0, plan().cleaningBytesMax);
-        now.cycleSpaceBytesMin = now.freeBytes / 2;
+        start(EXPLICIT_FALLBACK);
+        use.wasteBytes = use.liveStoredBytes;
+        use.freeBytes = use.cycleSpaceBytes / 2;
+        use.usedBytes = VOLUME - use.freeBytes;
+        assertEquals(0, plan().budget.grants.cleaningBytes);
+        use.cycleSpaceBytesMin = use.freeBytes / 2;
         assertPlan(Action.COMPACT, Reason.SPACE);
     }
 
     @Test
     void shouldReserveAWholeCycleForAnExplicitFallback() {
-        final long headroomBytes = plan().headroomBytes;
-        limits = NO_FALLBACK;
-        assertEquals(headroomBytes, plan().headroomBytes);
-        limits = EXPLICIT_FALLBACK;
-        assertEquals(headroomBytes - now.cycleSpaceBytes + now.cleaningSpaceBytes, plan().headroomBytes);
+        final long headroomBytes = plan().budget.grants.headroomBytes;
+        start(NO_FALLBACK);
+        assertEquals(headroomBytes, plan().budget.grants.headroomBytes);
+        start(EXPLICIT_FALLBACK);
+        assertEquals(headroomBytes - use.cycleSpaceBytes + use.cleaningSpaceBytes, plan().budget.grants.headroomBytes);
     }
 
     /** What is first done at each level, with changes that wait for a snapshot and just after one. */
     private List<String> stepsOfAFillingVolume() {
         final Set<String> steps = new LinkedHashSet<>();
-        now.deadBytes = 150 * MIB;
-        now.wasteBytes = 600 * MIB;
+        use.deadBytes = 150 * MIB;
+        use.wasteBytes = 600 * MIB;
         for (long headroomBytes = 500 * MIB; headroomBytes >= -2 * MARGIN; headroomBytes -= MIB) {
             for (final boolean hasChanges : new boolean[] {true, false}) {
                 now.entries = hasChanges ? 100 : 0;
                 now.logBytes = hasChanges ? 40 * MIB : 0;
                 now.dirtyBytes = now.logBytes;
-                now.nextDirtyBytes = now.logBytes;
+                use.nextDirtyBytes = now.logBytes;
                 planWithHeadroom(headroomBytes);
                 steps.add(plan.action == Action.SNAPSHOT ? "snapshot" : plan.action == Action.COMPACT ? "clean" : "");
                 steps.add(plan.action == Action.DROP_FALLBACK ? "drop the fallback" : "");
-                steps.add(plan.growthGrantBytes == 0 ? "wait" : "");
-                steps.add(plan.isFull ? "refuse" : "");
+                steps.add(grants.growthBytes == 0 ? "wait" : "");
+                steps.add(isFull(planner) ? "refuse" : "");
                 assertEquals(plan.action == Action.NONE ? Reason.NONE : Reason.SPACE, plan.reason);
-                assertTrue(plan.action == Action.NONE || plan.isShortOfSpace && plan.isUnthrottled);
+                assertTrue(plan.action == Action.NONE || planner.budget.state().isShort() && plan.isUnthrottled);
                 now.isCompacting |= plan.action == Action.COMPACT;
-                now.isFallbackDropped |= plan.action == Action.DROP_FALLBACK;
+                use.isFallbackDropped |= plan.action == Action.DROP_FALLBACK;
             }
         }
         steps.remove("");
@@ -211,170 +241,170 @@ final class PlannerTest {
 
     @Test
     void shouldKeepTheFallbackWhileItIsNeededOrSpaceIsBeingFreed() {
-        assertEquals(Action.DROP_FALLBACK, planWithHeadroom(MARGIN).action);
-        now.isFreeing = true;
-        assertEquals(Action.NONE, plan().action);
-        now.isFreeing = false;
-        now.isFallbackNeeded = true;
-        assertEquals(Action.NONE, plan().action);
+        assertEquals(Action.DROP_FALLBACK, planWithHeadroom(MARGIN).plan.action);
+        use.isFreeing = true;
+        assertEquals(Action.NONE, plan().plan.action);
+        use.isFreeing = false;
+        use.isFallbackNeeded = true;
+        assertEquals(Action.NONE, plan().plan.action);
     }
 
     @Test
     void shouldKeepAFallbackAgainOnlyWithRoomForIt() {
-        now.isFallbackDropped = true;
-        assertEquals(Action.NONE, planWithHeadroom(1000 * MIB).action);
-        now.liveStoredBytes = 50 * MIB;
-        assertEquals(Action.KEEP_FALLBACK, plan().action);
+        use.isFallbackDropped = true;
+        assertEquals(Action.NONE, planWithHeadroom(1000 * MIB).plan.action);
+        use.liveStoredBytes = 50 * MIB;
+        assertEquals(Action.KEEP_FALLBACK, plan().plan.action);
     }
 
     @Test
     void shouldRefuseGrowthOnlyOnceNothingIsReclaimed() {
-        limits = NO_FALLBACK;
-        assertFalse(planWithHeadroom(MARGIN / 4).isFull);
-        assertTrue(planWithHeadroom(MARGIN / 4 - 1).isFull);
+        start(NO_FALLBACK);
+        assertFalse(isFull(planWithHeadroom(MARGIN / 4)));
+        assertTrue(isFull(planWithHeadroom(MARGIN / 4 - 1)));
+        start(NO_FALLBACK);
         now.isWriting = true;
-        assertFalse(planWithHeadroom(-2 * MARGIN).isFull);
+        assertFalse(isFull(planWithHeadroom(-2 * MARGIN)));
         now.isFailing = true;
-        assertTrue(planWithHeadroom(0).isFull, "a snapshot that keeps failing reclaims nothing");
+        assertTrue(isFull(planWithHeadroom(0)), "a snapshot that keeps failing reclaims nothing");
     }
 
     @Test
     void shouldRefuseGrowthForAsLongAsTooLittleIsLeftToReclaim() {
+        start(NO_FALLBACK);
         final long slackBytes = (VOLUME - 3 * MARGIN) / 9;
-        assertFalse(planWithoutWaste(slackBytes + MIB).isFull);
-        now.isFull = planWithoutWaste(slackBytes - MIB).isFull;
-        assertTrue(now.isFull);
-        now.cleaningSpaceBytes = 0;
-        assertTrue(plan().isFull, "the order of the files does not matter");
-        now.shrunkBytes = 2 * MIB;
-        assertFalse(plan().isFull);
+        assertFalse(isFull(planWithoutWaste(slackBytes + MIB)));
+        assertTrue(isFull(planWithoutWaste(slackBytes - MIB)));
+        use.cleaningSpaceBytes = 0;
+        assertTrue(isFull(plan()), "the order of the files does not matter");
+        use.shrunkBytes = 2 * MIB;
+        assertFalse(isFull(plan()));
     }
 
     @Test
     void shouldKeepRoomForTheLargestBatchOfDeletes() {
-        now.largestDeleteBytes = 5 * MARGIN;
-        assertFalse(planWithoutWaste(9 * MARGIN / 2).isFull);
-        now.isFull = planWithoutWaste(9 * MARGIN / 2 - 1).isFull;
-        assertTrue(now.isFull);
-        now.commandBytes = now.largestDeleteBytes;
-        assertTrue(plan().deleteGrantBytes >= now.commandBytes && plan.deleteGrantBytes < now.freeBytes - now.cleaningSpaceBytes);
+        start(NO_FALLBACK);
+        use.largestDeleteBytes = 5 * MARGIN;
+        assertFalse(isFull(planWithoutWaste(9 * MARGIN / 2)));
+        assertTrue(isFull(planWithoutWaste(9 * MARGIN / 2 - 1)));
+        use.commandBytes = use.largestDeleteBytes;
+        assertTrue(plan().budget.grants.deleteBytes >= use.commandBytes && grants.deleteBytes < use.freeBytes - use.cleaningSpaceBytes);
     }
 
     @Test
     void shouldNeverGiveOutMoreThanTheSpareSpace() {
-        limits = NO_FALLBACK;
+        start(NO_FALLBACK);
         now.isWriting = true;
         for (long headroomBytes = 500 * MIB; headroomBytes > -MARGIN * 7 / 8; headroomBytes -= MIB) {
             for (final long commandBytes : new long[] {0, MIB, MARGIN, 4 * MARGIN}) {
-                now.commandBytes = commandBytes;
+                use.commandBytes = commandBytes;
                 planWithHeadroom(headroomBytes);
-                final long logBytes = now.freeBytes - plan.reservedBytes;
-                assertTrue(logBytes >= 0 && logBytes + plan.applyGrantBytes + plan.cleaningBytesMax <= now.freeBytes, "at " + headroomBytes);
-                assertTrue(plan.growthGrantBytes <= Math.max(0, headroomBytes) && plan.growthGrantBytes <= plan.deleteGrantBytes);
+                final long logBytes = use.freeBytes - grants.logMustLeaveBytes;
+                assertTrue(logBytes >= 0 && logBytes + grants.applyBytes + grants.cleaningBytes <= use.freeBytes, "at " + headroomBytes);
+                assertTrue(grants.growthBytes <= Math.max(0, headroomBytes) && grants.growthBytes <= grants.deleteBytes);
             }
         }
     }
 
     @Test
     void shouldMakeRoomForAWaitingCommandAndRefuseItOnlyIfThatCannotHelp() {
-        now.isCommandGrowth = true;
-        now.commandBytes = 6 * MARGIN;
-        assertTrue(planWithHeadroom(6 * MARGIN).growthGrantBytes >= now.commandBytes);
-        assertEquals(Action.DROP_FALLBACK, planWithHeadroom(5 * MARGIN).action);
-        now.isFallbackDropped = true;
-        now.deadBytes = MARGIN / 4;
+        use.isCommandGrowth = true;
+        use.commandBytes = 6 * MARGIN;
+        assertTrue(planWithHeadroom(6 * MARGIN).budget.grants.growthBytes >= use.commandBytes);
+        assertEquals(Action.DROP_FALLBACK, planWithHeadroom(5 * MARGIN).plan.action);
+        use.isFallbackDropped = true;
+        use.deadBytes = MARGIN / 4;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertFalse(plan.refusesCommand);
-        now.deadBytes = 0;
-        assertTrue(plan().refusesCommand);
-        now.deadBytes = MARGIN / 4;
-        now.commandBytes = VOLUME;
+        assertFalse(grants.refusesCommand);
+        use.deadBytes = 0;
+        assertTrue(plan().budget.grants.refusesCommand);
+        use.deadBytes = MARGIN / 4;
+        use.commandBytes = VOLUME;
         assertPlan(Action.NONE, Reason.NONE);
-        assertTrue(plan.refusesCommand, "it could never fit");
+        assertTrue(grants.refusesCommand, "it could never fit");
     }
 
     @Test
     void shouldNotCleanWhatViewsHoldNorLetDeletesUseTheReserveMeanwhile() {
-        limits = NO_FALLBACK;
-        now.deadBytes = 200 * MIB;
-        now.pinnedBytes = 150 * MIB;
-        now.commandBytes = MARGIN;
-        assertEquals(Action.NONE, planWithHeadroom(-MARGIN / 2).action);
-        assertTrue(plan.cleaningBytesMax == 0 && plan.refusesCommand);
-        now.pinnedBytes = 0;
+        start(NO_FALLBACK);
+        use.deadBytes = 200 * MIB;
+        use.pinnedBytes = 150 * MIB;
+        use.commandBytes = MARGIN;
+        assertEquals(Action.NONE, planWithHeadroom(-MARGIN / 2).plan.action);
+        assertTrue(grants.cleaningBytes == 0 && grants.refusesCommand);
+        use.pinnedBytes = 0;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertFalse(plan.refusesCommand);
+        assertFalse(grants.refusesCommand);
     }
 
     @Test
     void shouldSplitAFileWhoseReserveTakesTheHeadroom() {
-        limits = NO_FALLBACK;
-        now.cleaningSpaceBytes = now.liveStoredBytes;
-        assertEquals(Action.COMPACT, planWithHeadroom(0).action);
+        start(NO_FALLBACK);
+        use.cleaningSpaceBytes = use.liveStoredBytes;
+        assertEquals(Action.COMPACT, planWithHeadroom(0).plan.action);
     }
 
     @Test
     void shouldCopyLessAtATimeAsTheHeadroomShrinks() {
-        limits = NO_FALLBACK;
-        final long roomyBytes = planWithHeadroom(8 * MARGIN).cleaningBytesMax;
-        assertTrue(planWithHeadroom(0).cleaningBytesMax < roomyBytes / 2);
-        assertTrue(plan.cleaningBytesMax > 0 && plan.cleaningBytesMax <= plan.reservedBytes);
+        start(NO_FALLBACK);
+        final long roomyBytes = planWithHeadroom(8 * MARGIN).budget.grants.cleaningBytes;
+        assertTrue(planWithHeadroom(0).budget.grants.cleaningBytes < roomyBytes / 2);
+        assertTrue(grants.cleaningBytes > 0 && grants.cleaningBytes <= grants.logMustLeaveBytes);
     }
 
     @Test
     void shouldStayFullUntilAQuarterOfTheMarginIsFree() {
-        limits = NO_FALLBACK;
-        now.isFull = true;
+        start(NO_FALLBACK);
+        planWithHeadroom(0);
         now.isWriting = true;
-        assertTrue(planWithHeadroom(MARGIN / 4 - 1).isFull);
-        assertFalse(planWithHeadroom(MARGIN / 4).isFull);
-        now.isFull = false;
-        assertFalse(planWithHeadroom(1).isFull);
+        assertTrue(isFull(planWithHeadroom(MARGIN / 4 - 1)));
+        assertFalse(isFull(planWithHeadroom(MARGIN / 4)));
+        assertFalse(isFull(planWithHeadroom(1)));
     }
 
     @Test
     void shouldLetDeletesIntoAFullVolumeAndReclaimWhatTheyFree() {
-        limits = NO_FALLBACK;
-        now.nextDirtyBytes = MIB;
-        now.isFull = planWithHeadroom(-MIB).isFull;
-        assertTrue(now.isFull && plan().deleteGrantBytes > MIB && plan.growthGrantBytes == 0);
-        assertTrue(plan.reservedBytes > now.nextDirtyBytes + now.cleaningSpaceBytes + plan.deleteGrantBytes);
+        start(NO_FALLBACK);
+        use.nextDirtyBytes = MIB;
+        assertTrue(isFull(planWithHeadroom(-MIB)));
+        assertTrue(plan().budget.grants.deleteBytes > MIB && grants.growthBytes == 0);
+        assertTrue(grants.logMustLeaveBytes > use.nextDirtyBytes + use.cleaningSpaceBytes + grants.deleteBytes);
 
-        now.shrunkBytes = 20 * MIB;
+        use.shrunkBytes = 20 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
         now.entries = 0;
-        now.deadBytes = 10 * MIB;
+        use.deadBytes = 10 * MIB;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertTrue(plan.cleaningBytesMax > 0 && plan.reservedBytes >= now.cleaningSpaceBytes);
+        assertTrue(grants.cleaningBytes > 0 && grants.logMustLeaveBytes >= use.cleaningSpaceBytes);
     }
 
     @Test
     void shouldLetTheLogTakeTheReserveOnlyWhereNoSnapshotWillMakeRoom() {
-        limits = NO_FALLBACK;
-        now.nextDirtyBytes = 2 * MIB;
-        now.overheadBytes = MIB;
-        now.freeBytes = 3 * MIB;
-        now.isLogFull = true;
+        start(NO_FALLBACK);
+        use.nextDirtyBytes = 2 * MIB;
+        use.overheadBytes = MIB;
+        use.freeBytes = 3 * MIB;
+        use.isLogFull = true;
         now.isFailing = true;
         now.isBackingOff = true;
-        assertTrue(plan().reservedBytes >= now.cleaningSpaceBytes + 4 * MIB, "the next attempt needs its room");
-        now.freeBytes--;
-        assertEquals(0, plan().reservedBytes, "no snapshot fits");
+        assertTrue(plan().budget.grants.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "the next attempt needs its room");
+        use.freeBytes--;
+        assertEquals(0, plan().budget.grants.logMustLeaveBytes, "no snapshot fits");
 
         now.isFailing = false;
         now.entries = 0;
-        assertEquals(3 * MIB, plan().reservedBytes, "nothing else lets a delete in");
-        now.hasUnapplied = true;
-        assertTrue(plan().reservedBytes >= now.cleaningSpaceBytes + 4 * MIB, "what is logged will change pages");
+        assertEquals(3 * MIB, plan().budget.grants.logMustLeaveBytes, "nothing else lets a delete in");
+        use.hasUnapplied = true;
+        assertTrue(plan().budget.grants.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "what is logged will change pages");
     }
 
     @Test
     void shouldNotSpendTheReserveOnTinySnapshotsWhileEntriesWaitToBeApplied() {
-        limits = NO_FALLBACK;
+        start(NO_FALLBACK);
         planWithHeadroom(-MIB);
-        now.isLogFull = true;
+        use.isLogFull = true;
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
-        now.hasUnapplied = true;
+        use.hasUnapplied = true;
         assertPlan(Action.NONE, Reason.NONE);
         now.logBytes = MARGIN / 8;
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
@@ -382,60 +412,60 @@ final class PlannerTest {
 
     @Test
     void shouldLetDeletesAndTheApplierUseTheReserveOnlyIfNothingIsReclaimed() {
-        limits = NO_FALLBACK;
-        now.isFull = true;
-        now.entryBytes = MARGIN;
-        now.commandBytes = MIB;
-        assertTrue(planWithHeadroom(-MARGIN).applyGrantBytes >= MARGIN && plan.deleteGrantBytes >= MIB);
-        now.isFreeing = true;
-        assertEquals(0, plan().applyGrantBytes + plan.deleteGrantBytes);
-        now.isFreeing = false;
+        start(NO_FALLBACK);
+        planWithHeadroom(0);
+        use.entryBytes = MARGIN;
+        use.commandBytes = MIB;
+        assertTrue(planWithHeadroom(-MARGIN).budget.grants.applyBytes >= MARGIN && grants.deleteBytes >= MIB);
+        use.isFreeing = true;
+        assertEquals(0, plan().budget.grants.applyBytes + grants.deleteBytes);
+        use.isFreeing = false;
         now.isFailing = true;
         now.isBackingOff = true;
         now.isFollowing = true;
-        assertEquals(0, plan().applyGrantBytes, "a follower waits for an error to pass");
+        assertEquals(0, plan().budget.grants.applyBytes, "a follower waits for an error to pass");
     }
 
     @Test
     void shouldNotBeginToCleanWithoutTheRoomToFinish() {
-        limits = NO_FALLBACK;
-        now.deadBytes = 200 * MIB;
-        assertEquals(Action.COMPACT, planWithHeadroom(-MARGIN + 1).action);
-        assertEquals(Action.NONE, planWithHeadroom(-MARGIN).action);
-        assertEquals(0, plan.cleaningBytesMax);
+        start(NO_FALLBACK);
+        use.deadBytes = 200 * MIB;
+        assertEquals(Action.COMPACT, planWithHeadroom(-MARGIN + 1).plan.action);
+        assertEquals(Action.NONE, planWithHeadroom(-MARGIN).plan.action);
+        assertEquals(0, grants.cleaningBytes);
     }
 
     @Test
     void shouldFollowTheShorterOfTwoVolumes() {
-        final long headroomBytes = plan().headroomBytes;
-        now.isLogOnOtherVolume = true;
-        now.logFreeBytes = VOLUME;
-        assertEquals(headroomBytes, plan().headroomBytes);
-        assertEquals(0, plan.reservedBytes, "no snapshot needs the volume of the log");
+        final long headroomBytes = plan().budget.grants.headroomBytes;
+        use.isLogOnOtherVolume = true;
+        use.logFreeBytes = VOLUME;
+        assertEquals(headroomBytes, plan().budget.grants.headroomBytes);
+        assertEquals(0, grants.logMustLeaveBytes, "no snapshot needs the volume of the log");
 
-        now.logFreeBytes = 2 * MARGIN;
-        now.logUsedBytes = VOLUME - now.logFreeBytes;
+        use.logFreeBytes = 2 * MARGIN;
+        use.logUsedBytes = VOLUME - use.logFreeBytes;
         assertPlan(Action.DROP_FALLBACK, Reason.SPACE);
-        assertEquals(MARGIN, plan.headroomBytes);
-        assertTrue(plan.cleaningBytesMax > now.liveStoredBytes, "the snapshots have room");
-        now.isFallbackDropped = true;
+        assertEquals(MARGIN, grants.headroomBytes);
+        assertTrue(grants.cleaningBytes > use.liveStoredBytes, "the snapshots have room");
+        use.isFallbackDropped = true;
         now.logBytes = 100 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
-        now.logFreeBytes = MARGIN;
-        now.logUsedBytes = VOLUME - now.logFreeBytes;
-        assertEquals(0, plan().growthGrantBytes);
+        use.logFreeBytes = MARGIN;
+        use.logUsedBytes = VOLUME - use.logFreeBytes;
+        assertEquals(0, plan().budget.grants.growthBytes);
     }
 
     @Test
     void shouldSlowWritersSoThatTheReplayBoundHolds() {
         now.logBytes = 20 * MIB;
         now.replayNs = 2 * SECOND;
-        assertEquals(14 * MIB, plan().throttleAfterBytes, 1);
+        assertEquals(14 * MIB, plan().plan.throttleAfterBytes, 1);
         assertEquals(18 * MIB, plan.throttleUntilBytes, 1);
 
         now.logBytes = 50 * MIB;
         now.replayNs = 5 * SECOND;
-        assertEquals(0, plan().throttleAfterBytes);
+        assertEquals(0, plan().plan.throttleAfterBytes);
         assertEquals(0, plan.throttleUntilBytes);
         assertTrue(plan.allowanceBytesMin > 0, "writers never stop entirely");
     }
@@ -449,17 +479,17 @@ final class PlannerTest {
         now.isFailing = condition.equals("failing");
         now.isStarting = condition.equals("starting");
         now.isClosing = condition.equals("closing");
-        assertTrue(plan().throttleAfterBytes > 100 * MIB);
+        assertTrue(plan().plan.throttleAfterBytes > 100 * MIB);
     }
 
     @Test
     void shouldSpreadWhatIsAllowedOverTheRestOfTheSnapshot() {
         now.durationNs = 5 * SECOND;
-        assertEquals(5 * SECOND, plan().horizonNs, SECOND / 10.0);
+        assertEquals(5 * SECOND, plan().plan.horizonNs, SECOND / 10.0);
         now.isWriting = true;
         now.progress = 0.75;
         now.writingNs = 3 * SECOND;
-        assertEquals(SECOND, plan().horizonNs, SECOND / 10.0);
+        assertEquals(SECOND, plan().plan.horizonNs, SECOND / 10.0);
     }
 
     @Test
@@ -469,13 +499,13 @@ final class PlannerTest {
         now.nextLogBytes = 2 * MIB;
         now.nextReplayNs = SECOND / 4;
         now.replayNs = 2 * SECOND + now.nextReplayNs;
-        assertFalse(plan().isUnthrottled);
+        assertFalse(plan().plan.isUnthrottled);
         now.nextReplayNs = SECOND;
         now.replayNs = 2 * SECOND + now.nextReplayNs;
-        assertTrue(plan().isUnthrottled);
+        assertTrue(plan().plan.isUnthrottled);
         now.nextReplayNs = 0;
         now.hasTooManyCopies = true;
-        assertTrue(plan().isUnthrottled);
+        assertTrue(plan().plan.isUnthrottled);
     }
 
     @Test
@@ -492,28 +522,33 @@ final class PlannerTest {
         assertEquals(0, allocated);
     }
 
-    private Plan plan() {
-        Planner.plan(limits, now, plan);
-        return plan;
+    private Planner plan() {
+        // The plan in which a volume becomes short expects the trailing log to be deleted, and refuses nothing yet.
+        planner.plan();
+        planner.plan();
+        return planner;
     }
 
-    private Plan planWithHeadroom(final long headroomBytes) {
-        now.freeBytes += headroomBytes - plan().headroomBytes;
-        now.usedBytes = VOLUME - now.freeBytes;
+    private static boolean isFull(final Planner planned) {
+        return planned.budget.state().refusesGrowth();
+    }
+
+    private Planner planWithHeadroom(final long headroomBytes) {
+        use.freeBytes += headroomBytes - plan().budget.grants.headroomBytes;
+        use.usedBytes = VOLUME - use.freeBytes;
         return plan();
     }
 
-    private Plan planWithoutWaste(final long headroomBytes) {
-        limits = NO_FALLBACK;
-        now.cleaningSpaceBytes = 2 * MARGIN;
-        now.freeBytes = now.cleaningSpaceBytes + MARGIN + headroomBytes;
-        now.usedBytes = VOLUME - now.freeBytes;
-        now.liveStoredBytes = now.usedBytes;
-        now.liveBytes = now.usedBytes;
+    private Planner planWithoutWaste(final long headroomBytes) {
+        use.cleaningSpaceBytes = 2 * MARGIN;
+        use.freeBytes = use.cleaningSpaceBytes + MARGIN + headroomBytes;
+        use.usedBytes = VOLUME - use.freeBytes;
+        use.liveStoredBytes = use.usedBytes;
+        use.liveBytes = use.usedBytes;
         return plan();
     }
 
     private void assertPlan(final Action action, final Reason reason) {
-        assertEquals(List.of(action, reason), List.of(plan().action, plan.reason));
+        assertEquals(List.of(action, reason), List.of(plan().plan.action, plan.reason));
     }
 }

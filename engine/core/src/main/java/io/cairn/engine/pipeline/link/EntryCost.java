@@ -4,7 +4,7 @@ import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.space.DirtyPageBound;
-import io.cairn.snapshot.plan.Planner;
+import io.cairn.snapshot.plan.DiskBudget;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
@@ -28,7 +28,7 @@ public final class EntryCost {
 
     /** Returns what is charged for a record, whatever it does to the pages. */
     public static long recordBytes(final int payloadLength) {
-        return (1L + Planner.STORED_PER_LOG_BYTE_MAX) * RecordDescriptor.alignedLength(payloadLength);
+        return (1L + DiskBudget.STORED_PER_LOG_BYTE_MAX) * RecordDescriptor.alignedLength(payloadLength);
     }
 
     /**

@@ -62,9 +62,31 @@ final class LogCompaction {
         log.allocator().shrink(false);
     }
 
-    /** Prevents compaction of the entries from {@code index} on, until the next call. */
-    void retainFrom(final long index) {
-        retainedIndex = index;
+    /** Sets whether the entries that followers need now are kept, until the next call. */
+    void retainForFollowers(final boolean value) {
+        retainedIndex = value ? syncer.currentFollowersNeedFrom() : Long.MAX_VALUE;
+    }
+
+    boolean isWaitingForFollowers() {
+        return retainedIndex != Long.MAX_VALUE && log.sizeBytesBefore(retainedIndex) < log.sizeBytesBefore(store.releasableIndex());
+    }
+
+    /**
+     * Requests the deletion of the trailing log, and returns true if that is more than was requested before.
+     *
+     * @param isExhausted true to also delete what a peer needs after the snapshot being sent. It can get another, but the volume has no other remedy.
+     */
+    boolean requestWithoutTrailing(final boolean isExhausted) {
+        final long index = Math.min(Math.min(store.releasableIndex(), retainedIndex), isExhausted ? Long.MAX_VALUE : neededFrom.getAsLong());
+        checkCovered(index);
+        final boolean isMore = index > syncer.compactBelow();
+        if (isMore) {
+            syncer.requestCompaction(index);
+        }
+        if (index > syncer.compactIfFullBelow()) {
+            syncer.requestCompactionIfFull(index);
+        }
+        return isMore;
     }
 
     /**
@@ -101,7 +123,7 @@ final class LogCompaction {
      * Checks that a published snapshot includes all entries below an index. Call it before requesting their compaction. The Syncer cannot check this,
      * because the snapshot may be found damaged in the meantime.
      */
-    void checkCovered(final long belowIndex) {
+    private void checkCovered(final long belowIndex) {
         Invariants.checkAtMost(belowIndex - 1, store.newestIndex(), "the log would be compacted beyond the newest snapshot");
     }
 

@@ -27,7 +27,6 @@ import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.pace.Pacer;
-import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.wal.WriteAheadLog;
@@ -38,7 +37,6 @@ import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
@@ -65,23 +63,17 @@ public final class SnapshotterAgent implements Agent {
     private final NodeStorage storage;
     private final EngineFailure failure;
     private final boolean hasCustomMachine;
-    /**
-     * True if a snapshot may exceed its rate limit to save memory. False if commits wait for fsyncs, or if the user or a profile has set the rate.
-     */
-    private final boolean exceedsRateToSaveMemory;
     private final NanoClock nanoClock;
     private final EngineStatistics statistics;
     private final Scrubber scrubber;
     private final OutcomeWriter outcomes;
-    private final DiskSpaceController volume;
-    private final PlannedCompaction plannedCompaction;
+    private final DiskSpace space;
     private final SnapshotSchedule schedule;
     private final ReplayReadAhead readAhead;
     private final Plan plan;
     private final LogCompaction logCompaction;
     private final Compaction compaction;
     private final LocalSnapshots localSnapshots;
-    private final BooleanSupplier isCaptured;
     private final StateRebuild rebuild;
     private final Pacer backgroundPacer;
     private final ReaderPriority readerPriority;
@@ -136,8 +128,6 @@ public final class SnapshotterAgent implements Agent {
         log = storage.log();
         nanoClock = settings.nanoClock();
         hasCustomMachine = !(storage.state().machine() instanceof KeyValueStateMachine);
-        exceedsRateToSaveMemory = configuration.setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
-            configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
         final long transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
         hasLogGap = storage.needsSnapshot();
@@ -151,15 +141,16 @@ public final class SnapshotterAgent implements Agent {
             positions, reports, received, received::incrementalBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
         logCompaction = new LogCompaction(configuration, log, store, syncer, logNeededFrom);
-        volume = new DiskSpaceController(settings, storage, logCompaction, syncer, logNeededFrom, positions, statistics);
-        schedule = new SnapshotSchedule(settings, storage, volume, positions, counts);
+        compaction = new Compaction(storage, logCompaction);
+        schedule = new SnapshotSchedule(
+            settings, storage, compaction, positions, counts,
+            planner -> new DiskSpace(planner, settings, storage, logCompaction, positions, reports));
+        space = schedule.space;
         readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
         history = schedule.history;
         plan = schedule.plan;
-        plannedCompaction = new PlannedCompaction(store, statistics);
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
-        compaction = new Compaction(storage, history, logCompaction);
         localSnapshots = new LocalSnapshots(
             settings, storage, positions, syncer, applier, statistics, schedule, outcomes, logCompaction, compaction, this::onPublished);
         readerPriority = new ReaderPriority(nanoClock);
@@ -178,7 +169,6 @@ public final class SnapshotterAgent implements Agent {
             };
             store.installPace(bytes -> pacer.await(bytes, PARK_BUSY_NS, keepWaiting));
         }
-        isCaptured = localSnapshots::isCaptured;
         positions.space.connect(applier.wakeup(), wakeup, storage.state().tables().arena().livePages());
         // The limits on disk space must hold from the first entry on.
         replan(nanoClock.nanoTime());
@@ -265,8 +255,8 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private boolean isReclaimingSpace() {
-        final boolean isNearlyFull = plan.isShortOfSpace && !plan.isFull;
-        return storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || isNearlyFull || compaction.isRunning();
+        final boolean isNearlyFull = space.state().isShort() && !space.state().refusesGrowth();
+        return storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || isNearlyFull || compaction.isRequested();
     }
 
     @Override
@@ -282,7 +272,6 @@ public final class SnapshotterAgent implements Agent {
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
-        compaction.updateStatus();
         replan(nowNs);
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && backgroundPacer.allows(nowNs);
@@ -316,18 +305,11 @@ public final class SnapshotterAgent implements Agent {
                 positions.snapshotsFailing.set(0);
             }
         }
-        final Measurements now = schedule.now;
-        now.isClosing = isClosing;
-        now.isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
-        now.isFallbackNeeded = isClosing || isReceiving() || store.newestIndex() > positions.applied.get() || volume.hasFailedToVerify(nowNs);
-        now.writingNs = nowNs - localSnapshots.begunNs();
-        now.hasTooManyCopies = localSnapshots.writer() != null && exceedsRateToSaveMemory && localSnapshots.hasTooManyCopies();
-        plannedCompaction.measure(nowNs, now, plan.continuesCompaction, compaction.isRunning());
-        schedule.replan(nowNs, rebuild.snapshotIndex(), isCaptured, localSnapshots.writer());
-        schedule.applyLimits(nowNs, compaction);
+        final boolean isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
+        schedule.replan(nowNs, rebuild.snapshotIndex(), localSnapshots, isClosing, isFollowing, isReceiving());
         if (transfers != null) {
-            transfers.limitIncrementalFile(plan.temporaryBytesMax);
-            if (plan.isExhausted && now.hasUnfreedFiles && store.upkeep().hasOutdatedLease()) {
+            transfers.limitIncrementalFile(space.temporaryBytesMax());
+            if (space.needsLeasesBack()) {
                 transfers.abortSnapshots("this member needs the disk space of the snapshot, and will send a newer one");
             }
         }
@@ -335,7 +317,7 @@ public final class SnapshotterAgent implements Agent {
             backgroundPacer.reset();
             storage.snapshotRemoval().hurry();
         }
-        if (now.isClosing) {
+        if (isClosing) {
             store.upkeep().onClosing();
         }
     }
@@ -371,10 +353,10 @@ public final class SnapshotterAgent implements Agent {
                 () -> localSnapshots.requests.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
             return 1;
         }
-        if (!isReceiving() && volume.removeDamaged(nowNs) > 0) {
+        if (!isReceiving() && space.removeDamaged(nowNs) > 0) {
             return 1;
         }
-        final int compacted = isReceiving() ? 0 : compaction.doWork(applied);
+        final int compacted = isReceiving() ? 0 : compaction.serveRequests(applied, history);
         if (plan.action == Plan.Action.SNAPSHOT) {
             if (!isReceiving()) {
                 // Run retention now, because back-to-back snapshots leave no other time for it.
@@ -391,25 +373,24 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns true if nobody waits for compaction or retention. A state that fits in the cache is excluded, because warming it ends its misses. */
     private boolean isMaintenanceOptional() {
-        return schedule.now.isIdle && !plan.isShortOfSpace && !compaction.isRunning() && storage.state().tables().arena().memory().exceedsCache();
+        return schedule.isIdle() && !space.state().isShort() && !compaction.isRequested() &&
+            storage.state().tables().arena().memory().exceedsCache();
     }
 
     private int reclaimSpace(final long nowNs) {
-        final boolean isLogCurrent = store.newestIndex() <= positions.applied.get();
-        if (plan.isShortOfSpace && isLogCurrent) {
-            volume.compactTrailingLog(nowNs);
+        if (store.newestIndex() <= positions.applied.get()) {
+            space.compactTrailingLog(nowNs);
         }
-        if (plan.action == Plan.Action.COMPACT && !compaction.isRunning()) {
-            return plannedCompaction.begin(plan.reason);
-        }
-        if (plan.action == Plan.Action.KEEP_FALLBACK) {
-            volume.setFallbackDropped(false, schedule.now.freeBytes);
+        if (plan.action == Plan.Action.COMPACT && compaction.beginPlanned()) {
+            statistics.onCompactionBegun(plan.reason);
             return 1;
         }
-        if (plan.action == Plan.Action.DROP_FALLBACK && volume.tryDropFallback(nowNs, schedule.now.freeBytes)) {
-            store.removeExpendable();
-            volume.compactTrailingLog(nowNs);
-            volume.onFilesDeleted(nanoClock.nanoTime());
+        if (plan.action == Plan.Action.KEEP_FALLBACK) {
+            space.setFallbackDropped(false);
+            return 1;
+        }
+        if (plan.action == Plan.Action.DROP_FALLBACK && space.tryDropFallback(nowNs)) {
+            space.onFilesDeleted(nanoClock.nanoTime());
             return 1;
         }
         return 0;
@@ -422,7 +403,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Runs compaction and retention continuously while they have work, and otherwise polls them every 100 ms and scrubs in between. */
     private int runMaintenance(final long nowNs) {
-        final boolean isUrgent = plan.isShortOfSpace && !store.upkeep().isSettled();
+        final boolean isUrgent = space.state().isShort() && !store.upkeep().isSettled();
         if (nowNs - nextMaintenanceNs < 0 && !isUrgent) {
             final int scrubbed = scrubber.doWork(nowNs);
             if (scrubber.takeDamaged()) {
@@ -441,11 +422,11 @@ public final class SnapshotterAgent implements Agent {
     /** Frees the log and the older snapshots that a newly published snapshot has made unnecessary. */
     private void onPublished(final long nowNs) {
         logCompaction.request();
-        if (plan.isShortOfSpace && !isReceiving()) {
+        if (space.state().isShort() && !isReceiving()) {
             store.removeExpendable();
-            volume.compactTrailingLog(nowNs);
+            space.compactTrailingLog(nowNs);
         }
-        volume.onFilesDeleted(nowNs);
+        space.onFilesDeleted(nowNs);
     }
 
     /** Stops throttling the reads of a snapshot installation, so that they do not delay shutdown. Any thread may call this. */

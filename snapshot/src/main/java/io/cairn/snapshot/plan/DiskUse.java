@@ -1,0 +1,72 @@
+package io.cairn.snapshot.plan;
+
+/** What each holder keeps on disk, and what waits for space: the input of the {@link DiskBudget}. One class fills it, on the Snapshotter. */
+public final class DiskUse {
+    /** The free space on the snapshot volume, and the space that this node uses there, including an unfinished snapshot. */
+    public long freeBytes = Long.MAX_VALUE / 4;
+    public long usedBytes;
+    /** True if recently deleted files may still be occupying disk space. */
+    public boolean isFreeing;
+
+    /** Whether the log is on a separate volume, the free space there, what the log uses, and what it keeps once it is compacted completely. */
+    public boolean isLogOnOtherVolume;
+    public long logFreeBytes;
+    public long logUsedBytes;
+    public long logBytesMin;
+    /** Whether there is no space for another log segment, and whether the log has entries that are not applied yet. */
+    public boolean isLogFull;
+    public boolean hasUnapplied;
+
+    /** The live pages of the newest snapshot, uncompressed and as stored, and how much the uncompressed state has shrunk or grown since. */
+    public long liveBytes;
+    public long liveStoredBytes;
+    public long shrunkBytes;
+    public long grownBytes;
+    /** The bytes that a compaction would free in the newest chain, and in total including the fallback and the log. */
+    public long deadBytes;
+    public long wasteBytes;
+    /** What every snapshot needs beyond its pages: for the state machine's own files, and for headers and indexes. */
+    public long machineBytes;
+    public long overheadBytes;
+    /** The free space needed to clean the whole chain without keeping a fallback. */
+    public long cleaningSpaceBytes;
+
+    /** For the running snapshot or compaction step: the most bytes still to write, the bytes copied from old files, and the total size. */
+    public long unwrittenBytes;
+    public long copyingBytes;
+    public long writingBytes;
+    /** Upper bounds on the changed pages of the snapshot in progress, until it has chosen its pages, and on those of the next one. */
+    public long capturedDirtyBytes;
+    public long nextDirtyBytes;
+
+    /** Whether the fallback is dropped, whether the log no longer reaches back to one, and whether it must not be dropped right now. */
+    public boolean isFallbackDropped;
+    public boolean lacksFallback;
+    public boolean isFallbackNeeded;
+    /** The free space that a compaction beside a fallback needs: for the rest of both cycles, and until it has freed more than it wrote. */
+    public long cycleSpaceBytes;
+    public long cycleSpaceBytesMin = Long.MAX_VALUE / 4;
+
+    /** The stored size of the dead pages that open views still need. */
+    public long pinnedBytes;
+    /** True while a view or a transfer keeps files on disk that cleaning has emptied, so that further cleaning would only take space. */
+    public boolean hasUnfreedFiles;
+
+    /** The cost of the command that waits to be logged, whether it may add data, and the cost of the entry that waits to be applied; 0 for none. */
+    public long commandBytes;
+    public boolean isCommandGrowth;
+    public long entryBytes;
+    /** The cost of the largest batch of deletes, and whether it is still a loose guess. */
+    public long largestDeleteBytes;
+    public boolean isLargestDeleteGuessed;
+
+    /** Returns the space needed to finish the snapshot in progress and to write the next one. */
+    long snapshotBytes() {
+        return unwrittenBytes + capturedDirtyBytes + nextDirtyBytes + machineBytes + overheadBytes;
+    }
+
+    /** Returns the space that copies of old pages may take, including those of the snapshot in progress. */
+    long copySpaceBytes() {
+        return freeBytes - unwrittenBytes + copyingBytes - overheadBytes;
+    }
+}
