@@ -215,12 +215,12 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "hasFallback", 60, hasVolume.and(mix -> DrawnSettings.draw(mix).keepsFallback(false))).startingAt(53),
             new Defect("refuse-deletes-on-a-full-volume", PIPELINE + "sequencer/RequestAdmission.java",
                 "reservedPages > 0 && lacksRoomToGrow(type)", "lacksRoomToGrow(type)", 60, hasVolume).startingAt(10),
-            new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/Planner.java",
-                "neededBytes = Headroom.neededBytes(limits, now);", "neededBytes = 0;", 60, hasVolume).startingAt(10),
-            new Defect("let-commands-pass-without-a-reservation", PIPELINE + "snapshotter/SpaceGrants.java",
+            new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/DiskBudget.java",
+                "neededBytes = neededBytes();", "neededBytes = 0;", 60, hasVolume).startingAt(10),
+            new Defect("let-commands-pass-without-a-reservation", PIPELINE + "snapshotter/DiskSpace.java",
                 "chargedBytes = ledger.chargedBytes.get();", "chargedBytes = Long.MAX_VALUE / 2;", 60, hasVolume).startingAt(10),
-            new Defect("count-dead-pages-against-the-capacity", SNAPSHOT + "plan/Headroom.java", "now.freeBytes + now.usedBytes + shrunkBytes",
-                "now.freeBytes + now.liveStoredBytes + shrunkBytes", 60, hasVolume).startingAt(395))
+            new Defect("count-dead-pages-against-the-capacity", SNAPSHOT + "plan/DiskBudget.java", "use.usedBytes - use.machineBytes",
+                "use.liveStoredBytes - use.machineBytes", 60, hasVolume).startingAt(395))
             .map(Defect::withVariants).toList();
     }
 
