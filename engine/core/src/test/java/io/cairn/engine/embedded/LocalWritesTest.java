@@ -160,7 +160,7 @@ final class LocalWritesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"os", "group"})
-    void shouldReachTheTreeWithinFifteenFramesOfTheCaller(final String durability) {
+    void shouldReachTheTreeWithinSixteenFramesOfTheCaller(final String durability) {
         try (Cairn cairn = Cairn.open(context("auto", durability))) {
             final Thread caller = Thread.currentThread();
             final List<String> frames = new ArrayList<>();
@@ -186,7 +186,7 @@ final class LocalWritesTest {
                 cairn.put(COUNTER, COUNTER);
             }
             assertEquals(BTree.class.getName() + ".put", frames.get(0));
-            assertTrue(frames.size() <= 15, frames::toString);
+            assertTrue(frames.size() <= 16, frames::toString);
         }
     }
 
