@@ -206,7 +206,8 @@ public final class EngineContext {
      * Sets a handler for a fatal error that stops the engine, such as a broken invariant, a failed fsync or an exception from the state machine. The
      * engine then rejects all requests. {@link StorageEngine#failure()} and the error log in the counters file report the same cause.
      *
-     * @param value called once, on the thread that hit the error. It must not close the engine itself, but may have another thread do so.
+     * @param value called once, on a thread of its own, for which the thread that hit the error waits up to a second. It may close the engine or
+     *     call {@code System.exit}.
      */
     public EngineContext failureHandler(final Consumer<Throwable> value) {
         failureHandler = Objects.requireNonNull(value, "failureHandler");

@@ -9,6 +9,7 @@ import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.MissTimes;
 import io.cairn.telemetry.Span;
+import io.cairn.threads.VirtualThreads;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 
@@ -214,12 +215,9 @@ public final class CachedPages implements PageMemory, MissTimes {
         if (!VirtualThreads.isCurrent()) {
             return readAndInstall(pageId, entry);
         }
-        pool.throttle.beginVirtualMiss();
-        try {
-            return readAndInstall(pageId, entry);
-        } finally {
-            pool.throttle.endVirtualMiss();
-        }
+        final long[] frame = new long[1];
+        VirtualThreads.runPinned(() -> frame[0] = readAndInstall(pageId, entry));
+        return frame[0];
     }
 
     private long readAndInstall(final int pageId, final long entry) {

@@ -1,30 +1,25 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.threads.VirtualThreads;
+
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
  * Delays new operations while their cache misses would push the cache beyond its capacity.
  *
- * <p>A thread that is descheduled while holding a read guard prevents the reuse of all frames evicted in the meantime. A virtual thread that blocks
- * on a monitor during a miss is descheduled until every other runnable one has run, and those may block too. Operations therefore wait, before
- * opening a guard, while the pool is short of frames or many virtual threads are in a miss. Operations that have started never wait, so their guards
- * always close.
+ * <p>A thread that is descheduled while holding a read guard prevents the reuse of all frames evicted in the meantime. Operations therefore wait,
+ * before opening a guard, while the pool is short of frames. Operations that have started never wait, and a virtual thread keeps its carrier during a
+ * miss, so their guards always close.
  *
  * <p>One waiter polls, and the others queue on this object's monitor. Unlike a {@code java.util.concurrent} lock, a monitor is released even if the
  * thread's stack overflows. Thread-safe.
  */
 final class MissThrottle {
-    /**
-     * The maximum wait, longer than a virtual thread's scheduling delay on a busy host. After it the cache grows instead, so that one stalled read
-     * cannot block all others.
-     */
+    /** The maximum wait. After it the cache grows instead, so that one stalled read cannot block all others. */
     static final long STALL_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A file read blocks the carrier thread, so allowing many more concurrent misses than carriers gains nothing. */
-    private static final int VIRTUAL_MISSES_MAX = Math.max(32, 2 * Runtime.getRuntime().availableProcessors());
     private static final long PAUSE_MIN_NS = TimeUnit.MICROSECONDS.toNanos(20);
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long NO_PHASE = Long.MIN_VALUE;
@@ -32,7 +27,7 @@ final class MissThrottle {
     private final GracePeriods grace;
     private final BooleanSupplier tryReclaim;
     private final long stallNs;
-    private final AtomicInteger virtualMisses = new AtomicInteger();
+    private final Runnable polling = this::poll;
     /**
      * True while new operations must wait. Every operation reads it, so it is written only when it changes. A miss sets it and the waiter clears it;
      * the next miss repairs a lost update.
@@ -58,22 +53,10 @@ final class MissThrottle {
         return isEngaged;
     }
 
-    void beginVirtualMiss() {
-        if (virtualMisses.incrementAndGet() > VIRTUAL_MISSES_MAX) {
-            engage();
-        }
-    }
-
-    void endVirtualMiss() {
-        virtualMisses.decrementAndGet();
-    }
-
     /** Blocks while the throttle is engaged. The caller must not hold a read guard. An interrupt does not end the wait, but its flag is preserved. */
     void await() {
         if (isWaitUseful()) {
-            synchronized (this) {
-                poll();
-            }
+            VirtualThreads.runPinned(polling);
         }
     }
 
@@ -81,11 +64,11 @@ final class MissThrottle {
         return isEngaged && stalledPhase != grace.phase();
     }
 
-    private void poll() {
+    private synchronized void poll() {
         final long startNs = System.nanoTime();
         boolean isInterrupted = false;
         for (long pauseNs = PAUSE_MIN_NS; isWaitUseful(); pauseNs = Math.min(2 * pauseNs, PAUSE_MAX_NS)) {
-            if (virtualMisses.get() <= VIRTUAL_MISSES_MAX && tryReclaim.getAsBoolean()) {
+            if (tryReclaim.getAsBoolean()) {
                 isEngaged = false;
                 break;
             }

@@ -8,6 +8,7 @@ import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageRecord;
+import io.cairn.threads.VirtualThreads;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.CloseHelper;
@@ -315,7 +316,9 @@ public final class PageLocations {
     }
 
     void prefetch(final int pageId) {
-        final Extent extent = prefetchCredit > 0 ? extentOf(pageId) : null;
+        // Until a restored chain is expanded, a lookup enters the monitor, where a virtual thread could lose its carrier.
+        final boolean isCheap = restored.isEmpty() || !VirtualThreads.isCurrent();
+        final Extent extent = prefetchCredit > 0 && isCheap ? extentOf(pageId) : null;
         final OpenFile file = extent == null ? null : extent.files[pageId & EXTENT_MASK];
         if (file == null) {
             return;

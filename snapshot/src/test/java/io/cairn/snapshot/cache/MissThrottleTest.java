@@ -108,19 +108,4 @@ class MissThrottleTest {
         throttle.await();
         assertEquals(2, polls.get());
     }
-
-    @Test
-    void shouldWaitWhileManyVirtualThreadsAreInAMiss() throws InterruptedException {
-        while (!pool.throttle.isEngaged()) {
-            pool.throttle.beginVirtualMiss();
-        }
-        final Thread other = new Thread(pages::awaitFrames);
-        other.start();
-        awaitThrottled(other);
-
-        pool.throttle.endVirtualMiss();
-        other.join();
-
-        assertFalse(pool.throttle.isEngaged());
-    }
 }

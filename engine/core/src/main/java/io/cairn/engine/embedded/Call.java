@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
 
@@ -15,7 +16,7 @@ import java.util.function.Consumer;
  * <p>The request reads the caller's arrays, so it must not be encoded after the caller has returned. An asynchronous caller waits for the first
  * encoding, and retries use a copy of those bytes. A blocking caller waits for the result, or calls {@link #abandon}.
  */
-final class Call<T> {
+final class Call<T> implements CycleArbiter.Request {
     /** The type of a call, which determines its ordering and whether it needs a session. */
     enum Kind {
         COMMAND, QUERY, SYNC, OPEN_SESSION, CLOSE_SESSION,
@@ -105,6 +106,16 @@ final class Call<T> {
         this.request = request;
         this.decoder = decoder;
         this.onDone = onDone;
+    }
+
+    @Override
+    public boolean isDone() {
+        return isDone;
+    }
+
+    @Override
+    public void waiter(final Thread thread) {
+        waiter = thread;
     }
 
     boolean isBlocking() {

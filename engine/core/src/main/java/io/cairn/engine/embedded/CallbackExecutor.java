@@ -1,5 +1,7 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.threads.VirtualThreads;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,7 +19,8 @@ import java.util.function.BiConsumer;
  * <p>No task is lost if the heap is full. The worker is started before a future is returned ({@link #reserve}). Queuing and waiting do not allocate,
  * which is why the lock is a monitor and not a {@code ReentrantLock}. A task that runs out of memory is retried.
  *
- * <p>Threads start on demand, and exit when idle or closed. The lock is never held while a task runs.
+ * <p>Threads start on demand, and exit when idle or closed. The lock is never held while a task runs. The engine needs it too, so
+ * a virtual thread enters it pinned.
  *
  * @hidden
  */
@@ -29,6 +32,11 @@ public final class CallbackExecutor implements AutoCloseable {
     private static final int RUNNABLE_CHECKS_MAX = 50;
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long FULL_HEAP_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    static {
+        // Initializes that class, which could not be done on a full heap.
+        VirtualThreads.isCurrent();
+    }
 
     private final Object lock = new Object();
     private final Runnable threadBody = this::run;
@@ -121,14 +129,16 @@ public final class CallbackExecutor implements AutoCloseable {
             return;
         }
         try {
-            synchronized (lock) {
-                if (worker == null) {
-                    worker = start();
-                }
-            }
+            VirtualThreads.runPinned(this::ensureWorker);
         } catch (final OutOfMemoryError ex) {
             release();
             throw ex;
+        }
+    }
+
+    private void ensureWorker() {
+        synchronized (lock) {
+            worker = worker == null ? start() : worker;
         }
     }
 
@@ -141,6 +151,18 @@ public final class CallbackExecutor implements AutoCloseable {
 
     /** Queues a task, and never throws. Without a reservation, the task may have to wait until a later task succeeds in starting a worker. */
     void execute(final Callback task) {
+        if (!VirtualThreads.isCurrent()) {
+            enqueue(task);
+            return;
+        }
+        try {
+            VirtualThreads.runPinned(() -> enqueue(task));
+        } catch (final OutOfMemoryError | LinkageError cannotPin) {
+            enqueue(task);
+        }
+    }
+
+    private void enqueue(final Callback task) {
         Thread toWake = null;
         synchronized (lock) {
             if ((task.isNested ? nestedTasks : tasks).add(task)) {

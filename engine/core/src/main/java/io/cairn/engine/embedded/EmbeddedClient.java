@@ -486,10 +486,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return requestBytesMax;
     }
 
-    int ingressBytes() {
-        return ingress.capacity();
-    }
-
     int inFlightMax() {
         return inFlightMax;
     }

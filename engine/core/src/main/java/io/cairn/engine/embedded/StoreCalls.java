@@ -80,15 +80,10 @@ final class StoreCalls {
         if (!tryBeginCall(Call.Kind.COMMAND)) {
             throw new KeyValueException(ReplyStatus.CLOSED);
         }
-        try {
-            final WriteSlots.Slot slot = localCommands.slots.take();
-            try {
-                slot.encoder.put(tableId, key, value, ttlMs);
-                localCommands.writer.write(slot.write.prepare(slot.encoder.length()), slot.waiter, slot.useCount++);
-                return indexOf(slot.write);
-            } finally {
-                localCommands.slots.release(slot);
-            }
+        try (WriteSlots.Slot slot = localCommands.slots.take()) {
+            slot.encoder.put(tableId, key, value, ttlMs);
+            localCommands.writer.write(slot.prepare());
+            return indexOf(slot.write);
         } finally {
             openCalls.getAndDecrement();
         }

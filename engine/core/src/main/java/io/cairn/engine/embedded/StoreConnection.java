@@ -1,7 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.pipeline.link.Backoff;
-import io.cairn.engine.pipeline.link.BlockedCallers;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.fsm.jit.Outlined;
 
@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 
 /**
  * Lets any number of threads share one {@link CallWindow}, by flat combining (Hendler, Incze, Shavit and Tzafrir, SPAA 2010).
@@ -35,7 +36,8 @@ final class StoreConnection {
     private final EmbeddedClient client;
     private final CallWindow window;
     /** Null unless callers run the fsync on their own threads. */
-    private final BlockedCallers blockedCallers;
+    private final CycleArbiter arbiter;
+    private final IntSupplier inFlight;
     private final CallbackExecutor callbacks;
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
@@ -77,7 +79,8 @@ final class StoreConnection {
         this.areRepliesSlow = areRepliesSlow;
         this.isRemote = isRemote;
         window = new CallWindow(client, sessionTimeoutNs);
-        blockedCallers = client.channel().blockedCallers();
+        arbiter = client.channel().groupCommitArbiter();
+        inFlight = client::inFlight;
         client.skipStackCheck();
         if (!isInvoker) {
             client.channel().listener(this::combine);
@@ -224,10 +227,7 @@ final class StoreConnection {
 
     /** Waits for a submitted call. An interrupt ends the wait only after the call has been sent, which a full window can delay. */
     private boolean await(final Call<?> call) {
-        final boolean isCounted = countsAsBlocked(call);
-        if (isCounted) {
-            blockedCallers.enter();
-        }
+        boolean joinsGroupCommit = arbiter != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
         boolean isInterrupted = false;
         try {
             int idleCount = 0;
@@ -236,22 +236,22 @@ final class StoreConnection {
                 if (call.isSent && (isInterrupted || !call.isBlocking())) {
                     break;
                 }
-                idleCount = (int)Outlined.call(idleFunction, call, idleCount);
+                if (joinsGroupCommit && call.isSent) {
+                    joinsGroupCommit = false;
+                    arbiter.await(call, inFlight, CycleArbiter.Scheduler.THREADS);
+                } else {
+                    idleCount = (int)Outlined.call(idleFunction, call, idleCount);
+                }
             }
             return !isInterrupted;
         } finally {
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
             }
-            final boolean areOthersWaiting = isCounted && blockedCallers.leave(client.inFlight());
-            if (areOthersWaiting || isInterrupted && call.isBlocking()) {
+            if (isInterrupted && call.isBlocking()) {
                 client.wakeEngine();
             }
         }
-    }
-
-    private boolean countsAsBlocked(final Call<?> call) {
-        return blockedCallers != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
     }
 
     private int idle(final Call<?> call, final int idleCount) {
@@ -263,8 +263,6 @@ final class StoreConnection {
             if (!call.isDone) {
                 combine();
             }
-        } else if (countsAsBlocked(call) && call.isSent && blockedCallers.tryDefer(client.inFlight())) {
-            call.waiter = Thread.currentThread();
         } else if (mayRunEngineOnCaller(call) && client.runEngineOnCaller() > 0) {
             return 0;
         } else if (shouldPark(call, idleCount)) {

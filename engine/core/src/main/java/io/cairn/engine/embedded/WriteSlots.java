@@ -1,7 +1,6 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.pipeline.link.LocalWrite;
-import io.cairn.engine.pipeline.link.WriterLock;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,19 +19,32 @@ final class WriteSlots {
     private final AtomicReference<byte[]> sharedArray = new AtomicReference<>();
     private final int commandBytesMax;
 
-    /** Belongs to the thread that took it. */
-    static final class Slot {
-        final CommandEncoder encoder;
-        final LocalWrite write;
-        final WriterLock.Waiter waiter = new WriterLock.Waiter();
-        long useCount;
+    /** Belongs to the thread that took it, until it is closed. */
+    final class Slot implements AutoCloseable {
+        final CommandEncoder encoder = new CommandEncoder(commandBytesMax, sharedArray);
+        final LocalWrite write = new LocalWrite(encoder.buffer());
+        long asyncCount;
         private final AtomicBoolean isInUse = new AtomicBoolean(true);
         private final int position;
 
-        private Slot(final CommandEncoder encoder, final int position) {
-            this.encoder = encoder;
+        private Slot(final int position) {
             this.position = position;
-            write = new LocalWrite(encoder.buffer());
+        }
+
+        /** Returns the blocking write of the encoder's command. */
+        LocalWrite prepare() {
+            return write.prepare(encoder.length());
+        }
+
+        /** Frees the slot. If the engine still holds its write, because the caller stopped waiting, the slot leaves the pool instead. */
+        @Override
+        public void close() {
+            if (!write.isAccepted() || write.isDone()) {
+                encoder.release();
+                isInUse.setRelease(false);
+            } else if (position != NOT_POOLED) {
+                slots.compareAndSet(position, this, null);
+            }
         }
     }
 
@@ -48,7 +60,7 @@ final class WriteSlots {
             final int position = start + i & CAPACITY - 1;
             final Slot slot = slots.get(position);
             if (slot == null) {
-                final Slot created = newSlot(position);
+                final Slot created = new Slot(position);
                 slots.compareAndSet(position, null, created);
                 return created;
             }
@@ -56,20 +68,6 @@ final class WriteSlots {
                 return slot;
             }
         }
-        return newSlot(NOT_POOLED);
-    }
-
-    private Slot newSlot(final int position) {
-        return new Slot(new CommandEncoder(commandBytesMax, sharedArray), position);
-    }
-
-    /** Frees a slot. If the engine still holds its write, because the caller stopped waiting, the slot leaves the pool instead. */
-    void release(final Slot slot) {
-        if (!slot.write.isAccepted() || slot.write.isDone()) {
-            slot.encoder.release();
-            slot.isInUse.setRelease(false);
-        } else if (slot.position != NOT_POOLED) {
-            slots.compareAndSet(slot.position, slot, null);
-        }
+        return new Slot(NOT_POOLED);
     }
 }

@@ -12,15 +12,17 @@ import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.BlockedCallers;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
-import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.pipeline.link.WriteWindow;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.replication.MemberSettings;
@@ -37,7 +39,6 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.BitUtil;
-import org.agrona.concurrent.AgentTerminationException;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
@@ -76,10 +77,8 @@ public final class Pipeline implements AutoCloseable {
     private final SequencerAgent sequencer;
     /** The agent that the application runs in invoker mode; null in other modes. */
     private final FailStopAgent invokerAgent;
-    private final CallerCycle callerCycle;
-    /** The stores' callers that group commit waits for; null if it waits for none. */
-    private final BlockedCallers localCallers;
-    private final CombinerLock combinerLock;
+    private final DutyCycle cycle;
+    private final CycleArbiter arbiter;
     private final Shutdown shutdown;
     /** False from the moment that {@link #close} begins. */
     private volatile boolean isOpen = true;
@@ -110,7 +109,6 @@ public final class Pipeline implements AutoCloseable {
         reports = new AgentReports(new PipelineCounts(), statistics, failure);
         threading = new Threading(settings, member.transport(), reports);
         sequencerWakeup = threading.sequencerWakeup;
-        combinerLock = threading.combinerLock;
         final MemberCore core = MemberCore.start(member, storage, nanoClock.nanoTime());
         path = newPath(settings.hooks().pendingCommandsMax(PENDING_MAX));
         applierRequests = new ApplierRequests(threading.applierWakeup);
@@ -118,19 +116,22 @@ public final class Pipeline implements AutoCloseable {
         snapshotter = new SnapshotterAgent(
             settings, storage, member.transport(), member.selfId(), path.positions(), syncerRequests, applierRequests, reports);
         sequencer = new SequencerAgent(settings, core, path, syncerRequests, applierRequests, snapshotter.transferMailbox(), reports);
-        final IdlePark park = new IdlePark(settings, path, reports.counts(), combinerLock);
         final ApplierAgent applier = new ApplierAgent(settings, storage, core.stateConfiguration(), path, applierRequests, syncerRequests, reports);
-        localCallers = threading.waitsForCallers() && backgroundThreads ? new BlockedCallers() : null;
+        final BlockedCallers callers = threading.waitsForCallers() && backgroundThreads ? new BlockedCallers() : null;
+        final boolean syncsInline = !threading.isSyncerThreaded();
         final SyncerAgent syncer = new SyncerAgent(
-            settings, storage, syncerRequests, sequencerWakeup, statistics, !threading.isSyncerThreaded(), this::blockedCallerCount);
-        callerCycle = new CallerCycle(sequencer, applier, threading.isSyncerThreaded() ? null : syncer, path, failure, threading, park);
-        invokerAgent = threading.compose(path, park, callerCycle, syncer, snapshotter, storage.log().allocator());
+            settings, storage, syncerRequests, sequencerWakeup, statistics, syncsInline, callers == null ? () -> 0 : callers::count);
+        cycle = new DutyCycle(
+            threading.mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer,
+            syncsInline ? syncer : null, applier, path.localWrites(), failure, runsOnCallers() || !backgroundThreads);
+        arbiter = new CycleArbiter(cycle, path, failure, sequencerWakeup, callers, commitsWaitForFsync());
+        invokerAgent = threading.compose(path, cycle, arbiter, syncer, snapshotter, storage.log().allocator());
         final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);
         shutdown = new Shutdown(path, storage.log(), snapshotter, failure, member.transport() != null, timeoutNs, this::doWork);
     }
 
-    private int blockedCallerCount() {
-        return path.clients().blockedCallerCount() + (localCallers == null ? 0 : localCallers.count());
+    private boolean commitsWaitForFsync() {
+        return configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
     }
 
     private CommandPath newPath(final int pendingMax) {
@@ -143,7 +144,7 @@ public final class Pipeline implements AutoCloseable {
         positions.committed.set(storage.knownCommitIndex());
         return new CommandPath(
             new ManyToOneRingBuffer(newRingMemory(ingressBytes)),
-            threading.localWrites,
+            new LocalWrites(),
             member.remoteClients() == null ? null : member.remoteClients().open(clients, reports.counts()),
             new OneToOneRingBuffer(newRingMemory(ingressBytes)),
             new PendingCommands(pendingMax),
@@ -223,30 +224,17 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
-    /**
-     * In invoker mode, runs one duty cycle on the calling thread; otherwise does nothing. A pending interrupt is cleared during the cycle, because it
-     * would fail file operations, and is restored afterwards.
-     *
-     * @return the amount of work done.
-     */
+    /** In invoker mode, runs one duty cycle on the calling thread; otherwise does nothing. Returns the amount of work done. */
     public int doWork() {
-        if (invokerAgent == null || hasEnded() || !combinerLock.tryLock()) {
+        if (invokerAgent == null || hasEnded()) {
             return 0;
         }
-        final boolean interrupted = Thread.interrupted();
-        try {
-            // Check again: the engine may have been closed and its memory freed before this thread got the lock.
-            return hasEnded ? 0 : invokerAgent.doWork();
-        } catch (final AgentTerminationException ex) {
-            // The failure is already recorded, so isOpen() is false. Fail the pending control requests.
+        final int work = arbiter.run(invokerAgent);
+        if (failure.isFailed()) {
+            // Fail the pending control requests.
             control().end();
-            return 0;
-        } finally {
-            combinerLock.unlock();
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
+        return work;
     }
 
     /** Returns true if waiting callers run the engine themselves, through {@link #runOnCaller()}. */
@@ -254,14 +242,9 @@ public final class Pipeline implements AutoCloseable {
         return threading.mode == ThreadingMode.CALLERS;
     }
 
-    /**
-     * In {@code callers} mode, runs one duty cycle on a thread that is waiting for the engine. Does nothing if another thread is running the engine.
-     * If the caller's stack is nearly full, wakes the engine's thread instead.
-     *
-     * @return the amount of work done.
-     */
+    /** In {@code callers} mode, runs one duty cycle on a waiting thread if the {@link CycleArbiter} allows it. Returns the amount of work done. */
     public int runOnCaller() {
-        return runsOnCallers() && isStarted ? callerCycle.tryRun() : 0;
+        return runsOnCallers() && isStarted ? arbiter.tryRunCycle() : 0;
     }
 
     /**
@@ -269,18 +252,16 @@ public final class Pipeline implements AutoCloseable {
      *
      * @param isServing returns false once writes must be refused.
      */
-    public LocalWriter localWriter(final BooleanSupplier isServing, final LocalWriter.Scheduler scheduler) {
-        final boolean commitsWaitForFsync = configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
-        return new LocalWriter(callerCycle, path.localWrites(), failure, isServing, commitsWaitForFsync, localCallers, scheduler);
+    public LocalWriter localWriter(final BooleanSupplier isServing, final CycleArbiter.Scheduler scheduler) {
+        final WriteWindow window = new WriteWindow((int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX), path.ingress().capacity());
+        return new LocalWriter(cycle, arbiter, window, isServing, commitsWaitForFsync(), scheduler);
     }
 
     /** Registers a client in this process and returns its channel. */
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
         channel.loadGauge(threading.callerGauge());
-        if (runsOnCallers()) {
-            channel.blockedCallers(threading.waitsForCallers() ? new BlockedCallers() : null);
-        }
+        channel.groupCommitArbiter(runsOnCallers() && threading.waitsForCallers() ? arbiter : null);
         return channel;
     }
 
@@ -318,7 +299,7 @@ public final class Pipeline implements AutoCloseable {
 
     /** Returns true if {@link #close()} would wait for the current thread, so that another thread must close the engine. */
     public boolean isOnAgentsThread() {
-        return threading.isCurrent() || combinerLock.isHeldByCurrentThread() || path.localWrites().lock.isHeldByCurrentThread();
+        return threading.isCurrent() || arbiter.isCurrentThreadInEngine() || failure.isHandlerThread();
     }
 
     /** Returns a bit mask of the members that this leader has not heard from recently. */
@@ -488,8 +469,7 @@ public final class Pipeline implements AutoCloseable {
         threading.stop();
         try {
             if (invokerAgent != null) {
-                combinerLock.lockPermanently();
-                invokerAgent.onClose();
+                arbiter.close(invokerAgent);
             }
             control().end();
             applierRequests.digests().close();

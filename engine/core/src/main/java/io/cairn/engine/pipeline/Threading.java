@@ -10,11 +10,10 @@ import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.net.peer.Transport;
 import io.cairn.engine.pipeline.applier.ApplierAgent;
 import io.cairn.engine.pipeline.link.AgentReports;
-import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.GaugingIdleStrategy;
 import io.cairn.engine.pipeline.link.LoadGauge;
-import io.cairn.engine.pipeline.link.LocalWrites;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.link.WakeupIdleStrategy;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
@@ -29,6 +28,7 @@ import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Builds, starts and stops the threads that {@link ThreadChoice} has selected: which agents run on each thread, and how it waits for work. Owner: the
@@ -38,8 +38,6 @@ final class Threading {
     private static final int INVOKED_TIMED_EVERY = 16;
 
     final ThreadingMode mode;
-    final CombinerLock combinerLock = new CombinerLock();
-    final LocalWrites localWrites = new LocalWrites();
     final Wakeup sequencerWakeup;
     final Wakeup applierWakeup;
     final Wakeup syncerWakeup;
@@ -63,8 +61,7 @@ final class Threading {
         threadChoice = settings.threads();
         mode = threadChoice.mode();
         final boolean isParking = mode != ThreadingMode.INVOKER && parks(ConfigKeys.IDLE_SEQUENCER);
-        sequencerWakeup = mode == ThreadingMode.CALLERS && isParking ? new Wakeup(combinerLock, localWrites.lock) :
-            new Wakeup(isParking, transport == null ? null : transport.sleeper());
+        sequencerWakeup = new Wakeup(isParking, transport == null ? null : transport.sleeper());
         applierWakeup = isApplierInline() ? sequencerWakeup : new Wakeup(parks(ConfigKeys.IDLE_APPLIER));
         syncerWakeup = new Wakeup(isSyncerThreaded() && parks(ConfigKeys.IDLE_SYNCER));
     }
@@ -95,20 +92,19 @@ final class Threading {
     /**
      * Assigns the agents to threads, without starting them. The threads are later started and stopped in the order of their creation.
      *
-     * @param park supplies the park timeout of the Sequencer's thread.
      * @return the agent that the application runs in invoker mode; null in other modes.
      */
     FailStopAgent compose(
         final CommandPath path,
-        final IdlePark park,
-        final CallerCycle callerCycle,
+        final DutyCycle cycle,
+        final CycleArbiter arbiter,
         final SyncerAgent syncer,
         final SnapshotterAgent snapshotter,
         final SegmentAllocator allocator) {
-        final SequencerAgent sequencer = callerCycle.sequencer;
-        final ApplierAgent applier = callerCycle.applier;
+        final SequencerAgent sequencer = cycle.sequencer();
+        final ApplierAgent applier = cycle.applier();
         if (!settings.backgroundThreads()) {
-            return invokerAgent(new HandDrivenAgents(settings, localWrites, sequencer, applier, syncer, allocator, snapshotter));
+            return invokerAgent(new HandDrivenAgents(settings, path.localWrites(), sequencer, applier, syncer, allocator, snapshotter));
         }
         addThread(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
             new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
@@ -117,6 +113,8 @@ final class Threading {
         if (isSyncerThreaded()) {
             addThread(Thread.NORM_PRIORITY, failStop(syncer, AgentKind.SYNCER), syncerIdle(syncer));
         }
+        final IdlePark idlePark = new IdlePark(settings, path, reports.counts());
+        final LongSupplier park = mode == ThreadingMode.CALLERS ? () -> arbiter.parkNs(idlePark) : idlePark;
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
             sequencerWakeup,
             configuration.choice(ConfigKeys.IDLE_SEQUENCER, IdleKind.class),
@@ -125,21 +123,19 @@ final class Threading {
         // A spinning Sequencer reports no waits, so the load never counts as light.
         final IdleStrategy gauging = sequencerIdle.parks() ?
             new GaugingIdleStrategy(sequencerIdle, loadGauge, path.positions(), SystemNanoClock.INSTANCE, settings.member()) : sequencerIdle;
-        final Agent combined = new CombinedAgents(
-            mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer, applier, isSyncerThreaded() ? null : syncer);
         switch (mode) {
             case INVOKER -> { }
-            case SINGLE, SHARED -> addReplyingThread(failStop(combined, AgentKind.SEQUENCER), path, gauging);
-            case CALLERS -> addReplyingThread(new CombinerAgent(invokerAgent(callerCycle), combinerLock, sequencerIdle, park), path, gauging);
+            case SINGLE, SHARED -> addReplyingThread(failStop(cycle, AgentKind.SEQUENCER), path, gauging);
+            case CALLERS -> addReplyingThread(arbiter.engineAgent(invokerAgent(cycle), sequencerIdle), path, gauging);
             default -> {
                 addReplyingThread(failStop(applier, AgentKind.APPLIER), path, new WakeupIdleStrategy(
                     applierWakeup,
                     configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
-                    new IdlePark(settings, path, reports.counts(), combinerLock)).parkingOnLightLoad(loadGauge));
+                    new IdlePark(settings, path, reports.counts())).parkingOnLightLoad(loadGauge));
                 addReplyingThread(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
             }
         }
-        return mode == ThreadingMode.INVOKER ? invokerAgent(combined) : null;
+        return mode == ThreadingMode.INVOKER ? invokerAgent(cycle) : null;
     }
 
     void start() {

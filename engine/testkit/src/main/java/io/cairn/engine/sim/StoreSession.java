@@ -9,7 +9,7 @@ import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.embedded.StoreGroup;
-import io.cairn.engine.pipeline.LocalWriter;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ApplyStatus;
@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.LongAdder;
  * the member crashes or a call times out, the store sees its engine as closed. On a single node its writes take the path
  * of {@code callers} mode. Single-threaded.
  */
-final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
+final class StoreSession implements AutoCloseable, CycleArbiter.Scheduler {
     private final SimulatedMember member;
     private final StorageEngine engine;
     private final FeatureScenario.Host host;
@@ -49,13 +49,15 @@ final class StoreSession implements AutoCloseable, LocalWriter.Scheduler {
         store = group.writingWith(mix.variant().isSingleNode() ? EngineAccess.localWriter(engine, this::isOpen, this) : null).keyValueStore();
     }
 
+    @Override
+    public boolean givesUp() {
+        return !isOpen();
+    }
+
     /** Lets a waiting write run the group commit itself, or first lets the other agents and the faults go ahead. A hanging disk stops it too. */
     @Override
-    public Step next() {
-        if (!isOpen()) {
-            return Step.GIVE_UP;
-        }
-        return stepRandom.nextInt(3) == 0 && !member.hooks().isAnyBlocked() ? Step.RUN_CYCLE : Step.PARK;
+    public boolean triesCycle() {
+        return stepRandom.nextInt(3) == 0 && !member.hooks().isAnyBlocked();
     }
 
     @Override

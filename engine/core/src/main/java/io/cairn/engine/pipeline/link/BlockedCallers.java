@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline.link;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts a client's threads that are inside a blocking command, so that they can share one fsync when callers run the engine. A counted thread with
+ * Counts the platform threads that are inside a blocking command, so that they can share one fsync when callers run the engine. A counted thread with
  * no command in flight has its reply, is waking up, and will probably send another command. A caller that sees several such threads parks without
  * running the engine, and the last ones append and fsync for everyone. If those return without another command, the very last wakes the engine's
  * thread.

@@ -33,7 +33,7 @@ public final class ClientChannel {
     /** Never changes after construction. */
     private boolean isSignalled = true;
     /** This and {@link #loadGauge} may be null, and do not change once the channel is published. */
-    private BlockedCallers blockedCallers;
+    private CycleArbiter groupCommitArbiter;
     private LoadGauge loadGauge;
 
     private final AtomicLong backPressured = new AtomicLong();
@@ -129,14 +129,14 @@ public final class ClientChannel {
         return isSignalled;
     }
 
-    /** Returns the count of blocked callers, or null unless the client's threads run the fsync and group commit waits for them. */
-    public BlockedCallers blockedCallers() {
-        return blockedCallers;
+    /** Returns where a blocking command waits if the client's threads run the group commit, and otherwise null. */
+    public CycleArbiter groupCommitArbiter() {
+        return groupCommitArbiter;
     }
 
     /** Call before the channel is published. */
-    public void blockedCallers(final BlockedCallers value) {
-        blockedCallers = value;
+    public void groupCommitArbiter(final CycleArbiter value) {
+        groupCommitArbiter = value;
     }
 
     void registry(final ClientRegistry value) {

@@ -146,15 +146,6 @@ public final class ClientRegistry {
         listeningChannels = more;
     }
 
-    /** Returns the number of threads inside a blocking command, over all clients. Any thread may call this. */
-    public int blockedCallerCount() {
-        int count = 0;
-        for (final ClientChannel channel : listeningChannels) {
-            count += channel.blockedCallers() == null ? 0 : channel.blockedCallers().count();
-        }
-        return count;
-    }
-
     /** Notifies the listeners of clients with unread replies. Called after a duty cycle, on any thread. */
     public void signalReplies() {
         for (final ClientChannel channel : listeningChannels) {

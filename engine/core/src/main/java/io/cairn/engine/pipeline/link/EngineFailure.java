@@ -1,17 +1,31 @@
 package io.cairn.engine.pipeline.link;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** Records the node's first fatal error. Later errors are ignored. Thread safe. */
+/**
+ * Records the node's first fatal error. Later errors are ignored. Thread safe.
+ *
+ * <p>The application's handler runs on a thread of its own, because closing the engine waits for the thread that hit the error, and the handler may
+ * wait for the close: {@code System.exit} waits for the shutdown hooks. The reporting thread waits for the handler, but only for a second.
+ */
 public final class EngineFailure {
+    private static final long HANDLER_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long HANDLER_POLL_NS = TimeUnit.MICROSECONDS.toNanos(200);
+
     private final HeapWait heapWait = new HeapWait();
     private final Consumer<Throwable> handler;
+    private final boolean mayStartThread;
+    /** Null until the first report starts it. */
+    private volatile Thread handlerThread;
     /** Null until the first report, and constant afterwards. */
     private volatile Throwable firstError;
 
-    /** @param handler called once with the first error, on the thread that reported it. Anything it throws is added as a suppressed exception. */
-    public EngineFailure(final Consumer<Throwable> handler) {
+    /** @param handler called once with the first error. Anything it throws is added as a suppressed exception. */
+    public EngineFailure(final Consumer<Throwable> handler, final boolean mayStartThread) {
         this.handler = handler;
+        this.mayStartThread = mayStartThread;
     }
 
     /** Reports a fatal error without ever throwing. Returns true if it is the first. */
@@ -20,12 +34,38 @@ public final class EngineFailure {
             return false;
         }
         awaitHeap();
-        try {
-            handler.accept(cause);
-        } catch (final Throwable ex) {
-            suppress(cause, ex);
+        if (!mayStartThread || !tryStartHandler()) {
+            runHandler();
+            return true;
+        }
+        final long startNs = System.nanoTime();
+        while (handlerThread.isAlive() && System.nanoTime() - startNs < HANDLER_WAIT_NS) {
+            LockSupport.parkNanos(HANDLER_POLL_NS);
         }
         return true;
+    }
+
+    private boolean tryStartHandler() {
+        try {
+            handlerThread = new Thread(this::runHandler, "cairn-failure");
+            handlerThread.setDaemon(false);
+            handlerThread.start();
+            return true;
+        } catch (final VirtualMachineError | LinkageError ex) {
+            return false;
+        }
+    }
+
+    private void runHandler() {
+        try {
+            handler.accept(firstError);
+        } catch (final Throwable ex) {
+            suppress(firstError, ex);
+        }
+    }
+
+    public boolean isHandlerThread() {
+        return Thread.currentThread() == handlerThread;
     }
 
     /** Uses a monitor because the JVM allocates when it first links a compare-and-set, and the error may be a full heap. */

@@ -2,8 +2,10 @@ package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.wal.layout.Crc32c;
+import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -12,9 +14,13 @@ import java.util.function.Consumer;
  * <p>The caller owns it until it is accepted, and again once it {@linkplain #isDone() is done}. In between it belongs to {@link LocalWrites}, even if
  * the caller has stopped waiting.
  */
-public final class LocalWrite {
+public final class LocalWrite implements CycleArbiter.Request {
     /** The least capacity of a write's buffer. No command of the key-value machine has a longer reply. */
     public static final int REPLY_BYTES_MAX = 16;
+
+    private static final long STATE = UnsafeApi.objectFieldOffset(LocalWrite.class, "state");
+    private static final int AWAITED = 0;
+    private static final int DONE = -1;
 
     /** Null for a blocking write. */
     final Consumer<LocalWrite> listener;
@@ -30,14 +36,20 @@ public final class LocalWrite {
     long index;
     /** The length of the command, and of the reply's body once the write is finished. */
     int length;
-    /** The caller sets this and then checks {@link #isDone}; the finishing thread does the reverse. So no wake-up is lost. */
-    volatile Thread waiter;
-    /** Written last, so it publishes the result to a blocking caller. */
-    volatile boolean isDone;
+    /** The window that an asynchronous or abandoned write counts against, and the permits that an asynchronous one holds. */
+    WriteWindow window;
+    int permits;
 
+    /** The caller sets this and then checks {@link #isDone}; the finishing thread does the reverse. So no wake-up is lost. */
+    private volatile Thread waiter;
+    /** {@link #AWAITED}, {@link #DONE}, or the permits of an abandoned write. Written last, so it publishes the result to a blocking caller. */
+    private volatile int state;
+    /** Null for an asynchronous write. */
+    private final WriterLock.Waiter lockWaiter;
     private final UnsafeBuffer buffer;
     private final ClientChannel readerChannel;
     private int crc;
+    private long useCount;
 
     /** Creates a reusable blocking write, whose commands are encoded in this buffer from offset 0. */
     public LocalWrite(final UnsafeBuffer buffer) {
@@ -48,12 +60,14 @@ public final class LocalWrite {
      * Creates an asynchronous write.
      *
      * @param readerChannel the client whose later queries must see this write.
-     * @param listener receives the result, possibly under the {@link WriterLock}. It must not throw, block or run application code.
+     * @param listener receives the result on the thread that runs the duty cycle, unless the engine has stopped. It must not throw, block or
+     *     run application code.
      */
     public LocalWrite(final UnsafeBuffer buffer, final ClientChannel readerChannel, final Consumer<LocalWrite> listener) {
         this.buffer = buffer;
         this.readerChannel = readerChannel;
         this.listener = listener;
+        lockWaiter = listener == null ? new WriterLock.Waiter() : null;
     }
 
     /** Computes the checksum of the command in the buffer, and forgets the previous result. */
@@ -61,7 +75,8 @@ public final class LocalWrite {
         length = commandLength;
         crc = Crc32c.compute(buffer, 0, commandLength);
         isAccepted = false;
-        isDone = false;
+        state = AWAITED;
+        useCount++;
         return this;
     }
 
@@ -89,8 +104,18 @@ public final class LocalWrite {
         return isAccepted;
     }
 
+    public WriterLock.Waiter lockWaiter() {
+        return lockWaiter;
+    }
+
+    /** Returns the number of commands that this object has carried. */
+    public long useCount() {
+        return useCount;
+    }
+
+    @Override
     public boolean isDone() {
-        return isDone;
+        return state == DONE;
     }
 
     /** Returns the {@link ReplyStatus} of a write that is done. */
@@ -103,19 +128,43 @@ public final class LocalWrite {
         return index;
     }
 
-    /** Sets the thread to unpark when the write is done; null for none. */
+    @Override
     public void waiter(final Thread thread) {
         waiter = thread;
     }
 
-    /** Completes a write that was not accepted. */
+    /** Returns false if the write is done already. */
+    boolean tryAbandon(final int heldPermits) {
+        return UnsafeApi.compareAndSetInt(this, STATE, AWAITED, heldPermits);
+    }
+
+    /** Completes a write that is in no list of {@link LocalWrites}. */
     public void refuse(final int refusal) {
         status = refusal;
         index = -1;
         length = 0;
-        isDone = true;
+        if (permits > 0) {
+            window.release(permits);
+        }
+        deliver();
+    }
+
+    /** Hands the result to the listener or the caller, which may reuse the write at once. */
+    void deliver() {
         if (listener != null) {
             listener.accept(this);
+            return;
+        }
+        final int heldPermits = UnsafeApi.getAndSetInt(this, STATE, DONE);
+        final Thread thread = waiter;
+        if (heldPermits > 0) {
+            window.releaseAbandoned(heldPermits);
+        } else if (thread != null && thread != Thread.currentThread()) {
+            try {
+                LockSupport.unpark(thread);
+            } catch (final VirtualMachineError ex) {
+                // Waking a virtual thread allocates. Its park has a timeout, and the writes after this one must still be delivered.
+            }
         }
     }
 }

@@ -5,7 +5,6 @@ import io.cairn.fsm.Reply;
 import org.agrona.UnsafeApi;
 
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * The {@link LocalWrite}s that are accepted but not done. Each is in one list, linked through the write itself, so nothing here allocates:
@@ -18,6 +17,9 @@ import java.util.concurrent.locks.LockSupport;
  * refused write goes straight to the last. Every list keeps its order, and a caller appends only when the first two are empty. So the writes of one
  * thread are logged in the order of its calls.
  *
+ * <p>Results are delivered outside the lock, because a woken thread may preempt the one that woke it. Only the duty cycle delivers those of
+ * asynchronous writes, which keeps their futures in order.
+ *
  * <p>The {@link #lock} guards everything, except where a method says that any thread may call it. In the modes without local writes the lists stay
  * empty, and the agents look at them without the lock.
  */
@@ -28,14 +30,16 @@ public final class LocalWrites {
 
     private final AtomicInteger unfinished = new AtomicInteger();
     private final Position finishedCount = new Position(0);
-    private final Position appliedByCallers = new Position(0);
     private final Fifo queued = new Fifo();
     private final Fifo logged = new Fifo();
     private final Fifo finished = new Fifo();
+    private final Fifo finishedAsync = new Fifo();
     /** A stack, newest first, that any thread may push to. */
     private volatile LocalWrite arrived;
     /** Set under the {@link #lock}, and never cleared. */
     private volatile boolean hasEnded;
+    /** Set by a caller that has applied its own write without a duty cycle, and cleared by the {@link CycleArbiter}. */
+    private volatile boolean areCallersApplying;
 
     private static final class Fifo {
         /** Both are null exactly if the list is empty. */
@@ -62,7 +66,7 @@ public final class LocalWrites {
         }
     }
 
-    /** Counts a write as unfinished. Any thread may call this, and must then pass the write to admission, {@link #offer} or {@link #refuse}. */
+    /** Counts a write as unfinished. Any thread may call this, and must then pass the write to admission or to {@link #offer}. */
     public void accept(final LocalWrite write) {
         unfinished.getAndIncrement();
         write.isAccepted = true;
@@ -75,6 +79,20 @@ public final class LocalWrites {
         do {
             write.next = arrived;
         } while (!UnsafeApi.compareAndSetReference(this, ARRIVED, write.next, write));
+        // A stopping engine sets its flag and then collects the writes that have arrived, so it sees this write or this thread sees the flag.
+        LocalWrite late = hasEnded ? (LocalWrite)UnsafeApi.getAndSetReference(this, ARRIVED, null) : null;
+        while (late != null) {
+            final LocalWrite older = late.next;
+            refuseAsClosed(late);
+            late = older;
+        }
+    }
+
+    /** Completes an accepted write that is in no list, because the engine has stopped or failed. Any thread may call this. */
+    public void refuseAsClosed(final LocalWrite write) {
+        write.isListed = true;
+        unfinished.getAndDecrement();
+        write.refuse(ReplyStatus.CLOSED);
     }
 
     /** Moves the writes that have arrived to the end of the queue. */
@@ -144,92 +162,78 @@ public final class LocalWrites {
     private void finish(final LocalWrite write, final int status, final int bodyLength) {
         write.status = status;
         write.length = bodyLength;
-        finished.add(write);
+        (write.listener == null ? finished : finishedAsync).add(write);
         finishedCount.set(finishedCount.getPlain() + 1);
     }
 
-    /** Counts a write that its caller has appended and applied without a duty cycle. */
-    public void onAppliedByCaller() {
-        appliedByCallers.set(appliedByCallers.getPlain() + 1);
+    /** Any thread may call this, and the next method. */
+    public boolean areCallersApplying() {
+        return areCallersApplying;
     }
 
-    /** Any thread may call this. */
-    public long appliedByCallersCount() {
-        return appliedByCallers.get();
-    }
-
-    /** Returns true if a write still waits to be appended or applied. */
-    public boolean hasBacklog() {
-        return logged.first != null || queued.first != null || arrived != null;
-    }
-
-    /** Delivers the results of the finished writes and releases the lock. */
-    public void unlock() {
-        final LocalWrite blocking;
-        try {
-            blocking = notifyFinished();
-        } finally {
-            lock.unlock();
+    public void areCallersApplying(final boolean value) {
+        if (areCallersApplying != value) {
+            areCallersApplying = value;
         }
-        wake(blocking);
+    }
+
+    /** Returns true if a write still waits for a duty cycle. */
+    public boolean hasBacklog() {
+        return logged.first != null || queued.first != null || arrived != null || finishedAsync.first != null;
+    }
+
+    /** Releases a caller's lock, and wakes the callers whose writes are finished. */
+    public void unlock() {
+        final LocalWrite blocking = takeAll(finished);
+        lock.unlock();
+        deliver(blocking);
+    }
+
+    /** Releases the duty cycle's lock, and delivers the results of all finished writes. */
+    public void unlockAndDeliverAll() {
+        final LocalWrite async = takeAll(finishedAsync);
+        unlock();
+        deliver(async);
     }
 
     /** Delivers the results of the finished writes, in an engine without threads. */
     public void deliverResults() {
-        wake(notifyFinished());
+        deliver(takeAll(finished));
+        deliver(takeAll(finishedAsync));
     }
 
-    /** Notifies the listeners, still under the lock so that futures complete in order. Returns the blocking writes, as a linked list. */
-    private LocalWrite notifyFinished() {
-        LocalWrite firstBlocking = null;
-        LocalWrite lastBlocking = null;
+    private LocalWrite takeAll(final Fifo list) {
+        final LocalWrite first = list.first;
         int count = 0;
-        for (LocalWrite write = finished.poll(); write != null; write = finished.poll()) {
+        while (list.poll() != null) {
             count++;
-            write.next = null;
-            if (write.listener != null) {
-                write.listener.accept(write);
-            } else if (lastBlocking == null) {
-                firstBlocking = write;
-                lastBlocking = write;
-            } else {
-                lastBlocking.next = write;
-                lastBlocking = write;
-            }
         }
         if (count > 0) {
             unfinished.getAndAdd(-count);
         }
-        return firstBlocking;
+        return first;
     }
 
-    /** Runs outside the lock, because a woken thread may preempt this one. */
-    private static void wake(final LocalWrite first) {
+    /** Returns the permits of the whole list at once. A writer that waits for the window would otherwise be woken for each one. */
+    private static void deliver(final LocalWrite first) {
+        int permits = 0;
         LocalWrite write = first;
         while (write != null) {
-            // Read the link first: once the write is done, its caller may reuse it.
+            // Read the fields first: once the write is done, its caller may reuse it.
             final LocalWrite next = write.next;
-            write.isDone = true;
-            final Thread waiter = write.waiter;
-            if (waiter != null && waiter != Thread.currentThread()) {
-                unpark(waiter);
+            final WriteWindow window = write.window;
+            permits += write.permits;
+            write.next = null;
+            write.deliver();
+            if (permits > 0 && (next == null || next.window != window)) {
+                window.release(permits);
+                permits = 0;
             }
             write = next;
         }
     }
 
-    private static void unpark(final Thread waiter) {
-        try {
-            LockSupport.unpark(waiter);
-        } catch (final VirtualMachineError ex) {
-            // Waking a virtual thread allocates. Its park has a timeout, and the writes after this one must still be delivered.
-        }
-    }
-
-    /**
-     * Finishes every write, because the engine has stopped: as {@code UNKNOWN} if it is in the log, and otherwise as {@code CLOSED}. Any thread that
-     * does not hold the lock may call this, and a thread that {@linkplain #offer offers} a write after the end must.
-     */
+    /** Takes the lock and finishes every write, because the engine has stopped: as {@code UNKNOWN} if it is logged, else as {@code CLOSED}. */
     public void finishAll() {
         lock.lockForCycle();
         try {
@@ -242,7 +246,7 @@ public final class LocalWrites {
                 refuse(queued.first, ReplyStatus.CLOSED);
             }
         } finally {
-            unlock();
+            unlockAndDeliverAll();
         }
     }
 

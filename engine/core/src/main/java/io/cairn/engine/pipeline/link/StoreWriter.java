@@ -8,13 +8,11 @@ public interface StoreWriter {
     /**
      * Runs a blocking write. It is done afterwards, unless the thread was interrupted or the engine has failed; its outcome is then unknown, and it
      * must not be reused.
-     *
-     * @param call any number that varies between calls.
      */
-    void write(LocalWrite write, WriterLock.Waiter waiter, long call);
+    void write(LocalWrite write);
 
     /**
-     * Appends or queues an asynchronous write, and never waits. The engine's thread commits and applies it.
+     * Appends or queues an asynchronous write, once the {@link WriteWindow} has room. The engine's thread commits and applies it.
      *
      * @param call any number that varies between calls.
      */

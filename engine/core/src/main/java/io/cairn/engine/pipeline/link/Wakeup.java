@@ -1,10 +1,12 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.net.driver.Sleeper;
+import io.cairn.threads.VirtualThreads;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * Lets an idle thread park and other threads wake it. Signalling a thread that is awake costs only a fence.
@@ -26,34 +28,27 @@ public final class Wakeup {
 
     private final boolean waiterParks;
     private final Sleeper sleeper;
-    private final CombinerLock combinerLock;
-    private final WriterLock writerLock;
+    private final Runnable waking;
+    /** Null unless {@link #filter} was called, before any thread started. */
+    private BooleanSupplier filter;
     /** The thread that has announced a park and has not been signalled since, or null. */
     private volatile Thread waiter;
 
     /** @param waiterParks false if the waiter never parks, which makes signalling free. */
     public Wakeup(final boolean waiterParks) {
-        this(waiterParks, null, null, null);
+        this(waiterParks, null);
     }
 
     /** @param sleeper blocks the waiter until a signal or a network message arrives; null to use an ordinary park. */
     public Wakeup(final boolean waiterParks, final Sleeper sleeper) {
-        this(waiterParks, sleeper, null, null);
-    }
-
-    /**
-     * Creates the wake-up of the engine's thread when callers also run the engine. Signals from the holder of either lock are ignored, because
-     * that thread does the work itself, or signals afterwards.
-     */
-    public Wakeup(final CombinerLock combinerLock, final WriterLock writerLock) {
-        this(true, null, combinerLock, writerLock);
-    }
-
-    private Wakeup(final boolean waiterParks, final Sleeper sleeper, final CombinerLock combinerLock, final WriterLock writerLock) {
-        this.writerLock = writerLock;
         this.waiterParks = waiterParks;
         this.sleeper = sleeper;
-        this.combinerLock = combinerLock;
+        waking = sleeper == null ? null : sleeper::wake;
+    }
+
+    /** Passes every signal to {@code value}, which must fence, and returns false if the waiter need not wake up. */
+    void filter(final BooleanSupplier value) {
+        filter = value;
     }
 
     /** Returns true if an incoming network message also ends a park. */
@@ -89,17 +84,10 @@ public final class Wakeup {
         if (!waiterParks) {
             return;
         }
-        if (combinerLock != null && (writerLock.isHeldByCurrentThread() || combinerLock.isHeldByCurrentThread())) {
+        if (filter == null) {
+            VarHandle.fullFence();
+        } else if (!filter.getAsBoolean()) {
             return;
-        }
-        VarHandle.fullFence();
-        if (combinerLock != null) {
-            // This must follow the fence: the waiter clears the flag before it checks for work, so it sees either the work or the flag.
-            combinerLock.onEngineSignalled();
-            if (combinerLock.isHeldByOtherThan(waiter)) {
-                // The waiter would only find the lock taken. The lock's holder signals again when it releases the lock.
-                return;
-            }
         }
         if (waiter != null) {
             final Thread parked = (Thread)WAITER.getAndSet(this, null);
@@ -107,7 +95,8 @@ public final class Wakeup {
                 if (sleeper == null) {
                     LockSupport.unpark(parked);
                 } else {
-                    sleeper.wake();
+                    // A selector's wake-up enters a monitor that the waiter needs too.
+                    VirtualThreads.runPinned(waking);
                 }
             }
         }

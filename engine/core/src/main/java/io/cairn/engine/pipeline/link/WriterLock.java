@@ -6,18 +6,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Guards the state of the Sequencer and the Applier while callers write on their own threads. Not reentrant.
+ * Guards the state of the Sequencer and the Applier while callers write on their own threads. Not reentrant. Virtual threads must not take it;
+ * see {@link CycleArbiter}.
  *
  * <p>The lock is unfair, because a running thread makes dozens of writes in the time that it takes to wake another. Waiters sleep in a queue. Only
  * the first one polls, and after {@link #TURN_NS} it reserves the lock, which the holder then cannot take again. A duty cycle reserves it at once.
  * Callers do not queue behind a duty cycle, because the next one can take all their writes as a batch.
  *
- * <p>It is not a {@code ReentrantLock}, which allocates while it waits and never hands over. Waiting parks, so it does not pin a virtual thread. It
- * uses Unsafe, because linking a VarHandle allocates, and an unlock must succeed on a full heap.
+ * <p>It is not a {@code ReentrantLock}, which allocates while it waits and never hands over. It uses Unsafe, because linking a VarHandle
+ * allocates, and an unlock must succeed on a full heap.
  */
 public final class WriterLock {
     private static final long TURN_NS = TimeUnit.MICROSECONDS.toNanos(500);
-    /** The longest wait of a caller. The first waiter may be a virtual thread that gets no carrier, so the queue alone promises no progress. */
+    /** The longest wait of a caller. It then leaves its write to a later holder, which appends many at once. */
     private static final long WAIT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(12);
     private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(50);
     /** A few microseconds: the duration of a write or two. */
@@ -146,16 +147,9 @@ public final class WriterLock {
         isHeldByCycle = true;
     }
 
-    /** Overrides a reservation whose thread leaves the lock unused for a whole turn. */
     private void reserveAndLock() {
         final Thread self = Thread.currentThread();
-        long overrideAtNs = System.nanoTime() + TURN_NS;
         while (!tryReserveAndLock(self)) {
-            if (owner != null) {
-                overrideAtNs = System.nanoTime() + TURN_NS;
-            } else if (System.nanoTime() - overrideAtNs >= 0 && tryAcquire()) {
-                break;
-            }
             LockSupport.parkNanos(this, POLL_NS);
         }
         UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);

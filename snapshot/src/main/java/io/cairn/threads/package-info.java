@@ -1,0 +1,2 @@
+/** Keeps virtual threads from blocking the engine. Internal. */
+package io.cairn.threads;
