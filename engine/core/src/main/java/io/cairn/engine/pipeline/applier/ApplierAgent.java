@@ -207,7 +207,7 @@ public final class ApplierAgent implements Agent {
     /**
      * Applies one batch of committed entries, unless the throttle demands a pause. Returns the amount of work done.
      *
-     * @param ownIndex the entry that this thread has just appended, which needs neither verifying nor prefetching.
+     * @param ownIndex the entry that this thread has just appended, which needs no verifying.
      */
     public int applyCommitted(final long ownIndex) {
         final long committed = positions.committed.get();
@@ -448,7 +448,7 @@ public final class ApplierAgent implements Agent {
             if (applied == prefetchedTo) {
                 final long left = limit - applied;
                 // Even one entry may be a batch of many keys, whose disk reads can overlap.
-                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.hasCacheMisses() && limit != ownIndex;
+                final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.hasCacheMisses();
                 prefetchedTo += isWorthIt && machine.isLookingAhead() ? lookAhead.prefetch(machine, left) : left;
             }
             if (!isReadable(ownIndex) || cursor.index() != ownIndex && !hasSpace()) {
