@@ -305,7 +305,7 @@ public final class Cairn implements KeyValueStore {
         return store.await(future);
     }
 
-    /** Waits for requests in flight, then closes the engine. From a {@link EngineContext#failureHandler}, close only {@link #engine()}. */
+    /** Waits for requests in flight, then closes the engine. */
     @Override
     public void close() {
         CloseHelper.closeAll(store, engine, () -> delete(temporaryDirectory), this::removeExitHook);

@@ -16,7 +16,6 @@ import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.net.driver.DriverDirectory;
 import io.cairn.engine.node.LibraryVersions;
 import io.cairn.engine.node.events.LifecycleEvents;
-import io.cairn.engine.pipeline.link.CombinerLock;
 import io.cairn.engine.pipeline.link.HeapWait;
 import io.cairn.engine.rpc.client.ClusterSurvey;
 import io.cairn.engine.rpc.client.RemoteAgent;
@@ -40,6 +39,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
@@ -72,7 +72,8 @@ public final class CairnClient implements AutoCloseable {
     private final AgentRunner runner;
     private final boolean isInvoker;
     private final StoreGroup stores;
-    private final CombinerLock combinerLock = new CombinerLock();
+    /** Held during a duty cycle in invoker mode, and for good once the client is closed. */
+    private final ReentrantLock cycleLock = new ReentrantLock();
     private final HeapWait heapWait = new HeapWait();
     private final long sessionTimeoutNs;
     private final long timeoutNs;
@@ -404,7 +405,7 @@ public final class CairnClient implements AutoCloseable {
      * @return the amount of work done.
      */
     public int doWork() {
-        if (!isInvoker || !combinerLock.tryLock()) {
+        if (!isInvoker || cycleLock.isHeldByCurrentThread() || !cycleLock.tryLock()) {
             return 0;
         }
         try {
@@ -414,7 +415,7 @@ public final class CairnClient implements AutoCloseable {
             agent.onClose();
             throw ex;
         } finally {
-            combinerLock.unlock();
+            cycleLock.unlock();
         }
     }
 
@@ -463,13 +464,13 @@ public final class CairnClient implements AutoCloseable {
         if (runner != null) {
             runner.close();
         } else {
-            combinerLock.lockPermanently();
+            cycleLock.lock();
             agent.onClose();
         }
         CloseHelper.quietCloseAll(stores, driverDirectory);
     }
 
     private boolean isCalledFromDutyCycle() {
-        return combinerLock.isHeldByCurrentThread() || runner != null && Thread.currentThread() == runner.thread();
+        return cycleLock.isHeldByCurrentThread() || runner != null && Thread.currentThread() == runner.thread();
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.SpaceLedger;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
@@ -122,7 +123,7 @@ public final class EngineAccess {
      *
      * @param isOpen returns false once the writer should see the engine as closed.
      */
-    public static LocalWriter localWriter(final StorageEngine engine, final BooleanSupplier isOpen, final LocalWriter.Scheduler scheduler) {
+    public static LocalWriter localWriter(final StorageEngine engine, final BooleanSupplier isOpen, final CycleArbiter.Scheduler scheduler) {
         return engine.pipeline().localWriter(isOpen, scheduler);
     }
 

@@ -25,9 +25,9 @@ import io.cairn.engine.node.changes.LogChanges;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.LifecycleEvents;
 import io.cairn.engine.node.events.SecurityEvents;
-import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.HeapWait;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -105,7 +105,7 @@ public final class StorageEngine implements AutoCloseable {
 
     private StorageEngine(final NodeSettings settings, final ClusterContext cluster) {
         configuration = settings.configuration();
-        failure = new EngineFailure(settings.failureHandler());
+        failure = new EngineFailure(settings.failureHandler(), settings.backgroundThreads());
         ClusterNetwork.check(cluster, configuration);
         final long startNs = System.nanoTime();
         storage = NodeStorage.open(settings);
@@ -153,7 +153,7 @@ public final class StorageEngine implements AutoCloseable {
         adminServer = cluster == null ? null : newAdminServer();
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null)
-            .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, LocalWriter.Scheduler.THREADS) : null);
+            .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, CycleArbiter.Scheduler.THREADS) : null);
         shutdown = new AutoCloseable[] {
             pipeline::giveUpLeadership, adminServer, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
         isLaunched = true;
@@ -274,13 +274,17 @@ public final class StorageEngine implements AutoCloseable {
         final long startNs = System.nanoTime();
         while (pipeline.appliedIndex() < leastIndex) {
             if (!isServing() || System.nanoTime() - startNs > CATCH_UP_NS) {
-                throw new KeyValueException(ReplyStatus.UNAVAILABLE);
+                throw new KeyValueException(isServing() ? ReplyStatus.UNAVAILABLE : ReplyStatus.CLOSED);
             }
             if (threadingMode() != ThreadingMode.INVOKER || doWork() == 0) {
                 LockSupport.parkNanos(CATCH_UP_PAUSE_NS);
             }
         }
-        return ViewVersion.local(readView());
+        try {
+            return ViewVersion.local(readView());
+        } catch (final EngineException ex) {
+            throw isServing() ? ex : new KeyValueException(ReplyStatus.CLOSED);
+        }
     }
 
     /** Returns a thread-safe client of a custom state machine, which the caller must close. Each command takes effect exactly once. */
