@@ -11,7 +11,9 @@ import io.cairn.engine.node.backup.BackupOptions;
 import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.node.backup.BackupSource;
 import io.cairn.engine.node.backup.BackupWriter;
+import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.DirectorySource;
+import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.backup.NodeSource;
@@ -37,8 +39,11 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Creates and restores backups of one node or cluster. A backup directory holds full and incremental snapshots, and the log entries after them. When
@@ -58,6 +63,8 @@ public final class Backup {
     private EpochClock clock;
     private LongSupplier historyIds = History::randomId;
     private Report report;
+    /** Null except in the copy of this object through which a {@link BackupFollower} adds snapshots. */
+    private LogFollower follower;
 
     /**
      * Creates a handle for a backup directory, without accessing any file.
@@ -250,6 +257,56 @@ public final class Backup {
         }
     }
 
+    /**
+     * Backs up a cluster with its log, and then keeps appending the committed entries, within about a second, until the result is closed. It returns
+     * once the first snapshot is in the backup, and throws like {@link #take(CairnClient)} before that. The follower continues through failovers, and
+     * adds snapshots and applies {@link #retain} as the log grows. It never holds writers back: entries that are compacted before it gets them
+     * become a gap. The rate limit applies to snapshots, and {@link #allowStale} does not apply.
+     */
+    public BackupFollower follow(final CairnClient client) {
+        return follow(CommittedLog.ofCluster(client::backupSession), backup -> backup.take(client), client::isOpen);
+    }
+
+    /** Like {@link #follow(CairnClient)}, for a node in this process. In invoker mode, another thread must be driving the engine. */
+    public BackupFollower follow(final StorageEngine engine) {
+        final NodeSource node = engine.backupSource();
+        final IoBudget budget = engine.storage().log().ioBudget();
+        checkDistinct(NodeStorage.snapshotDirectory(node.settings()));
+        return follow(CommittedLog.ofNode(node, NodeSource::park), backup -> backup.takeFromNode(node, budget, NodeSource::park), engine::isServing);
+    }
+
+    /**
+     * Like {@link #follow(CairnClient)}, for the data directory of a single node in another process, across its restarts. The snapshots are those
+     * that the node takes by itself, and it must have one.
+     *
+     * @param snapshots the node's {@code snapshot.dir}, or null for the default.
+     */
+    public BackupFollower follow(final Path dataDirectory, final Path snapshots) {
+        if (!DirectorySource.isDataDirectory(storageIo, dataDirectory)) {
+            throw new EngineException(dataDirectory + ": there is no log to follow here; name a data directory");
+        }
+        final Path from = snapshots == null ? dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY) : snapshots;
+        checkDistinct(from);
+        return follow(CommittedLog.ofDirectory(storageIo, dataDirectory), backup -> backup.take(dataDirectory, from), () -> true);
+    }
+
+    private BackupFollower follow(final CommittedLog log, final Consumer<Backup> take, final BooleanSupplier isSourceOpen) {
+        final LogFollower logFollower = new LogFollower(storageIo, directory, log, this::nowMs, BackupFollower.SNAPSHOT_BYTES_MIN);
+        final Backup copy = following(logFollower);
+        final Supplier<Report> snapshots = () -> {
+            take.accept(copy);
+            return copy.report();
+        };
+        return new BackupFollower(logFollower, log, snapshots, isSourceOpen, BackupWriter.lock(options(null))).start();
+    }
+
+    /** Returns a copy of this object that adds snapshots to the backup while the given follower copies the log. */
+    Backup following(final LogFollower value) {
+        final Backup copy = new Backup(storageIo, directory).rateBytesPerSecond(bytesPerSecond).retain(retain).progress(progress).clock(clock);
+        copy.follower = value;
+        return copy.includeLog(true);
+    }
+
     private void checkDistinct(final Path snapshots) {
         if (directory.toAbsolutePath().normalize().equals(snapshots.toAbsolutePath().normalize())) {
             throw BackupWriter.ownSnapshotsError(directory);
@@ -261,7 +318,7 @@ public final class Backup {
     }
 
     private SnapshotCopy.Result write(final BackupSource source, final IoBudget budget, final EpochClock wallClock) {
-        final BackupWriter.Outcome outcome = new BackupWriter(options(budget), source).wallClock(wallClock).run();
+        final BackupWriter.Outcome outcome = new BackupWriter(options(budget), source).wallClock(wallClock).following(follower).run();
         final List<Gap> gaps = outcome.gaps().stream().map(gap -> new Gap(gap.firstIndex(), gap.lastIndex())).toList();
         report = new Report(outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.isCurrent(), gaps, outcome.warnings());
         return outcome.copy();

@@ -2,6 +2,8 @@ package io.cairn.engine;
 
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.HostAddresses;
+import io.cairn.engine.node.backup.LogFollower;
+import io.cairn.engine.node.backup.NodeSource;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.rpc.client.RemoteSettings;
@@ -62,6 +64,14 @@ public final class EngineInternals {
 
     public static Backup clock(final Backup backup, final EpochClock clock) {
         return backup.clock(clock);
+    }
+
+    public static Backup following(final Backup backup, final LogFollower follower) {
+        return backup.following(follower);
+    }
+
+    public static NodeSource source(final StorageEngine engine) {
+        return engine.backupSource();
     }
 
     public static SnapshotCopy.Result take(final Backup backup, final StorageEngine engine, final Runnable pause) {

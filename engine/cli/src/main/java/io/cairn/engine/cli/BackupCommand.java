@@ -34,7 +34,10 @@ import java.util.stream.Collectors;
         "",
         "The backup has every write acknowledged before it began. The exceptions print a warning: the DIR of a cluster member "
             + "gives what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn snapshot verify BACKUP' checks a "
-            + "backup, and 'cairn restore' brings it back."
+            + "backup, and 'cairn restore' brings it back.",
+        "",
+        "With --follow, a line (or JSON document) with the last entry and the lag is printed every 10 s. SIGINT or SIGTERM copies the last "
+            + "writes and stops; after a kill, the same command continues."
     })
 final class BackupCommand implements Runnable {
     @ParentCommand
@@ -67,6 +70,9 @@ final class BackupCommand implements Runnable {
     @Option(names = "--log", description = "Also copy the log since the previous backup, for 'cairn restore --until'.")
     private boolean includesLog;
 
+    @Option(names = "--follow", description = "Keep running, and append committed entries within about a second; implies --log.")
+    private boolean isFollowing;
+
     @Option(names = "--allow-stale", description = "Accept a source that may lack acknowledged writes, such as a member without a quorum.")
     private boolean isStaleAllowed;
 
@@ -82,6 +88,9 @@ final class BackupCommand implements Runnable {
         if (cluster == null) {
             connection.rejectIfGiven(spec.commandLine());
         }
+        if (isFollowing && isStaleAllowed) {
+            throw new ParameterException(spec.commandLine(), "--follow copies only committed entries; leave out --allow-stale");
+        }
         final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
             .includeLog(includesLog).allowStale(isStaleAllowed);
         try {
@@ -89,8 +98,27 @@ final class BackupCommand implements Runnable {
         } catch (final IllegalArgumentException ex) {
             throw new ParameterException(spec.commandLine(), "--keep=" + keep + " is out of bounds; it takes 2 or more, or 0 for all");
         }
+        if (isFollowing) {
+            follow(backup, new FollowReport(root.console(), root.isJson()));
+            return;
+        }
         final SnapshotCopy.Result result = cluster == null ? takeFromDirectory(backup) : takeFromCluster(backup);
         print(result, backup.report());
+    }
+
+    private void follow(final Backup backup, final FollowReport report) {
+        if (cluster == null) {
+            report.run(backup.follow(DirectoryArgument.parse(spec, dataDir, positionals).directory(), snapshotDir));
+            return;
+        }
+        try (CairnClient client = CairnClient.connect(connection.context(cluster))) {
+            report.run(backup.follow(client));
+        }
+    }
+
+    static String describe(final Backup.Gap gap) {
+        return "gap in the log: entries " + gap.firstIndex() + " to " + gap.lastIndex() + " are no longer available, so a restore cannot stop at " +
+            "them; back up more often, or raise log.trailing.bytes";
     }
 
     private void print(final SnapshotCopy.Result result, final Backup.Report report) {
@@ -99,10 +127,7 @@ final class BackupCommand implements Runnable {
             warn("this source cannot show that no write after entry " + report.index() + " was acknowledged; for a backup that is known to be " +
                 "current, use --cluster or a single node's data directory (--allow-stale hides this warning)");
         }
-        for (final Backup.Gap gap : report.gaps()) {
-            warn("gap in the log: entries " + gap.firstIndex() + " to " + gap.lastIndex() + " are no longer available, so a restore cannot stop at " +
-                "them; back up more often, or raise log.trailing.bytes");
-        }
+        report.gaps().forEach(gap -> warn(describe(gap)));
         final SnapshotManifest manifest = result.manifest();
         if (root.isJson()) {
             final Json json = new Json().object().put("name", manifest.name()).put("index", report.index()).put("createdMs", manifest.createdMs())

@@ -50,6 +50,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private boolean isTailSkipped;
     private boolean wasDamaged;
     private EpochClock wallClock;
+    /** Null unless this run adds a snapshot to a backup that follows the log. */
+    private LogFollower follower;
 
     /** Prepares a backup. No file is touched until {@link #run}. */
     public BackupWriter(final BackupOptions options, final BackupSource source) {
@@ -65,20 +67,22 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return this;
     }
 
+    /** Sets the follower that is copying the log meanwhile, or null. Its owner holds the directory's lock. */
+    public BackupWriter following(final LogFollower value) {
+        follower = value;
+        return this;
+    }
+
     /** Runs the backup, and returns once all copied files are durable. */
     public Outcome run() {
-        final Path absolute = dir.toAbsolutePath().normalize();
-        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(io, absolute.getParent())) {
-            throw ownSnapshotsError(dir);
-        }
+        checkOutsideOfNode(options);
         final SnapshotCopy copy = new SnapshotCopy(source.io(), source.snapshots(), io, dir)
             .throttle(options.throttle()).progress(options.progress()).retain(options.retain()).holds(source.holds()).target(this);
-        copy.find(null);
-        if (io instanceof MappedStorageIo && new SnapshotVerifier(io).names(dir).isEmpty()) {
-            ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
+        final SnapshotManifest newest = copy.find(null);
+        if (follower != null) {
+            follower.checkHistory(historyId(newest));
         }
-        io.createDirectories(dir);
-        final DirectoryLock lock = io.lock(dir);
+        final DirectoryLock lock = follower == null ? lock(options) : null;
         try (lock) {
             for (int attempt = 1; ; attempt++) {
                 try {
@@ -90,6 +94,32 @@ public final class BackupWriter implements SnapshotCopy.Target {
                 }
             }
         }
+    }
+
+    private static void checkOutsideOfNode(final BackupOptions options) {
+        final Path absolute = options.directory().toAbsolutePath().normalize();
+        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(options.io(), absolute.getParent())) {
+            throw ownSnapshotsError(options.directory());
+        }
+    }
+
+    /** Creates the backup directory if it is missing, and locks it. */
+    public static DirectoryLock lock(final BackupOptions options) {
+        checkOutsideOfNode(options);
+        if (options.io() instanceof MappedStorageIo && new SnapshotVerifier(options.io()).names(options.directory()).isEmpty()) {
+            ForeignFiles.checkNewLine(options.directory().resolve(BackupInfo.FILE_NAME));
+        }
+        options.io().createDirectories(options.directory());
+        return options.io().lock(options.directory());
+    }
+
+    private long historyId(final SnapshotManifest newest) {
+        return source.directory() == null ? History.of(newest) : source.directory().historyId(newest);
+    }
+
+    /** Returns the monitor that keeps a follower from changing the log files and {@code backup.info}. */
+    private Object logGuard() {
+        return follower == null ? this : follower;
     }
 
     /** Returns the error for an attempt to back up into a node's own snapshot directory. */
@@ -113,6 +143,17 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     @Override
     public void prepare(final List<SnapshotManifest> incoming) {
+        synchronized (logGuard()) {
+            // A follower has the log already, unless it has only just begun or has fallen behind.
+            final LogPoint end = prepareLog(incoming, follower == null ? options.includesLog() : follower.isBroken());
+            if (follower != null) {
+                follower.onPrepared(incoming.get(incoming.size() - 1), end);
+            }
+        }
+    }
+
+    /** Checks the source and copies its log. Returns the last entry of this backup. */
+    private LogPoint prepareLog(final List<SnapshotManifest> incoming, final boolean includesLog) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
         if (top.index() < source.indexMin()) {
             throw outdatedSnapshotError(top, source);
@@ -129,18 +170,19 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (!previousInfo.equals(BackupInfo.read(io, dir))) {
             previousInfo.write(io, dir);
         }
-        for (final Path damaged : existing.log().verify(options.includesLog() ? 0 : top.index())) {
+        for (final Path damaged : existing.log().verify(includesLog && follower == null ? 0 : top.index())) {
             existing.log().quarantine(damaged);
             onDamaged(dir.relativize(damaged).toString());
         }
-        if (options.includesLog()) {
+        if (includesLog) {
             copyLogBetweenSnapshots(incoming);
         }
-        final boolean needsTail = tail != null && (options.includesLog() || hasNewWrites(snapshot, tail));
+        final boolean needsTail = tail != null && (includesLog || hasNewWrites(snapshot, tail));
         if (needsTail && !copyLog(snapshot, tail.end())) {
             throw new UnreadableTailException("the log was compacted or truncated while it was read");
         }
         existing.log().sync();
+        return needsTail ? tail.end() : snapshot;
     }
 
     /**
@@ -149,7 +191,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
      */
     private BackupInfo checkHistory(final List<SnapshotManifest> incoming) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
-        final long historyId = source.directory() == null ? History.of(top) : source.directory().historyId(top);
+        final long historyId = historyId(top);
         final BackupInfo info = existing.info();
         if (info == null || info.index() == 0 && existing.snapshots().isEmpty()) {
             // The check is skipped for the same history: an interrupted first run may have left only old chain files that the source has since
@@ -264,19 +306,29 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     private Outcome finish(final SnapshotCopy.Result result) {
-        final BackupCatalog after = options.catalog();
-        final LogPoint end = after.end();
+        final BackupCatalog after;
+        final LogPoint end;
         final long currentAtMs = isTailSkipped ? 0 : source.currentAtMs();
-        // Log time has reached the last entry, so an older offset that puts it further back is outdated.
-        final long leastMs = wallClock == null ? Long.MIN_VALUE : end.timestampMs() - wallClock.time();
-        final long offsetMs = source.clockOffsetMsOr(BackupSource.raised(previousInfo.clockOffsetMs(), leastMs));
-        new BackupInfo(previousInfo.historyId(), previousInfo.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs).write(io, dir);
+        synchronized (logGuard()) {
+            after = options.catalog();
+            end = after.end();
+            // Log time has reached the last entry, so an older offset that puts it further back is outdated.
+            final long leastMs = wallClock == null ? Long.MIN_VALUE : end.timestampMs() - wallClock.time();
+            final long offsetMs = source.clockOffsetMsOr(BackupSource.raised(previousInfo.clockOffsetMs(), leastMs));
+            final BackupInfo info =
+                new BackupInfo(previousInfo.historyId(), previousInfo.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs);
+            info.write(io, dir);
+            if (follower != null) {
+                follower.onFinished(result.manifest(), info);
+            }
+        }
         if (options.retain() > 0) {
             deleteUnneededLog(after);
         }
+        final boolean reportsGaps = options.includesLog() && follower == null && previousInfo.index() > 0;
         return new Outcome(
             new SnapshotCopy.Result(result.manifest(), result.copiedBytes() + existing.log().writtenBytes()), end.index(), end.timestampMs(),
-            currentAtMs != 0, options.includesLog() && previousInfo.index() > 0 ? gaps(after.spans()) : List.of(), List.copyOf(warnings));
+            currentAtMs != 0, reportsGaps ? gaps(after.spans()) : List.of(), List.copyOf(warnings));
     }
 
     private void deleteUnneededLog(final BackupCatalog catalog) {

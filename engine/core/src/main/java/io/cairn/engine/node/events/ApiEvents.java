@@ -18,6 +18,11 @@ public final class ApiEvents {
         LoggerFactory.getLogger(EventTopic.RECOVERY.loggerName()).warn(warning);
     }
 
+    /** Logs a failure of a backup that follows the log. */
+    public static void onBackupProblem(final String problem) {
+        LoggerFactory.getLogger(EventTopic.SNAPSHOT.loggerName()).warn(problem);
+    }
+
     /** Logs a write that bypassed its transaction, once for each place in the application's code. */
     public static void onWriteOutsideTransaction(final String write) {
         if (REPORTED_CALL_SITES.size() >= CALL_SITES_MAX) {

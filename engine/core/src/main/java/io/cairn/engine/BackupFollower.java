@@ -1,0 +1,214 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.CommittedLog;
+import io.cairn.engine.node.backup.LogFollower;
+import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.wal.io.DirectoryLock;
+import org.agrona.CloseHelper;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A backup that keeps running; see {@link Backup#follow(CairnClient)}. One thread appends the committed entries twice a second. Another adds a
+ * snapshot once the log since the last is as large as the state and at least 16 MiB, or after a gap. Failures are retried, and {@link #status}
+ * reports them. Thread-safe.
+ */
+public final class BackupFollower implements AutoCloseable {
+    static final long SNAPSHOT_BYTES_MIN = 16 << 20;
+
+    private static final long POLL_MS = 500;
+    private static final long SNAPSHOT_BACKOFF_MAX_MS = 30_000;
+
+    private final LogFollower follower;
+    private final CommittedLog log;
+    private final Supplier<Backup.Report> snapshots;
+    private final BooleanSupplier isSourceOpen;
+    private final DirectoryLock lock;
+    private final Thread logThread = newThread(this::copyLog, "cairn-backup-log");
+    private final Thread snapshotThread = newThread(this::copySnapshots, "cairn-backup");
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final CopyOnWriteArrayList<String> warnings = new CopyOnWriteArrayList<>();
+    /** The last failure of each thread, or null if its last attempt succeeded. */
+    private volatile String logProblem;
+    private volatile String snapshotProblem;
+    /** Why following ended by itself, or null. */
+    private volatile Throwable failure;
+    /** Guarded by this object's monitor. */
+    private boolean isClosed;
+
+    /**
+     * @param snapshots adds a snapshot to the backup.
+     * @param lock that of the backup directory, which this object releases.
+     */
+    BackupFollower(
+        final LogFollower follower, final CommittedLog log, final Supplier<Backup.Report> snapshots, final BooleanSupplier isSourceOpen,
+        final DirectoryLock lock) {
+        this.follower = follower;
+        this.log = log;
+        this.snapshots = snapshots;
+        this.isSourceOpen = isSourceOpen;
+        this.lock = lock;
+    }
+
+    private Thread newThread(final Runnable task, final String name) {
+        final Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        thread.setUncaughtExceptionHandler((ended, cause) -> fail(cause));
+        return thread;
+    }
+
+    /** Copies the first snapshot on the caller's thread, so that a wrong source or target fails at once. */
+    BackupFollower start() {
+        try {
+            logThread.start();
+            addSnapshot();
+            snapshotThread.start();
+            return this;
+        } catch (final RuntimeException | Error ex) {
+            failure = ex;
+            stop();
+            throw ex;
+        }
+    }
+
+    private void addSnapshot() {
+        warnings.addAllAbsent(snapshots.get().warnings());
+    }
+
+    private void copyLog() {
+        boolean hasMore = false;
+        while (!awaitStop(hasMore ? 0 : POLL_MS)) {
+            try {
+                hasMore = follower.poll();
+                logProblem = null;
+            } catch (final RuntimeException ex) {
+                hasMore = false;
+                logProblem = onProblem(ex, logProblem);
+            }
+        }
+    }
+
+    private void copySnapshots() {
+        for (long pauseMs = POLL_MS; !awaitStop(pauseMs); ) {
+            try {
+                if (follower.isSnapshotDue()) {
+                    addSnapshot();
+                }
+                snapshotProblem = null;
+                pauseMs = POLL_MS;
+            } catch (final RuntimeException ex) {
+                snapshotProblem = stopped.getCount() == 0 ? null : onProblem(ex, snapshotProblem);
+                pauseMs = Math.min(2 * pauseMs, SNAPSHOT_BACKOFF_MAX_MS);
+            }
+        }
+    }
+
+    private String onProblem(final RuntimeException problem, final String previous) {
+        final String message = Objects.requireNonNullElse(problem.getMessage(), problem.toString());
+        if (problem instanceof LogFollower.EndedException) {
+            fail(problem);
+        } else if (!isSourceOpen.getAsBoolean()) {
+            fail(new EngineException("the source of the backup was closed; close the backup first, so that it gets the last writes", problem));
+        } else if (previous == null) {
+            ApiEvents.onBackupProblem("the backup failed, and is retried: " + message);
+        }
+        return message;
+    }
+
+    private void fail(final Throwable cause) {
+        failure = cause;
+        stopped.countDown();
+        ApiEvents.onBackupProblem("the backup has stopped: " + cause.getMessage());
+    }
+
+    private boolean awaitStop(final long timeoutMs) {
+        try {
+            return stopped.await(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (final InterruptedException byClose) {
+            return true;
+        }
+    }
+
+    /** Returns how far the backup reaches, and what keeps it from advancing. */
+    public Status status() {
+        final LogFollower.Progress progress = follower.progress();
+        final Throwable cause = failure;
+        final String ofLog = logProblem;
+        final String ofSnapshots = snapshotProblem;
+        final String problem = cause != null ? Objects.requireNonNullElse(cause.getMessage(), cause.toString()) :
+            ofLog != null ? ofLog : Objects.requireNonNullElse(ofSnapshots, "");
+        return new Status(
+            stopped.getCount() > 0, progress.index(), Duration.ofMillis(Math.max(0, follower.nowMs() - progress.currentAtMs())),
+            progress.gaps().stream().map(gap -> new Backup.Gap(gap.firstIndex(), gap.lastIndex())).toList(), List.copyOf(warnings), problem);
+    }
+
+    /**
+     * Copies every write acknowledged before this call, stops, and unlocks the backup. A snapshot in progress is abandoned unless those writes need
+     * it. Close this before its source.
+     *
+     * @throws RuntimeException if the last writes could not be copied, or following had ended by itself. The backup is intact up to
+     *     {@link Status#index()}.
+     */
+    @Override
+    public synchronized void close() {
+        if (!isClosed) {
+            stop();
+        }
+    }
+
+    private synchronized void stop() {
+        isClosed = true;
+        final boolean hasEnded = stopped.getCount() == 0;
+        stopped.countDown();
+        snapshotThread.interrupt();
+        // An interrupt would close the file channels.
+        boolean isInterrupted = Thread.interrupted();
+        try {
+            isInterrupted |= join(snapshotThread) | join(logThread);
+            if (failure == null) {
+                follower.catchUp(this::addSnapshot);
+            } else if (hasEnded) {
+                throw new EngineException("the backup had stopped: " + failure.getMessage(), failure);
+            }
+        } finally {
+            CloseHelper.quietCloseAll(log, lock);
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Each wait of the two threads has a timeout. Returns true if the caller was interrupted. */
+    private static boolean join(final Thread thread) {
+        boolean isInterrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (final InterruptedException ex) {
+                isInterrupted = true;
+            }
+        }
+        return isInterrupted;
+    }
+
+    /**
+     * The state of a following backup.
+     *
+     * @param isRunning false once it is closed, or has ended because its source was closed or has another history.
+     * @param index the last entry that a restore reaches.
+     * @param lag the backup has every write that was acknowledged longer ago than this.
+     * @param gaps the entries that the source compacted before they could be copied, since following began.
+     * @param warnings one line for each piece of damage found since then.
+     * @param problem the failure that is being retried or that ended it; empty if there is none.
+     */
+    public record Status(boolean isRunning, long index, Duration lag, List<Backup.Gap> gaps, List<String> warnings, String problem) {
+    }
+}

@@ -1,0 +1,120 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.storage.BootstrapFile;
+import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.ReadPace;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+import org.agrona.DirectBuffer;
+
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The growing log that a {@link LogFollower} reads. It pins nothing, so the node compacts its log whatever the follower does. It connects on demand,
+ * also after {@link #close}. Not thread-safe.
+ */
+public abstract class CommittedLog implements LogSource, AutoCloseable {
+    private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(2);
+
+    /**
+     * Returns an index that is committed and covers every write acknowledged before this call, or −1 if the log is known not to continue
+     * {@code position}. Only entries up to that index may be read.
+     */
+    abstract long confirm(LogPoint position);
+
+    @Override
+    public abstract void close();
+
+    /** Returns the log of a node in this process. {@code pause} is called while it waits. */
+    public static CommittedLog ofNode(final NodeSource node, final Runnable pause) {
+        final SegmentLogSource log = node.openLog();
+        return new CommittedLog() {
+            @Override
+            long confirm(final LogPoint position) {
+                // The reader may have buffered entries that were not committed then, and have been replaced since.
+                log.close();
+                return node.awaitCurrent(false, CONFIRM_NS, pause);
+            }
+
+            @Override
+            public DirectBuffer read(final long fromIndex, final long toIndex) {
+                return log.read(fromIndex, toIndex);
+            }
+
+            @Override
+            public void close() {
+                log.close();
+            }
+        };
+    }
+
+    /** Returns the log of a cluster, read from any member that a quorum confirms to be up to date. */
+    public static CommittedLog ofCluster(final Version.Source members) {
+        return new CommittedLog() {
+            private MemberSnapshots member;
+
+            @Override
+            long confirm(final LogPoint position) {
+                final OptionalLong index = member == null ? OptionalLong.empty() : member.confirm();
+                if (index.isPresent()) {
+                    return index.getAsLong();
+                }
+                // Opening a session confirms too. That finds another member, and works with those of older releases.
+                close();
+                member = new MemberSnapshots(members.open(0));
+                return member.index();
+            }
+
+            @Override
+            public DirectBuffer read(final long fromIndex, final long toIndex) {
+                return member.readLog(fromIndex, toIndex);
+            }
+
+            @Override
+            public void close() {
+                CloseHelper.quietClose(member);
+                member = null;
+            }
+        };
+    }
+
+    private static void checkSingleNode(final StorageIo io, final Path dir) {
+        if (io.exists(dir.resolve(BootstrapFile.FILE_NAME))) {
+            throw new LogFollower.EndedException(dir + ": belongs to a cluster member, whose files do not tell what is committed; follow the " +
+                "cluster with --cluster");
+        }
+    }
+
+    /** Returns the log in the data directory of a single node, which commits every entry that its files have. */
+    public static CommittedLog ofDirectory(final StorageIo io, final Path dir) {
+        checkSingleNode(io, dir);
+        return new CommittedLog() {
+            private DirectorySource files;
+
+            @Override
+            long confirm(final LogPoint position) {
+                close();
+                checkSingleNode(io, dir);
+                files = new DirectorySource(io, dir);
+                try {
+                    return files.log().tail(position, ReadPace.NONE).end().index();
+                } catch (final UnreadableTailException ex) {
+                    return -1;
+                }
+            }
+
+            @Override
+            public DirectBuffer read(final long fromIndex, final long toIndex) {
+                return files.log().read(fromIndex, toIndex);
+            }
+
+            @Override
+            public void close() {
+                CloseHelper.quietClose(files);
+                files = null;
+            }
+        };
+    }
+}
