@@ -6,6 +6,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -141,6 +142,25 @@ final class LocalGroupCommitTest {
         assertNotNull(engine.failure());
         assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> store.put(key(0), key(0))).status());
         assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> store.await(store.putAsync(key(0), key(0)))).status());
+    }
+
+    @Test
+    void shouldAcceptNoMoreAbandonedWritesThanTheWindowHoldsAndGoOnAfterTheFsync() {
+        final long windowBytes = engine.configuration().sizeBytes(ConfigKeys.INGRESS_RING_SIZE);
+        final byte[] value = new byte[(int)windowBytes / 64];
+        final long before = EngineAccess.localWriteCount(engine);
+        Thread.currentThread().interrupt();
+        for (int i = 0; i < 200; i++) {
+            assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.put(key(1), value)).status());
+        }
+        assertTrue(Thread.interrupted());
+        final long accepted = EngineAccess.localWriteCount(engine) - before;
+        assertTrue(accepted > 1 && accepted <= 64, accepted + " abandoned writes were accepted");
+
+        final CompletableFuture<Long> waiting = putOnNewThread(2);
+        succeeds.complete(true);
+        assertEquals(first.join() + accepted + 1, waiting.join());
+        assertEquals(waiting.join() + 1, store.putAsync(key(3), value).join());
     }
 
     @Test

@@ -5,10 +5,12 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
@@ -260,6 +262,36 @@ final class LocalWritesTest {
             writer.join();
             assertArrayEquals(bytes(9), store.get(COUNTER));
         }
+    }
+
+    @Test
+    void shouldReportClosedFromAnIteratorThatWaitsForItsVersion() throws InterruptedException {
+        final StorageEngine engine = StorageEngine.launch(context("callers"));
+        final KeyValueStore store = engine.keyValueStore();
+        IntStream.range(0, 100).forEach(i -> store.put(bytes(i), new byte[10_000]));
+        final CompletableFuture<Void> released = holdWriterLock(engine);
+        final Thread closer = new Thread(engine::close);
+        try {
+            final CompletableFuture<Integer> status = new CompletableFuture<>();
+            final Thread reader = new Thread(() -> {
+                try (RowIterator rows = store.iterate(KeyRange.all())) {
+                    status.completeExceptionally(new AssertionError("an iterator was opened: " + rows));
+                } catch (final KeyValueException ex) {
+                    status.complete(ex.status());
+                } catch (final RuntimeException ex) {
+                    status.completeExceptionally(ex);
+                }
+            });
+            reader.start();
+            while (reader.getState() != Thread.State.TIMED_WAITING && !status.isDone()) {
+                Thread.yield();
+            }
+            closer.start();
+            assertEquals(ReplyStatus.CLOSED, status.join());
+        } finally {
+            released.complete(null);
+        }
+        closer.join();
     }
 
     /** Blocks the engine's thread inside a duty cycle until the returned future is completed. */

@@ -3,18 +3,17 @@ package io.cairn.engine.sim;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.fsm.Jdks;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -40,20 +39,14 @@ final class ThreadedHistoryTest {
 
     /** The number of cores decides the default threading and how callers wait, so this needs a JVM of its own. */
     @ParameterizedTest
-    @ValueSource(strings = {"auto", "shared"})
-    void shouldRecordLinearizableHistoriesWithEightCoresGroupCommitAndATinyCache(final String mode) throws Exception {
+    @CsvSource({"auto, group, false", "shared, group, false", "auto, group, true", "auto, os, true"})
+    void shouldRecordLinearizableHistoriesWithEightCoresAndATinyCache(final String mode, final String durability, final boolean isVirtual)
+        throws Exception {
         final Path data = directory.resolve("data");
-        final Path output = directory.resolve("output");
-        final Process process = new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:ActiveProcessorCount=8", "-Xmx256m", "-ea",
-            "-XX:+UseSerialGC", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
-            ThreadedHistoryTest.class.getName(), data.toString(), mode).redirectErrorStream(true).redirectOutput(output.toFile()).start();
-        try {
-            assertTrue(process.waitFor(5, TimeUnit.MINUTES), "the process did not end");
-            assertEquals(0, process.exitValue(), Files.readString(output));
-        } finally {
-            process.destroyForcibly();
-        }
+        final List<String> options =
+            List.of("-XX:ActiveProcessorCount=8", "-Xmx256m", "-ea", "-D" + ThreadedRegisters.VIRTUAL_PROPERTY + "=" + isVirtual);
+        Jdks.run(isVirtual ? Jdks.withVirtualThreads() : Jdks.CURRENT, options, directory.resolve("output"), 0, ThreadedHistoryTest.class,
+            data.toString(), mode, durability);
 
         try (CountersView counters = CountersView.open(data.resolve("counters.dat"))) {
             assertEquals(8, valueOf(counters, EngineCounter.CORES));
@@ -66,7 +59,7 @@ final class ThreadedHistoryTest {
     }
 
     public static void main(final String[] args) throws Exception {
-        assertNull(ThreadedRegisters.run(Path.of(args[0]), args[1], true, 1, Map.of("durability", "group", "state.cache.size", "64k")));
+        assertNull(ThreadedRegisters.run(Path.of(args[0]), args[1], true, 1, Map.of("durability", args[2], "state.cache.size", "64k")));
     }
 
     @Test

@@ -27,6 +27,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -40,6 +41,8 @@ import java.util.stream.Stream;
  * A value is {@code id:rowCount}, padded with spaces.
  */
 public final class ThreadedRegisters {
+    static final String VIRTUAL_PROPERTY = "registers.virtual";
+
     private static final int THREADS = 4;
     private static final int GROUPS = 3;
     private static final String SINGLE_ROW = GROUPS + "/";
@@ -79,7 +82,7 @@ public final class ThreadedRegisters {
             .set("durability", "os").set("snapshot.trigger.entries", changesShape ? "200" : "0").set("snapshot.trigger.bytes", "0")
             .set("snapshot.trigger.ratio", "0").set("snapshot.rate", "0");
         settings.forEach(context::set);
-        final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+        final ExecutorService threads = Executors.newFixedThreadPool(THREADS, threadFactory());
         try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
             final ThreadedRegisters registers = new ThreadedRegisters(engine, store, changesShape);
             for (int round = 0; round < rounds; round++) {
@@ -92,6 +95,18 @@ public final class ThreadedRegisters {
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    /** With the property {@value #VIRTUAL_PROPERTY}, all threads but one are virtual. */
+    private static ThreadFactory threadFactory() throws ReflectiveOperationException {
+        final ThreadFactory platform = Executors.defaultThreadFactory();
+        if (!Boolean.getBoolean(VIRTUAL_PROPERTY)) {
+            return platform;
+        }
+        final ThreadFactory virtual =
+            (ThreadFactory)Class.forName("java.lang.Thread$Builder").getMethod("factory").invoke(Thread.class.getMethod("ofVirtual").invoke(null));
+        final AtomicLong count = new AtomicLong();
+        return task -> (count.getAndIncrement() == 0 ? platform : virtual).newThread(task);
     }
 
     private List<Operation> round(final ExecutorService threads, final SplittableRandom random) throws Exception {
