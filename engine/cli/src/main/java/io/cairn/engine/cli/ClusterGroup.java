@@ -184,8 +184,9 @@ final class ClusterGroup {
     /** Requests a membership change and waits until all edits are applied and the configuration is no longer joint or staging. */
     private void change(final List<AdminRequest.Edit> edits, final boolean force) {
         try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
-            console.sendToLeader(AdminRequest.change(edits, force));
-            final Predicate<ClusterConsole.View> done = view -> view.leader() != null && isDone(view.leader().status().configuration(), edits);
+            final String proposed = console.sendToLeader(AdminRequest.change(edits, force)).text();
+            final Predicate<ClusterConsole.View> done =
+                view -> view.leader() != null && isDone(view.leader().status().configuration(), edits, proposed);
             final ClusterConsole.View view = console.await(done);
             if (view == null) {
                 throw new CliFailure("the change is still in progress after the timeout: cairn cluster status shows its progress, and " +
@@ -209,10 +210,11 @@ final class ClusterGroup {
         }
     }
 
-    private static boolean isDone(final ClusterConfiguration configuration, final List<AdminRequest.Edit> edits) {
+    /** @param proposed the membership that the leader has accepted, as text. After an abandonment it may still stage a readmission. */
+    private static boolean isDone(final ClusterConfiguration configuration, final List<AdminRequest.Edit> edits, final String proposed) {
         final Membership membership = configuration.membership();
         if (membership.isJoint() || membership.isStaging()) {
-            return false;
+            return edits.get(0).action() == MemberChange.ABANDON && membership.toString().equals(proposed);
         }
         return edits.stream().allMatch(edit -> switch (edit.action()) {
             case MemberChange.REMOVE -> !membership.isMember(edit.id());

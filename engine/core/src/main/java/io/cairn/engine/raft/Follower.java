@@ -44,6 +44,8 @@ final class Follower {
     /** With {@link #waitingRound}, identifies the AppendEntries message that is waiting for space in the log. Negative if no message is waiting. */
     private long waitingIndex = RaftState.NONE;
     private long waitingRound;
+    /** The entry that last failed the consistency check in this term, or 0 if damage may have caused that. */
+    private long missingIndex;
     /** No acknowledgement names a higher index. The owner sets it to slow the leader down, and a new term does not reset it. */
     private long acknowledgedIndexMax = Long.MAX_VALUE;
 
@@ -58,6 +60,7 @@ final class Follower {
         announcedCommit = 0;
         appendToIndex = 0;
         receivedReadRound = 0;
+        missingIndex = 0;
         lastAckIndex = 0;
         lastAckRound = 0;
         waitingIndex = RaftState.NONE;
@@ -71,6 +74,7 @@ final class Follower {
         final long previous = message.logIndex;
         if (!passesConsistencyCheck(previous, message.logTerm)) {
             final long hintIndex = state.lastIndexWithTermAtMost(Math.min(previous, state.lastIndex), message.logTerm, state.commitIndex);
+            missingIndex = state.isLogIntact() ? previous : 0;
             outbox.reject(message.from, previous, hintIndex, Math.max(0, state.termAt(hintIndex)));
             return Outcome.DONE;
         }
@@ -115,6 +119,11 @@ final class Follower {
 
     void clearWaiting() {
         waitingIndex = RaftState.NONE;
+    }
+
+    /** Returns true if the leader's entry at {@code index} has failed the consistency check and has not arrived since, and the log has no damage. */
+    boolean lacksEntry(final long index) {
+        return index == missingIndex && index > matchedIndex && state.isLogIntact() && !state.isEndLost;
     }
 
     /** The AppendEntries consistency check. Committed entries always pass, because they match the log of every later leader. */

@@ -22,6 +22,7 @@ final class Leader {
     /** The time of the last AppendEntries response from each member, by member id. */
     private final long[] lastContactNs = new long[Membership.MEMBERS_MAX];
     private final Promotions promotions;
+    private final RevertedPeers reverted;
 
     /**
      * The lowest index that may commit by counting replicas: that of this term's no-op entry, or {@code Long.MAX_VALUE} until it is appended. Only
@@ -41,6 +42,8 @@ final class Leader {
     private boolean isWithdrawal;
     /** The membership before the latest configuration entry, if that entry may be withdrawn until it commits; otherwise null. */
     private Membership previousMembership;
+    /** True if this leader was paused since it appended the latest configuration entry. */
+    private boolean wasPausedInChange;
     /** No transfer to a preferred leader starts before this time. */
     private long preferredTransferAtNs;
     /** Bit mask of the members whose latest acknowledgement in this term reported a full volume. */
@@ -51,6 +54,7 @@ final class Leader {
         this.outbox = outbox;
         this.reads = reads;
         promotions = new Promotions(state, peers);
+        reverted = new RevertedPeers(reads);
         for (int i = 0; i < peers.length; i++) {
             peers[i] = new PeerProgress(state.settings.inFlightMessagesMax(), state.settings.inFlightBytesMax());
         }
@@ -71,11 +75,16 @@ final class Leader {
         preferredTransferAtNs = state.nowNs + state.settings.electionTimeoutMaxNs();
         heartbeatAtNs = state.nowNs + state.settings.heartbeatNs();
         for (int id = 0; id < peers.length; id++) {
-            match[id] = 0;
             lastContactNs[id] = state.nowNs;
-            peers[id].reset(state.lastIndex, state.nowNs);
+            resetProgress(id);
         }
         match[state.selfId] = state.durableIndex;
+    }
+
+    private void resetProgress(final int id) {
+        match[id] = 0;
+        peers[id].reset(state.lastIndex, state.nowNs);
+        reverted.clear(id);
     }
 
     void onStepDown() {
@@ -127,9 +136,8 @@ final class Leader {
         final long changed = state.membership.members() & ~before.sameMembers(state.membership);
         for (long rest = changed; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            match[id] = 0;
             lastContactNs[id] = state.nowNs;
-            peers[id].reset(state.lastIndex, state.nowNs);
+            resetProgress(id);
         }
         match[state.selfId] = state.durableIndex;
         final boolean wasWithdrawal = requestedMembership != null && isWithdrawal;
@@ -138,6 +146,7 @@ final class Leader {
         final boolean keepsOldVoters = (before.voters() & ~before.sameMembers(state.membership)) == 0;
         previousMembership = changesVoters && keepsOldVoters && !before.isJoint() && !wasWithdrawal ? before : null;
         requestedMembership = null;
+        wasPausedInChange = false;
         promotions.onConfiguration(before);
         reads.onConfiguration(changed & ~(1L << state.selfId));
     }
@@ -191,7 +200,8 @@ final class Leader {
      */
     private void transferToPreferred() {
         final long preferred = state.settings.preferredLeaders();
-        if ((preferred & 1L << state.selfId) != 0 || isTransferring() || state.nowNs - preferredTransferAtNs < 0 || !isTermCommitted()) {
+        final boolean isBusy = isTransferring() || !isTermCommitted() || mayWithdraw();
+        if ((preferred & 1L << state.selfId) != 0 || isBusy || state.nowNs - preferredTransferAtNs < 0) {
             return;
         }
         for (long rest = preferred & state.membership.voters(); rest != 0; rest &= rest - 1) {
@@ -227,6 +237,9 @@ final class Leader {
         if (peer.match < state.configurationIndex) {
             peer.configurationStoredNs = state.nowNs;
         }
+        if (message.logIndex >= peer.match) {
+            reverted.clear(message.from);
+        }
         peer.onAcknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
             // The log contains all entries that the peer still lacks, so it no longer needs a snapshot, regardless of how it caught up.
@@ -241,7 +254,9 @@ final class Leader {
 
     void onRejected(final Message message) {
         final PeerProgress peer = recordContact(message);
-        if (peer.isRejectionCurrent(message.rejectedIndex)) {
+        if (reverted.onRejected(message, peer.match)) {
+            resetProgress(message.from);
+        } else if (peer.isRejectionCurrent(message.rejectedIndex)) {
             final long common = state.lastIndexWithTermAtMost(message.logIndex, message.logTerm, peer.match);
             peer.becomeProbe(Math.min(message.rejectedIndex, common + 1));
         }
@@ -253,9 +268,12 @@ final class Leader {
      */
     void onPeerLastIndex(final int id, final long lastIndex) {
         if (lastIndex < peers[id].match) {
-            match[id] = 0;
-            peers[id].reset(state.lastIndex, state.nowNs);
+            resetProgress(id);
         }
+    }
+
+    long takeRevertedPeers() {
+        return reverted.take();
     }
 
     private PeerProgress recordContact(final Message message) {
@@ -393,7 +411,7 @@ final class Leader {
 
     /** Returns the uncommitted change as a staging membership with the old voters. Call only while {@link #mayWithdraw} is true. */
     Membership membershipAfterWithdrawal() {
-        return state.membership.asStaging(previousMembership.voters());
+        return state.membership.asStaging(previousMembership.voters()).withReadmitted(previousMembership.readmitted());
     }
 
     /** Replaces the uncommitted change with a membership that has the old voters. */
@@ -532,11 +550,19 @@ final class Leader {
 
     /**
      * CheckQuorum (§6.2): returns true if a quorum, counting this member, has responded within the maximum election timeout. While a change can be
-     * withdrawn, the old voters suffice: without the new ones no other leader could be elected, and only this one can withdraw it.
+     * withdrawn, the old voters suffice: without the new ones no other leader could be elected, and only this one can withdraw it. For the same
+     * reason it outlasts any silence while the change is blocked, or after a pause of its own, until it sees a later term. That is safe, because
+     * neither commits nor reads rely on CheckQuorum.
      */
     boolean checkQuorum() {
+        wasPausedInChange |= state.nowNs - lastContactNs[state.selfId] > state.settings.electionTimeoutMinNs();
         lastContactNs[state.selfId] = state.nowNs;
-        return hasQuorum(state.membership) || mayWithdraw() && hasQuorum(previousMembership);
+        return hasQuorum(state.membership) || isChangeBlocked() || mayWithdraw() && (wasPausedInChange || hasQuorum(previousMembership));
+    }
+
+    /** Returns true if a majority of the old voters has stored a change that may be withdrawn, so that it waits only for the new voters. */
+    boolean isChangeBlocked() {
+        return mayWithdraw() && state.quorum.quorumValue(previousMembership, match) >= state.configurationIndex;
     }
 
     private boolean hasQuorum(final Membership membership) {

@@ -55,6 +55,11 @@ final class LogVerification {
         }
     }
 
+    /** Returns true if this member may have lost entries that it acknowledged in the current term, before an unclean stop. */
+    boolean mayHaveLostEntriesOfTerm() {
+        return state.isLogUnverified && state.term == startTerm;
+    }
+
     private boolean isComplete() {
         if (state.isLeader()) {
             return leader.isTermCommitted();

@@ -30,6 +30,7 @@ public final class Membership {
     private final long learners;
     private final long target;
     private final long targetLearners;
+    private final long readmitted;
     private final long[] incarnations;
 
     private Membership(
@@ -38,6 +39,7 @@ public final class Membership {
         final long learners,
         final long target,
         final long targetLearners,
+        final long readmitted,
         final long[] incarnations) {
         if (voters == 0) {
             throw new IllegalArgumentException("a membership needs at least one voter: name the members that are to remain");
@@ -61,12 +63,13 @@ public final class Membership {
         this.learners = learners;
         this.target = target;
         this.targetLearners = targetLearners;
+        this.readmitted = readmitted & learners;
         this.incarnations = incarnations;
     }
 
     /** Creates a membership of voters only. There must be at least one id, and no duplicates. */
     public static Membership of(final int... voters) {
-        return new Membership(mask(voters), 0, 0, 0, 0, NO_INCARNATIONS);
+        return new Membership(mask(voters), 0, 0, 0, 0, 0, NO_INCARNATIONS);
     }
 
     /**
@@ -77,7 +80,7 @@ public final class Membership {
      * @param learners must not overlap the incoming voters. An outgoing voter listed here becomes a learner when joint consensus ends.
      */
     public static Membership joint(final int[] voters, final int[] outgoing, final int[] learners) {
-        return new Membership(mask(voters), mask(outgoing), mask(learners), 0, 0, NO_INCARNATIONS);
+        return new Membership(mask(voters), mask(outgoing), mask(learners), 0, 0, 0, NO_INCARNATIONS);
     }
 
     /**
@@ -85,7 +88,7 @@ public final class Membership {
      */
     public static Membership ofMasks(
         final long voters, final long outgoing, final long learners, final long target, final long targetLearners) {
-        return new Membership(voters, outgoing, learners, target, targetLearners, NO_INCARNATIONS);
+        return new Membership(voters, outgoing, learners, target, targetLearners, 0, NO_INCARNATIONS);
     }
 
     private static long mask(final int... ids) {
@@ -106,7 +109,12 @@ public final class Membership {
     public Membership withIncarnation(final int id, final long incarnation) {
         final long[] copy = incarnations.clone();
         copy[id] = incarnation;
-        return new Membership(voters, outgoing, learners, target, targetLearners, copy);
+        return new Membership(voters, outgoing, learners, target, targetLearners, readmitted, copy);
+    }
+
+    /** Returns a copy in which the learners of a bit mask are {@link #readmitted} too. */
+    public Membership withReadmitted(final long mask) {
+        return new Membership(voters, outgoing, learners, target, targetLearners, readmitted | mask, incarnations);
     }
 
     /**
@@ -124,12 +132,12 @@ public final class Membership {
             throw new IllegalArgumentException("the change would leave no voter: name at least one member that stays");
         }
         if (newVoters == voters) {
-            return new Membership(voters, 0, newLearners, 0, 0, incarnations);
+            return new Membership(voters, 0, newLearners, 0, 0, readmitted, incarnations);
         }
         if ((newVoters & ~voters) == 0) {
-            return new Membership(newVoters, voters, newLearners, 0, 0, incarnations);
+            return new Membership(newVoters, voters, newLearners, 0, 0, readmitted, incarnations);
         }
-        return new Membership(voters, 0, (newVoters | newLearners | learners) & ~voters, newVoters, newLearners, incarnations);
+        return new Membership(voters, 0, (newVoters | newLearners | learners) & ~voters, newVoters, newLearners, readmitted, incarnations);
     }
 
     /**
@@ -139,23 +147,23 @@ public final class Membership {
     public Membership withVoter(final int id, final boolean votes) {
         final long bit = 1L << id;
         return new Membership(
-            votes ? voters | bit : voters & ~bit, 0, votes ? learners & ~bit : learners | bit, target, targetLearners, incarnations);
+            votes ? voters | bit : voters & ~bit, 0, votes ? learners & ~bit : learners | bit, target, targetLearners, readmitted, incarnations);
     }
 
     /** Returns the same change, staged: {@code oldVoters} vote, and all other members are learners. This membership is staging or joint. */
     Membership asStaging(final long oldVoters) {
         return new Membership(
-            oldVoters, 0, members() & ~oldVoters, isJoint() ? voters : target, isJoint() ? learners : targetLearners, incarnations);
+            oldVoters, 0, members() & ~oldVoters, isJoint() ? voters : target, isJoint() ? learners : targetLearners, readmitted, incarnations);
     }
 
     /** Returns the joint membership that follows staging, once all new voters have caught up. */
     Membership enterJoint() {
-        return new Membership(target, voters, targetLearners, 0, 0, incarnations);
+        return new Membership(target, voters, targetLearners, 0, 0, readmitted, incarnations);
     }
 
     /** Returns the final membership that follows joint consensus, without the outgoing voters. */
     Membership leaveJoint() {
-        return new Membership(voters, 0, learners, 0, 0, incarnations);
+        return new Membership(voters, 0, learners, 0, 0, readmitted, incarnations);
     }
 
     /** Returns true during joint consensus, when decisions need a majority of both the old and the new voters. */
@@ -211,6 +219,11 @@ public final class Membership {
         return targetLearners;
     }
 
+    /** Returns the bit mask of the learners that were voters until they lost their data. The mark ends when a member stops being a learner. */
+    public long readmitted() {
+        return readmitted;
+    }
+
     /** Returns the bit mask of all voters, outgoing voters and learners. */
     public long members() {
         return voters | outgoing | learners;
@@ -241,6 +254,7 @@ public final class Membership {
             learners == that.learners &&
             target == that.target &&
             targetLearners == that.targetLearners &&
+            readmitted == that.readmitted &&
             Arrays.equals(incarnations, that.incarnations);
     }
 

@@ -12,7 +12,7 @@ package io.cairn.engine.raft;
  *  *VOTE_RESPONSE   -, term of an abstention        isGranted, isUnsure
  *  APPEND           prevLogIndex, prevLogTerm       commitIndex, readRound, isRepairingLeader
  *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull
- *  APPEND_REJECTED  hint: entry to probe next       readRound, refusedIndex
+ *  APPEND_REJECTED  hint: entry to probe next       readRound, refusedIndex, lacksEntry
  *  READ             -                               readTicket
  *  READ_RESPONSE    -                               readTicket, commitIndex (the read index)
  *  TIMEOUT_NOW      -                               -
@@ -97,6 +97,8 @@ public final class Message {
     public boolean isUnfitToLead;
     /** True if the sender has no disk space for commands that may grow the state. Releases below feature level 3 neither set nor read this flag. */
     public boolean isVolumeFull;
+    /** True if the sender still lacks the entry at {@link #rejectedIndex}, and knows of no lost or damaged entries ({@link RevertedPeers}). */
+    public boolean lacksEntry;
     /** True if the candidate had a majority in its previous round, and failed only because not every voter took part. */
     public boolean needsAllVoters;
 
@@ -120,7 +122,7 @@ public final class Message {
 
     /** Returns the value of the wire field {@code flags}, which carries at most one of these booleans for each message type. */
     public boolean wireFlag() {
-        return isTransfer || isGranted || isRepairingLeader || isVerified || isUnfitToLead;
+        return isTransfer || isGranted || isRepairingLeader || isVerified || isUnfitToLead || lacksEntry;
     }
 
     /** Decodes the shared wire fields according to {@link #type}. This is the inverse of {@link #wireContext()} and {@link #wireFlag()}. */
@@ -134,6 +136,7 @@ public final class Message {
         isRepairingLeader = flag && type == APPEND;
         isVerified = flag && type == FETCH_RESPONSE;
         isUnfitToLead = flag && type == APPEND_RESPONSE;
+        lacksEntry = flag && type == APPEND_REJECTED;
         mayHaveLostEntries = context != 0 && (type == PRE_VOTE_RESPONSE || type == VOTE_RESPONSE);
         nonce = type == VERIFY || type == VERIFY_RESPONSE ? context : nonce;
     }

@@ -191,8 +191,8 @@ public final class PeerProgress {
     }
 
     /**
-     * Returns true unless a rejection is stale. A rejection at or below the match index is always stale, because a peer reports lost entries with
-     * VERIFY instead.
+     * Returns true unless a rejection is stale. A rejection at or below the match index is always stale, unless {@link RevertedPeers} proves
+     * otherwise: a peer that has restarted reports lost entries with VERIFY.
      */
     boolean isRejectionCurrent(final long refusedIndex) {
         if (refusedIndex <= match) {

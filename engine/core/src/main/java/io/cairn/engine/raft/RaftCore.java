@@ -252,6 +252,8 @@ public final class RaftCore {
     private boolean fillNextMessage(final int peer, final Message out) {
         out.clear();
         if (outbox.fill(peer, follower.indexToAcknowledge(), follower.receivedReadRound(), out) || repair.fill(peer, out)) {
+            out.lacksEntry = out.type == Message.APPEND_REJECTED && follower.lacksEntry(out.rejectedIndex) &&
+                !inbox.verification().mayHaveLostEntriesOfTerm();
             return true;
         }
         sendableIndex = state.isLeader() ? leader.fillAppend(peer, out) : -1;
@@ -371,10 +373,13 @@ public final class RaftCore {
     /**
      * Starts a leadership transfer (§3.10). The leader accepts no commands until the target campaigns or the maximum election timeout has passed.
      *
-     * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER} or {@link Proposal#NOT_A_VOTER}.
+     * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER}, {@link Proposal#NOT_A_VOTER} or {@link Proposal#CHANGE_PENDING}.
      */
     public int transferLeadership(final int target) {
-        return state.isLeader() ? leader.transfer(target) : Proposal.NOT_LEADER;
+        if (!state.isLeader()) {
+            return Proposal.NOT_LEADER;
+        }
+        return leader.isChangeBlocked() ? Proposal.CHANGE_PENDING : leader.transfer(target);
     }
 
     /** Prepares for shutdown: this member gives up leadership and does not campaign again. */
@@ -398,6 +403,11 @@ public final class RaftCore {
      */
     public boolean isSnapshotDue(final int peer) {
         return state.isLeader() && leader.peer(peer).isSnapshotDue() && leader.hasRecentContact(peer);
+    }
+
+    /** Returns the bit mask of the peers that were found to have lost acknowledged entries since the last call ({@link RevertedPeers}). */
+    public long takeRevertedPeers() {
+        return leader.takeRevertedPeers();
     }
 
     /** Returns the leader's replication progress for a peer. The same object is returned each time. */

@@ -98,6 +98,11 @@ final class Reads {
         confirmedIndex = Math.max(confirmedIndex, readIndex);
     }
 
+    /** Makes the leader start another round, unless it has already started the given one. */
+    void requestRound(final long wanted) {
+        isRoundNeeded |= round < wanted;
+    }
+
     /** Starts a ReadIndex round on the leader if reads are waiting and no round is in progress. Returns true if heartbeats must be sent for it. */
     boolean beginRound() {
         if (!isRoundNeeded || isRoundOpen) {

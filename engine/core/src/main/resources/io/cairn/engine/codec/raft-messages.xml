@@ -56,6 +56,9 @@
     <field name="featureLevel" id="7" type="uint8" description="Highest level that the sender understands; older releases send 0 and ignore it"/>
     <field name="checksum" id="8" type="uint32" description="CRC32C of the whole message, this field as zero"/>
     <field name="unheard" id="10" type="uint8" description="1: the sender has not heard the receiver lately; older releases end the block before it"/>
+    <field name="listed" id="11" type="uint8" description="Bit 0: Hello.isSenderListed; bit 1: isReceiverListed; older releases end the block before it"/>
+    <field name="logTerm" id="12" type="int64" description="Term of the sender's last entry"/>
+    <field name="configurationIndex" id="13" type="int64" description="Index of the sender's configuration; 0: none or unknown"/>
     <data name="endpoint" id="9" type="textEncoding"/>
   </sbe:message>
 </sbe:messageSchema>

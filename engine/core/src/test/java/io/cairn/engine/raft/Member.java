@@ -99,6 +99,12 @@ final class Member implements RaftLog {
         isUnverified = true;
     }
 
+    /** The member stops, and its directory is replaced by an older copy that lacks the last entries. */
+    void revert(final long entries) {
+        crashLosing(entries);
+        isUnverified = false;
+    }
+
     /** What it promised before the test begins. */
     void preset(final long term) {
         storedTerm = term;

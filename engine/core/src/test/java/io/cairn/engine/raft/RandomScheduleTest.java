@@ -111,6 +111,7 @@ final class RandomScheduleTest {
                 if (member.running) {
                     member.core.onTime(cluster.nowNs);
                     member.settle();
+                    assertEquals(0, member.core.takeRevertedPeers(), "no directory is reverted");
                 }
             }
             act();

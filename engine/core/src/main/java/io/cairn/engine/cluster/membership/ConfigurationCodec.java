@@ -24,12 +24,16 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>Version 5 adds {@code historyId i64 | featureLevel i32} after {@code clusterId}. A cluster at {@link FeatureLevel#BASE} still writes version 4,
  * so that members of older releases can read it.
+ *
+ * <p>Version 6 adds the mask {@code readmitted i64} after {@code featureLevel}. It is written only if that mask is not empty, and only from feature
+ * level 4 on. Below that level, only the memory of the leader that began a readmission has the mask.
  */
 public final class ConfigurationCodec {
     /** Marks the first configuration record of a recovered cluster. Session ids issued before this record are invalid after it. */
     public static final int FLAG_NEW_HISTORY = 1;
 
-    private static final int VERSION = 5;
+    private static final int VERSION = 6;
+    private static final int VERSION_WITHOUT_READMITTED = 5;
     private static final int VERSION_WITHOUT_LEVEL = 4;
     /** The last format version that has no cluster id. */
     private static final int VERSION_WITHOUT_CLUSTER = 3;
@@ -38,7 +42,8 @@ public final class ConfigurationCodec {
     private static final int CLUSTER_ID_OFFSET = MASKS_OFFSET + MASKS * Long.BYTES;
     private static final int HISTORY_ID_OFFSET = CLUSTER_ID_OFFSET + Long.BYTES;
     private static final int LEVEL_OFFSET = HISTORY_ID_OFFSET + Long.BYTES;
-    private static final int HEADER_LENGTH = LEVEL_OFFSET + Integer.BYTES;
+    private static final int READMITTED_OFFSET = LEVEL_OFFSET + Integer.BYTES;
+    private static final int HEADER_LENGTH = READMITTED_OFFSET + Long.BYTES;
     private static final int MEMBER_LENGTH = 16;
 
     private ConfigurationCodec() {
@@ -48,7 +53,8 @@ public final class ConfigurationCodec {
         final Membership membership = configuration.membership();
         final byte[][] endpoints = new byte[Membership.MEMBERS_MAX][];
         final boolean isBase = configuration.featureLevel() == FeatureLevel.BASE && configuration.historyId() == configuration.clusterId();
-        final int version = isBase ? VERSION_WITHOUT_LEVEL : VERSION;
+        final boolean hasReadmitted = membership.readmitted() != 0 && configuration.featureLevel() >= FeatureLevel.LEASES;
+        final int version = isBase ? VERSION_WITHOUT_LEVEL : hasReadmitted ? VERSION : VERSION_WITHOUT_READMITTED;
         int count = 0;
         int length = headerLength(version);
         for (int id = 0; id < endpoints.length; id++) {
@@ -68,7 +74,10 @@ public final class ConfigurationCodec {
             buffer.putLong(MASKS_OFFSET + i * Long.BYTES, masks[i], LITTLE_ENDIAN);
         }
         buffer.putLong(CLUSTER_ID_OFFSET, configuration.clusterId(), LITTLE_ENDIAN);
-        if (version == VERSION) {
+        if (hasReadmitted) {
+            buffer.putLong(READMITTED_OFFSET, membership.readmitted(), LITTLE_ENDIAN);
+        }
+        if (!isBase) {
             buffer.putLong(HISTORY_ID_OFFSET, configuration.historyId(), LITTLE_ENDIAN);
             buffer.putInt(LEVEL_OFFSET, configuration.featureLevel(), LITTLE_ENDIAN);
         }
@@ -105,7 +114,8 @@ public final class ConfigurationCodec {
         for (int i = 0; i < MASKS; i++) {
             masks[i] = buffer.getLong(start + MASKS_OFFSET + i * Long.BYTES, LITTLE_ENDIAN);
         }
-        Membership membership = Membership.ofMasks(masks[0], masks[1], masks[2], masks[3], masks[4]);
+        Membership membership = Membership.ofMasks(masks[0], masks[1], masks[2], masks[3], masks[4])
+            .withReadmitted(version == VERSION ? buffer.getLong(start + READMITTED_OFFSET, LITTLE_ENDIAN) : 0);
         final String[] endpoints = new String[Membership.MEMBERS_MAX];
         int offset = headerLength;
         int before = -1;
@@ -141,7 +151,7 @@ public final class ConfigurationCodec {
         for (int id = 0; id < endpoints.length; id++) {
             configuration = endpoints[id] == null ? configuration : configuration.withEndpoint(id, endpoints[id]);
         }
-        return version == VERSION ? withLevelAndHistory(configuration, buffer, start) : configuration;
+        return version > VERSION_WITHOUT_LEVEL ? withLevelAndHistory(configuration, buffer, start) : configuration;
     }
 
     private static ClusterConfiguration withLevelAndHistory(final ClusterConfiguration configuration, final DirectBuffer buffer, final int start) {
@@ -158,6 +168,7 @@ public final class ConfigurationCodec {
         return switch (version) {
             case VERSION_WITHOUT_CLUSTER -> CLUSTER_ID_OFFSET;
             case VERSION_WITHOUT_LEVEL -> HISTORY_ID_OFFSET;
+            case VERSION_WITHOUT_READMITTED -> READMITTED_OFFSET;
             default -> HEADER_LENGTH;
         };
     }

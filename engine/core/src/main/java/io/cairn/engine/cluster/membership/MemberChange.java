@@ -22,7 +22,7 @@ public final class MemberChange {
     private long learners;
     private boolean isAbandoning;
 
-    /** @param current the current membership. If it is staging a change, the edits apply to the target of that change. */
+    /** @param current the current membership. If it is staging, the edits apply to its target; see {@link #refusal}. */
     public MemberChange(final Membership current) {
         this.current = current;
         withIncarnations = current;
@@ -80,27 +80,40 @@ public final class MemberChange {
         return null;
     }
 
-    /** Keeps the present voters. New members stay as learners, except those that never answered, which would be promoted when they do. */
+    /**
+     * Keeps the present voters, and the readmissions of former ones. New members stay as learners, except those that never answered, which would be
+     * promoted when they do.
+     */
     private String abandon() {
         if (!current.isStaging() && !current.isJoint()) {
             return "no change is pending: the members are " + current;
         }
         isAbandoning = true;
-        voters = current.voters();
-        learners = current.learners();
-        for (long rest = current.target() & current.learners(); rest != 0; rest &= rest - 1) {
+        voters = current.voters() | current.readmitted();
+        learners = current.learners() & ~voters;
+        for (long rest = current.target() & learners; rest != 0; rest &= rest - 1) {
             learners &= current.incarnation(Long.numberOfTrailingZeros(rest)) == 0 ? ~Long.lowestOneBit(rest) : ~0L;
         }
         return null;
     }
 
-    /** Returns a message that explains why the combined edits cannot be proposed, or null if they can. */
+    /**
+     * Returns a message that explains why the combined edits cannot be proposed, or null if they can. While an operator's change is staged, edits may
+     * only undo it. A staged readmission does not prevent a change, because it cannot be abandoned.
+     */
     public String refusal() {
         if (current.isJoint()) {
             return isAbandoning ? "the change (" + current + ") can no longer be abandoned: it finishes once a majority of its voters is working" :
                 CHANGE_IN_PROGRESS + " (" + current + ")";
         }
+        if (current.isStaging() && changesVoters(current.target()) && changesVoters(voters)) {
+            return CHANGE_IN_PROGRESS + " (" + current + ")";
+        }
         return voters == 0 ? "the change would leave no voter: keep at least one, or add another first" : null;
+    }
+
+    private boolean changesVoters(final long target) {
+        return (target & ~current.readmitted()) != current.voters();
     }
 
     /**
@@ -109,7 +122,7 @@ public final class MemberChange {
      * @param working bit mask of the members that are known to acknowledge entries.
      */
     public String quorumLoss(final long working) {
-        if (voters == current.voters() || Long.bitCount(voters & working) > Long.bitCount(voters) / 2) {
+        if (!changesVoters(voters) || Long.bitCount(voters & working) > Long.bitCount(voters) / 2) {
             return null;
         }
         return "the change would leave the cluster without a quorum: of the voters " + Membership.text(voters) + ", " +

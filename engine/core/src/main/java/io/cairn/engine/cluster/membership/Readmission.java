@@ -14,7 +14,8 @@ import io.cairn.engine.raft.Membership;
  * </pre>
  *
  * <p>While another change is staged, a voter becomes a learner with incarnation B in a single step. It stays in the target of that change, and gets
- * its vote back even if the other new voters never arrive.
+ * its vote back even if the other new voters never arrive. It is marked as {@linkplain Membership#readmitted() readmitted}, so that it also gets its
+ * vote back if that change is abandoned.
  *
  * <p><b>Why not in one step.</b> B may have none of the entries that A acknowledged. If B became a voter immediately, B and a second member could
  * form a quorum that lacks an entry committed by A and a third. B therefore votes only after it has caught up as a learner.
@@ -62,14 +63,27 @@ public final class Readmission {
             final long voters = membership.isStaging() ? membership.target() : membership.voters();
             final long learners = membership.isStaging() ? membership.targetLearners() : membership.learners();
             final boolean wasDemoted = membership.incarnation(id) == 0 && (learners & bit) != 0;
-            return wasDemoted ? named.change(voters | bit, learners & ~bit) : named;
+            return wasDemoted ? named.withReadmitted(bit).change(voters | bit, learners & ~bit) : named;
         }
-        if (membership.voters() == bit) {
-            return null;
-        }
-        if (membership.isStaging()) {
-            return named.withVoter(id, false);
-        }
-        return membership.withIncarnation(id, 0).change(membership.voters() & ~bit, membership.learners() | bit);
+        return membership.voters() == bit ? null : demotion(membership.isStaging() ? named : membership.withIncarnation(id, 0), id);
+    }
+
+    /**
+     * Returns the first step for a member whose directory was reverted to an older copy, or null if it just catches up. A voter is demoted and loses
+     * its incarnation, and the usual steps follow. Unlike a replaced directory it still counts in quorums, so it keeps its vote if the other voters
+     * could not commit that step: the cluster would never commit again.
+     *
+     * @param working bit mask of the other members that acknowledge entries.
+     */
+    public static Membership ofRevertedMember(final Membership membership, final int id, final long working) {
+        final boolean hasQuorumWithout = Long.bitCount(membership.voters() & working) > Long.bitCount(membership.voters()) / 2;
+        return membership.isVoter(id) && hasQuorumWithout ? demotion(membership.withIncarnation(id, 0), id) : null;
+    }
+
+    private static Membership demotion(final Membership membership, final int id) {
+        final long bit = 1L << id;
+        final Membership demoted =
+            membership.isStaging() ? membership.withVoter(id, false) : membership.change(membership.voters() & ~bit, membership.learners() | bit);
+        return demoted.withReadmitted(bit);
     }
 }

@@ -60,6 +60,7 @@ public final class AeronTransport implements Transport {
     private final int selfId;
     private final TransportChannels channels;
     private final PeerLinks links;
+    private final NonMemberLinks nonMemberLinks;
     private final AeronTransferChannel transferChannel;
     private final ControlledFragmentAssembler assembler;
     private final BufferClaim claim = new BufferClaim();
@@ -112,9 +113,10 @@ public final class AeronTransport implements Transport {
         this.memberTls = memberTls;
         nowNs = clock.nanoTime();
         links = new PeerLinks(selfId, channels, this::onUnlinked, nowNs);
+        nonMemberLinks = new NonMemberLinks(channels);
         final TlsStream control = new TlsStream(
             TlsStream.CONTROL, selfId, Objects.requireNonNullElse(endpoint, ""), channels.isSharedMemory(), memberTls, notices, source::wake);
-        tls = memberTls.service() == null ? null : new PeerTls(control, links, source.admission(), this::onDecrypted, nowNs);
+        tls = memberTls.service() == null ? null : new PeerTls(control, links, nonMemberLinks, source.admission(), this::onDecrypted, nowNs);
         transferChannel = new AeronTransferChannel(channels, selfId, authenticator, tls, memberTls.isRequired());
         assembler = new ControlledFragmentAssembler(this::onLogMessage, ASSEMBLED_LENGTH_MIN, true);
         listen();
@@ -152,6 +154,7 @@ public final class AeronTransport implements Transport {
 
     private void detach() {
         links.attach(null);
+        nonMemberLinks.clear();
         if (tls != null) {
             tls.clear();
         }
@@ -196,11 +199,11 @@ public final class AeronTransport implements Transport {
             return work;
         }
         nowNs = clock.nanoTime();
-        work += links.doWork(nowNs) + (tls == null ? 0 : tls.doWork(aeron, nowNs));
+        work += links.doWork(nowNs) + nonMemberLinks.doWork(aeron, nowNs) + (tls == null ? 0 : tls.doWork(nowNs));
         for (long rest = authenticator == null ? 0 : links.linkedMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (sendsClearText(id) && links.control()[id].isConnected()) {
-                work += sendHandshake(id, authenticator.encodeRequest(id, nowNs));
+                work += sendHandshake(links.control()[id], authenticator.encodeRequest(id, nowNs));
             }
         }
         return work + transferChannel.doWork(links.linkedMembers(), nowNs);
@@ -225,13 +228,16 @@ public final class AeronTransport implements Transport {
     }
 
     /** Sends the handshake message that the authenticator has encoded, unless the length is 0. Returns the amount of work done. */
-    private int sendHandshake(final int member, final int length) {
-        if (length == 0) {
+    private int sendHandshake(final PeerLink link, final int length) {
+        if (length == 0 || !isConnected(link)) {
             return 0;
         }
-        final PeerLink link = links.control()[member];
         link.checkOffer(link.publication().offer(authenticator.encoded(), 0, length));
         return 1;
+    }
+
+    private static boolean isConnected(final PeerLink link) {
+        return link != null && link.isConnected();
     }
 
     private Action onFragment(final boolean isControl, final DirectBuffer buffer, final int offset, final int length, final Header header) {
@@ -290,19 +296,25 @@ public final class AeronTransport implements Transport {
     }
 
     /**
-     * Handles a MAC handshake message. The requester may be unknown here, so a link is opened to the endpoint in its request. That endpoint is
-     * ignored if authenticated messages are already arriving from the member.
+     * Handles a MAC handshake message. The requester may be unknown here or may have moved, so it is also answered at the endpoint in its
+     * request. That endpoint is ignored if authenticated messages are already arriving from the member.
      */
     private void onHandshake(final DirectBuffer buffer, final int offset, final int length) {
         final int member = authenticator.onHandshake(buffer, offset, length, nowNs);
         if (member < 0) {
             return;
         }
+        PeerLink claimedLink = null;
         if (!authenticator.hasRecentMessage(member, nowNs)) {
-            linkNonMember(member, PeerAuthenticator.endpointOf(buffer, offset));
+            final String claimed = PeerAuthenticator.endpointOf(buffer, offset);
+            linkNonMember(member, claimed);
+            final boolean isElsewhere = claimed != null && !channels.isSharedMemory() && !claimed.equals(channels.endpoint(member));
+            claimedLink = isElsewhere && nonMemberLinks.isUsable(claimed) ? nonMemberLinks.linkTo(member, claimed, nowNs) : null;
         }
-        if (links.control()[member] != null && links.control()[member].isConnected()) {
-            sendHandshake(member, authenticator.encodeResponse(buffer, offset, nowNs));
+        if (isConnected(links.control()[member]) || isConnected(claimedLink)) {
+            final int responseLength = authenticator.encodeResponse(buffer, offset, nowNs);
+            sendHandshake(links.control()[member], responseLength);
+            sendHandshake(claimedLink, responseLength);
         }
     }
 

@@ -28,10 +28,37 @@ public final class Hello {
     public int featureLevel = FeatureLevel.CURRENT;
     /** True if the sender has not received a Hello from the receiver recently. Set by the transport. */
     public boolean isReceiverSilent;
+    /** The term of the sender's last entry. */
+    public long logTerm;
+    /** The index of the sender's configuration, or 0 if it has none or its release does not report it. The next two fields describe it. */
+    public long configurationIndex;
+    /** True if that configuration lists the sender with its {@link #incarnation} and {@link #endpoint}. */
+    public boolean isSenderListed;
+    public boolean isReceiverListed;
     /** The name, version and recent effect hashes of the sender's state machine. */
     public final MachineReport machine = new MachineReport();
     /** The sender's HOST:PORT, where PORT is its base port. Empty for the shared-memory transport. */
     public String endpoint = "";
+
+    /** Returns a copy, for a transport that does not encode its Hellos. */
+    public Hello copy() {
+        final Hello copy = new Hello();
+        copy.from = from;
+        copy.to = to;
+        copy.status = status;
+        copy.incarnation = incarnation;
+        copy.clusterId = clusterId;
+        copy.listHash = listHash;
+        copy.featureLevel = featureLevel;
+        copy.isReceiverSilent = isReceiverSilent;
+        copy.logTerm = logTerm;
+        copy.configurationIndex = configurationIndex;
+        copy.isSenderListed = isSenderListed;
+        copy.isReceiverListed = isReceiverListed;
+        copy.machine.set(machine);
+        copy.endpoint = endpoint;
+        return copy;
+    }
 
     @Override
     public String toString() {

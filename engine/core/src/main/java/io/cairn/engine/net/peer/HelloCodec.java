@@ -21,6 +21,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * validated before use. Each member's last endpoint string is cached, so that decoding normally does not allocate. Not thread-safe.
  */
 final class HelloCodec {
+    /** Older releases refuse a longer hello. The longest takes 510 bytes. */
     private static final int LENGTH_MAX = 512;
     private static final int BLOCK_LENGTH_MIN = IntroductionMessageDecoder.unheardEncodingOffset();
     private static final int CHECKSUM_OFFSET = MessageHeaderEncoder.ENCODED_LENGTH + IntroductionMessageEncoder.checksumEncodingOffset();
@@ -54,6 +55,9 @@ final class HelloCodec {
             .featureLevel((short)hello.featureLevel)
             .checksum(0)
             .unheard((short)(hello.isReceiverSilent ? 1 : 0))
+            .listed((short)((hello.isSenderListed ? 1 : 0) | (hello.isReceiverListed ? 2 : 0)))
+            .logTerm(hello.logTerm)
+            .configurationIndex(hello.configurationIndex)
             .putEndpoint(encodedNameBytes, 0, Math.min(encodedNameBytes.length, Endpoints.LENGTH_MAX));
         final int length = encoder.limit() - offset + hello.machine.encode(scratch, encoder.limit());
         encoder.checksum(Crc32c.compute(scratch, offset, length) & 0xFFFF_FFFFL);
@@ -107,6 +111,11 @@ final class HelloCodec {
         hello.status = decoder.standing();
         hello.featureLevel = decoder.featureLevel();
         hello.isReceiverSilent = blockLength > BLOCK_LENGTH_MIN && decoder.unheard() != 0;
+        final boolean hasConfiguration = blockLength >= IntroductionMessageDecoder.BLOCK_LENGTH;
+        hello.isSenderListed = hasConfiguration && (decoder.listed() & 1) != 0;
+        hello.isReceiverListed = hasConfiguration && (decoder.listed() & 2) != 0;
+        hello.logTerm = hasConfiguration ? decoder.logTerm() : 0;
+        hello.configurationIndex = hasConfiguration ? decoder.configurationIndex() : 0;
         hello.endpoint = endpoint;
         hello.machine.decode(buffer, offset + nameAt + nameLength, length - nameAt - nameLength);
         return true;

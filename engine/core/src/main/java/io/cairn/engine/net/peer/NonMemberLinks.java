@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Temporary control links to peers that are not in the configuration, such as a member that is waiting to be added. A TLS handshake needs a return
- * path before the peer is authenticated, so these links are few, small and short-lived, and the endpoint that a peer claims is validated. Aeron sends
- * only setup frames to an address that does not answer. Owned by the Sequencer thread.
+ * Temporary control links to peers that the configuration does not list at the address that they claim: one that is waiting to be added, or one that
+ * has moved while this member was behind. A handshake needs a return path before the peer is authenticated, so these links are few, small and
+ * short-lived, and the claimed endpoint is validated. Aeron sends only setup frames to an address that does not answer. Owned by the Sequencer
+ * thread.
  */
 final class NonMemberLinks {
     private static final int LINKS_MAX = 8;

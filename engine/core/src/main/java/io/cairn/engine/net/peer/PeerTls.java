@@ -1,6 +1,5 @@
 package io.cairn.engine.net.peer;
 
-import io.aeron.Aeron;
 import io.aeron.Image;
 import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.tls.FrameSink;
@@ -47,16 +46,20 @@ final class PeerTls {
     /** Bit sets of members: those whose senders were polled in the last cycle, and those whose control session was ready then. */
     private long polledMembers;
     private long readyMembers;
+    /** Bit set of the silent members that claim another address, and whose last handshake was tried at the configured one. */
+    private long triedAsConfigured;
     private volatile long encrypted;
     private long nowNs;
 
-    PeerTls(final TlsStream control, final PeerLinks links, final AdmissionControl admission, final Handler handler, final long nowNs) {
+    PeerTls(
+        final TlsStream control, final PeerLinks links, final NonMemberLinks nonMemberLinks, final AdmissionControl admission, final Handler handler,
+        final long nowNs) {
         this.control = control;
         this.links = links;
         this.admission = admission;
         this.handler = handler;
         this.nowNs = nowNs;
-        nonMemberLinks = new NonMemberLinks(links.channels());
+        this.nonMemberLinks = nonMemberLinks;
         final TlsStream log = control.withId(TlsStream.LOG, control.wakeOwner());
         Arrays.setAll(controlSenders, member -> new TlsSender(control, member));
         Arrays.setAll(logSenders, member -> new TlsSender(log, member));
@@ -72,9 +75,9 @@ final class PeerTls {
     }
 
     /** Opens sessions and sends pending ciphertext. Returns the amount of work done. */
-    int doWork(final Aeron aeron, final long timeNs) {
+    int doWork(final long timeNs) {
         nowNs = timeNs;
-        int work = nonMemberLinks.doWork(aeron, nowNs) + transfers.sendReturnFrames(links.control());
+        int work = transfers.sendReturnFrames(links.control());
         long readyNow = 0;
         long heard = 0;
         for (long rest = links.linkedMembers() | polledMembers; rest != 0; rest &= rest - 1) {
@@ -177,11 +180,10 @@ final class PeerTls {
         return controlReceiver.refusedCount() + logReceiver.refusedCount() + transfers.receiver().refusedCount();
     }
 
-    /** Ends all inbound sessions and links to non-members, after the media driver has failed or the transport has closed. */
+    /** Ends all inbound sessions, after the media driver has failed or the transport has closed. */
     void clear() {
         controlReceiver.clear();
         logReceiver.clear();
-        nonMemberLinks.clear();
     }
 
     /** Connects a {@link TlsReceiver} to this member's links. Only the control port admits peers that are not linked yet. */
@@ -194,10 +196,22 @@ final class PeerTls {
 
         @Override
         public String endpointOf(final int member, final String claimed) {
-            if (!isControl || links.isConfigured(member)) {
+            if (!isControl || links.isConfigured(member) && !triesClaimedAddress(member, claimed)) {
                 return endpoints[member];
             }
             return nonMemberLinks.isUsable(claimed) ? claimed : null;
+        }
+
+        /**
+         * Handshakes with a silent member that claims another address alternate between the two addresses. It may have moved, or it may know itself
+         * by an address that does not work from here.
+         */
+        private boolean triesClaimedAddress(final int member, final String claimed) {
+            if (control.isSharedMemory() || nowNs - lastMessageNs[member] < SILENCE_NS || claimed.equals(endpoints[member])) {
+                return false;
+            }
+            triedAsConfigured ^= 1L << member;
+            return (triedAsConfigured & 1L << member) == 0;
         }
 
         @Override
@@ -221,6 +235,7 @@ final class PeerTls {
         public void onAuthenticated(final int member, final String endpoint, final int aeronSessionId) {
             if (isControl) {
                 lastMessageNs[member] = nowNs;
+                triedAsConfigured &= ~(1L << member);
                 aeronSessionIds[member] = aeronSessionId;
                 admission.onMemberAuthenticated(aeronSessionId);
                 links.linkNonMember(member, endpoint);

@@ -22,6 +22,9 @@ public interface RequestSource extends AutoCloseable {
         /** Returns the id of the known leader, or -1 if there is none. */
         int leaderId();
 
+        /** Returns true if this member is known to be outside the cluster, so that it must not serve local reads. */
+        boolean isRemoved();
+
         long term();
 
         ClusterConfiguration configuration();

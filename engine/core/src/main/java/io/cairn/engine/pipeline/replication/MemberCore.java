@@ -21,6 +21,8 @@ public final class MemberCore {
     public final Configurations configurations;
     public final RaftCore core;
     public final SyncBarrier syncBarrier;
+    /** Unused on a single node. */
+    public final PeerRoutes routes;
     /** The monotonic time at which the member started. */
     final long startNs;
     private final ClusterConfiguration restoredConfiguration;
@@ -48,6 +50,7 @@ public final class MemberCore {
         }
         logTerms = new LogTerms(log, configurations);
         core = new RaftCore(settings.selfId(), settings.raftSettings(), logTerms);
+        routes = new PeerRoutes(core, configurations, settings);
     }
 
     /**

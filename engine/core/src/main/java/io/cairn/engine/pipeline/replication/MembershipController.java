@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.replication;
 
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.Bootstrap;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.cluster.membership.ListeningPeriod;
@@ -8,6 +9,7 @@ import io.cairn.engine.cluster.membership.PeerTable;
 import io.cairn.engine.cluster.membership.Readmission;
 import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.net.peer.Transport;
+import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.raft.ClusterConfiguration;
@@ -42,6 +44,8 @@ final class MembershipController {
     private final RaftCore core;
     private final Configurations configurations;
     private final Transport transport;
+    private final PeerRoutes routes;
+    private final EngineStatistics statistics;
     private final SyncerRequests syncerRequests;
     private final PipelinePositions positions;
     private final int selfId;
@@ -65,6 +69,8 @@ final class MembershipController {
     private boolean isJoinRequested;
     /** A bit mask of the peers to which the current round of Hellos has not been sent yet. */
     private long helloDueMask;
+    /** A bit mask of the members whose directories this leader has found reverted, and that it has not decided on yet. */
+    private long revertedMask;
     /** When the next round of Hellos is due. */
     private long nextHelloNs;
     /** The time of the last {@link #onTime}. */
@@ -76,10 +82,12 @@ final class MembershipController {
      * @param onBootstrapped is called with that configuration once it is durable.
      */
     MembershipController(
-        final MemberCore member, final PipelinePositions positions, final SyncerRequests syncer,
+        final MemberCore member, final PipelinePositions positions, final SyncerRequests syncer, final EngineStatistics statistics,
         final Consumer<ClusterConfiguration> onBootstrapped) {
         this.positions = positions;
         this.onBootstrapped = onBootstrapped;
+        this.statistics = statistics;
+        routes = member.routes;
         core = member.core;
         configurations = member.configurations;
         transport = member.settings.transport();
@@ -107,8 +115,17 @@ final class MembershipController {
         return peerTable;
     }
 
+    /**
+     * Returns the incarnation with which a peer may be readmitted, or 0. A process that has the peer's id at another address must first show that it
+     * receives what is sent to the configured one.
+     */
     private long settledIncarnation(final int id) {
-        return isTooOld(id) || machines.isIncompatible(id) ? 0 : peerTable.stableIncarnation(id, nowNs, SETTLED_NS);
+        final String reported = peerTable.endpoint(id);
+        final boolean isElsewhere = reported != null && !reported.equals(configurations.current().endpoint(id));
+        if (isTooOld(id) || machines.isIncompatible(id) || isElsewhere && peerTable.isUnreachableFromHere(id)) {
+            return 0;
+        }
+        return peerTable.stableIncarnation(id, nowNs, isElsewhere ? RESPONSE_TIMEOUT_NS : SETTLED_NS);
     }
 
     /** Sends the Hellos that are due and advances bootstrap, readmission and pending changes. Returns the amount of work done. */
@@ -180,6 +197,7 @@ final class MembershipController {
         ownHello.clusterId = bootstrap == null ? configurations.current().clusterId() : configurations.joinedClusterId();
         for (long rest = helloDueMask; rest != 0; rest &= rest - 1) {
             ownHello.to = Long.numberOfTrailingZeros(rest);
+            routes.describe(ownHello);
             if (transport.send(ownHello)) {
                 helloDueMask &= ~(1L << ownHello.to);
                 work++;
@@ -194,6 +212,7 @@ final class MembershipController {
         }
         peerTable.onHello(hello, nowNs);
         machines.onHello(hello, nowNs);
+        routes.onHello(hello, joiningClusterId);
         transport.linkNonMember(hello.from, hello.endpoint);
         if (bootstrap != null && !machines.runsOtherMachine(hello.from)) {
             bootstrap.onHello(hello);
@@ -254,14 +273,28 @@ final class MembershipController {
     }
 
     private int readmit() {
-        if (!core.servesReads() || core.configurationIndex() > core.commitIndex()) {
+        for (long rest = core.takeRevertedPeers(); rest != 0; rest &= rest - 1) {
+            revertedMask |= Long.lowestOneBit(rest);
+            statistics.onError(new EngineException("member " + Long.numberOfTrailingZeros(rest) + " has lost entries that it acknowledged, so its " +
+                "data directory was rolled back to an older copy: it gets them again, but such a copy can lose writes; next time start it empty"));
+        }
+        revertedMask = core.servesReads() ? revertedMask : 0;
+        if (!core.servesReads() || core.configurationIndex() > core.commitIndex() || core.membership().isJoint()) {
             return 0;
         }
         final Membership next = Readmission.nextMembership(core.membership(), selfId, settledIncarnations);
-        if (next == null) {
+        if (next != null) {
+            core.proposeMembership(next);
+            return 1;
+        }
+        if (revertedMask == 0) {
             return 0;
         }
-        core.proposeMembership(next);
+        final int id = Long.numberOfTrailingZeros(revertedMask);
+        final Membership demoted = Readmission.ofRevertedMember(core.membership(), id, healthyMembers(List.of()) & ~revertedMask);
+        if (demoted == null || core.proposeMembership(demoted) == Proposal.ACCEPTED) {
+            revertedMask &= ~(1L << id);
+        }
         return 1;
     }
 
@@ -316,7 +349,7 @@ final class MembershipController {
             change.answer(core.membership().isJoint() ? Proposal.CHANGE_PENDING : PendingChange.REFUSED, refusal);
             return true;
         }
-        final String quorumLoss = change.isForced() ? null : edits.quorumLoss(healthyMembers(change));
+        final String quorumLoss = change.isForced() ? null : edits.quorumLoss(healthyMembers(change.edits()));
         if (quorumLoss != null) {
             // Wait until the deadline before rejecting, because a new leader may not have heard from all members yet.
             if (nowNs - change.deadlineNs() < 0) {
@@ -330,8 +363,9 @@ final class MembershipController {
                 requestedEndpoints[edit.id()] = edit.endpoint();
             }
         }
-        final int verdict = withdraws ? core.withdrawChange(edits.proposedMembership()) : core.proposeMembership(edits.proposedMembership());
-        change.answer(verdict, verdict == Proposal.ACCEPTED ? "" : MemberChange.CHANGE_IN_PROGRESS);
+        final Membership proposed = edits.proposedMembership();
+        final int verdict = withdraws ? core.withdrawChange(proposed) : core.proposeMembership(proposed);
+        change.answer(verdict, verdict == Proposal.ACCEPTED ? proposed.toString() : MemberChange.CHANGE_IN_PROGRESS);
         return true;
     }
 
@@ -339,7 +373,7 @@ final class MembershipController {
      * Returns the bit mask of the members that can be relied on for a quorum. Members being added are included, because they have just responded and
      * vote only once they have caught up.
      */
-    private long healthyMembers(final PendingChange change) {
+    private long healthyMembers(final List<PendingChange.Edit> edits) {
         final Membership membership = core.membership();
         long working = 1L << selfId;
         for (long rest = membership.members() & ~working; rest != 0; rest &= rest - 1) {
@@ -349,7 +383,7 @@ final class MembershipController {
             final boolean hasMatched = peer.state() != PeerProgress.PROBE || peer.match() > 0;
             working |= core.hasRecentContact(id) && isUsable && hasMatched ? 1L << id : 0;
         }
-        for (final PendingChange.Edit edit : change.edits()) {
+        for (final PendingChange.Edit edit : edits) {
             working |= edit.action() == MemberChange.ADD ? 1L << edit.id() : 0;
         }
         return working;

@@ -54,6 +54,7 @@ public final class Replicator implements Transport.Receiver {
     private final PipelineCounts counts;
     private final Wakeup syncerWakeup;
     private final Configurations configurations;
+    private final PeerRoutes routes;
     private final LogCursor[] cursors = new LogCursor[Membership.MEMBERS_MAX];
     /**
      * For each peer, the first index of the batch of entries that its cursor has read but not yet sent, or 0. The batch is retried if the network did
@@ -109,6 +110,7 @@ public final class Replicator implements Transport.Receiver {
         log = member.log;
         syncBarrier = member.syncBarrier;
         configurations = member.configurations;
+        routes = member.routes;
         transport = member.settings.transport();
         selfId = member.settings.selfId();
         incarnation = member.settings.incarnation();
@@ -117,7 +119,7 @@ public final class Replicator implements Transport.Receiver {
         counts = reports.counts();
         statistics = reports.statistics();
         repairer = new Repairer(member, syncer, counts);
-        membershipControl = new MembershipController(member, positions, syncer, this::onBootstrapped);
+        membershipControl = new MembershipController(member, positions, syncer, statistics, this::onBootstrapped);
         applyConfiguration(configurations.current());
         if (core.lastIndex() == 0) {
             resetLogTime();
@@ -134,7 +136,7 @@ public final class Replicator implements Transport.Receiver {
 
     /** Applies a new configuration: updates the peers to connect to, and allows voting only if the configuration lists this member's incarnation. */
     private void applyConfiguration(final ClusterConfiguration configuration) {
-        transport.configure(configuration);
+        routes.onConfiguration();
         positions.clusterId.set(configuration.clusterId());
         positions.featureLevel.set(configuration.featureLevel());
         core.mayVote(configuration.membership().incarnation(selfId) == incarnation);

@@ -17,6 +17,7 @@ import io.cairn.engine.pipeline.link.ReplyPublisher;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.pipeline.replication.Configurations;
 import io.cairn.engine.pipeline.replication.MemberCore;
+import io.cairn.engine.pipeline.replication.PeerRoutes;
 import io.cairn.engine.pipeline.replication.SyncBarrier;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -47,6 +48,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     private final RaftCore core;
     private final Configurations configurations;
+    private final PeerRoutes routes;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final TickSchedule ticks;
@@ -88,6 +90,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         this.upgrades = upgrades;
         this.queries = queries;
         core = member.core;
+        routes = member.routes;
         configurations = member.configurations;
         syncBarrier = member.syncBarrier;
         stateAdmission = path.admission();
@@ -404,6 +407,11 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     @Override
     public int leaderId() {
         return core.leaderId();
+    }
+
+    @Override
+    public boolean isRemoved() {
+        return routes.isRemoved();
     }
 
     @Override

@@ -110,6 +110,7 @@ public record AdminServer(
             case Proposal.ACCEPTED -> "";
             case Proposal.NOT_LEADER -> NOT_LEADER;
             case Proposal.NOT_A_VOTER, Proposal.NOT_HEARD -> "leadership can be transferred only to another voter that is reachable";
+            case Proposal.CHANGE_PENDING -> "a membership change waits for its new voters: let it finish, or run 'cairn cluster abandon'";
             default -> "the leader is new and has committed nothing yet: try again";
         };
     }

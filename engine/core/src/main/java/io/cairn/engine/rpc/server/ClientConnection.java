@@ -45,6 +45,7 @@ final class ClientConnection {
     private static final int ADMIN_MAX = 16;
     private static final int TEXT_BYTES_MAX = 512;
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
+    private static final String NOT_IN_CLUSTER = " is not in the cluster, so its data is out of date: read from another member";
     private static final String WRONG_SECRET = "the secret of the client is not the secret of the cluster";
 
     private final GatewaySettings settings;
@@ -374,6 +375,10 @@ final class ClientConnection {
             close(CloseReason.NOT_LEADER, "member " + settings.memberId() + (isReader() ? " knows no leader" : " does not lead"), nowNs);
             return 1;
         }
+        if (!isAnyMember && isLocal() && sink.isRemoved()) {
+            close(CloseReason.NOT_LEADER, "member " + settings.memberId() + NOT_IN_CLUSTER, nowNs);
+            return 1;
+        }
         publisher.open(ReplyPublisher.Purpose.REPLIES);
         publisher.poll();
         if (!publisher.isConnected()) {
@@ -415,7 +420,7 @@ final class ClientConnection {
 
     private int serve(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
         int work = sendAdminAnswers(nowNs) + sendReplies(nowNs);
-        if (replies != null && !isReader() && !isStandby && !sink.acceptsCommands()) {
+        if (replies != null && (isReader() ? isLocal() && sink.isRemoved() : !isStandby && !sink.acceptsCommands())) {
             redirect(nowNs);
         }
         if (publisher.blockedNs(nowNs) > settings.timeoutNs() / 2) {
@@ -428,7 +433,7 @@ final class ClientConnection {
         if (stopping && isQuiet && adminAnswers.isEmpty()) {
             close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
         } else if (isRedirecting && isDrained) {
-            final String why = isReader() ? " knows no leader any more" : " does not lead any more";
+            final String why = isLocal() ? NOT_IN_CLUSTER : isReader() ? " knows no leader any more" : " does not lead any more";
             close(CloseReason.NOT_LEADER, "member " + settings.memberId() + why, nowNs);
         } else if (sentConfiguration != sink.configuration() && publisher.blockedNs(nowNs) == 0) {
             work += sendWithMembers(publisher.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;

@@ -69,6 +69,15 @@ final class MemberChangeTest {
     }
 
     @Test
+    void shouldAllowAChangeBesideAReadmission() {
+        final MemberChange removal = new MemberChange(Membership.ofMasks(0b011, 0, 0b100, 0b111, 0).withReadmitted(0b100));
+        assertNull(removal.edit(MemberChange.ADD, 3, 103));
+        assertNull(removal.edit(MemberChange.REMOVE, 2, 0));
+        assertNull(removal.refusal());
+        assertEquals(0b1011, removal.proposedMembership().target());
+    }
+
+    @Test
     void shouldNotGiveAVoterAnotherDirectoryByAddingItAgain() {
         change.edit(MemberChange.ADD, 3, 103);
         change.edit(MemberChange.REMOVE, 1, 0);

@@ -30,6 +30,9 @@ final class HelloCodecTest {
         out.clusterId = 77;
         out.listHash = Long.MIN_VALUE;
         out.endpoint = "höst.example:2000";
+        out.logTerm = 9;
+        out.configurationIndex = 1L << 40;
+        out.isReceiverListed = true;
         final int length = codec.encode(out, 0);
         buffer.putBytes(AT, codec.encoded(), 0, length);
         return length;
@@ -46,6 +49,10 @@ final class HelloCodecTest {
         assertEquals(-5, in.incarnation);
         assertEquals(77, in.clusterId);
         assertEquals(Long.MIN_VALUE, in.listHash);
+        assertEquals(9, in.logTerm);
+        assertEquals(1L << 40, in.configurationIndex);
+        assertTrue(in.isReceiverListed);
+        assertFalse(in.isSenderListed);
         assertEquals("höst.example:2000", in.endpoint);
     }
 
@@ -93,16 +100,18 @@ final class HelloCodecTest {
 
     @Test
     void shouldReadTheShorterBlockOfOlderReleases() {
-        final int length = encoded() - 1;
         final int blockLength = IntroductionMessageEncoder.unheardEncodingOffset();
+        final int missing = IntroductionMessageEncoder.BLOCK_LENGTH - blockLength;
+        final int length = encoded() - missing;
         final int blockEnd = MessageHeaderEncoder.ENCODED_LENGTH + blockLength;
-        buffer.putBytes(AT + blockEnd, codec.encoded(), blockEnd + 1, length - blockEnd);
+        buffer.putBytes(AT + blockEnd, codec.encoded(), blockEnd + missing, length - blockEnd);
         buffer.putShort(AT, (short)blockLength, ByteOrder.LITTLE_ENDIAN);
         final int checksumAt = AT + MessageHeaderEncoder.ENCODED_LENGTH + IntroductionMessageEncoder.checksumEncodingOffset();
         buffer.putInt(checksumAt, 0, ByteOrder.LITTLE_ENDIAN);
         buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length), ByteOrder.LITTLE_ENDIAN);
         assertTrue(codec.decode(buffer, AT, length, in));
         assertFalse(in.isReceiverSilent);
+        assertEquals(0, in.configurationIndex);
         assertEquals("höst.example:2000", in.endpoint);
     }
 }
