@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.codec.ConditionType;
+import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
@@ -17,11 +18,14 @@ final class BatchOperations {
 
     private final UserTables tables;
     private final KeyValueOperations operations;
+    private final LeaseTable leases;
     private final IncrementChecker increments;
     private final LookupBatch lookups;
     private final PageMemory memory;
 
-    BatchOperations(final UserTables tables, final KeyValueOperations operations, final LookupBatch lookups, final PageMemory memory) {
+    BatchOperations(
+        final UserTables tables, final KeyValueOperations operations, final LeaseTable leases, final LookupBatch lookups, final PageMemory memory) {
+        this.leases = leases;
         this.memory = memory;
         this.lookups = lookups;
         this.tables = tables;
@@ -32,7 +36,8 @@ final class BatchOperations {
     /**
      * Applies a batch that has passed {@link BatchReader#check}.
      *
-     * @param reply receives the status and, if a condition failed, that condition's position in the batch.
+     * @param reply receives the status and, if a condition failed, that condition's position in the batch. A batch that required a lease and
+     *     took effect gets its fencing token.
      */
     void apply(final BatchReader batch, final LogEntry entry, final Reply reply) {
         batch.timestampMs(entry.timestampMs());
@@ -70,6 +75,9 @@ final class BatchOperations {
             } else {
                 operations.deleteRange(tree, tables.readTable(batch.tableId()).cursor(), batch.key(), batch.value(), 0, entry.timestampMs());
             }
+        }
+        if (batch.hasLeaseConditions()) {
+            reply.appendLong(LeaseRules.token(entry.timestampMs(), entry.index()));
         }
     }
 
@@ -126,6 +134,9 @@ final class BatchOperations {
     }
 
     private boolean isConditionMet(final BatchReader batch, final long timestampMs) {
+        if (batch.kind() == BatchReader.LEASE) {
+            return leases.isAlive(batch.number());
+        }
         if (batch.kind() == BatchReader.COUNT) {
             return operations.hasCount(tables.readTable(batch.tableId()).cursor(), batch.key(), batch.value(), batch.number(), timestampMs);
         }

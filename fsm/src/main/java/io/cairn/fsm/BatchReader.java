@@ -4,6 +4,7 @@ import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.codec.GroupSizeEncodingDecoder;
 import io.cairn.fsm.codec.OperationType;
+import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
@@ -15,6 +16,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 final class BatchReader {
     static final int COUNT = ConditionType.COUNT.value();
     static final int EQUAL_WITH_EXPIRY = ConditionType.EQUAL_WITH_EXPIRY.value();
+    static final int LEASE = ConditionType.LEASE.value();
     static final int PUT = OperationType.PUT.value();
     static final int DELETE = OperationType.DELETE.value();
     static final int INCREMENT = OperationType.INCREMENT.value();
@@ -42,6 +44,7 @@ final class BatchReader {
     private long timestampMs;
     private boolean isPutUntil;
     private boolean hasExpiryTimes;
+    private boolean hasLeaseConditions;
     private int countConditions;
     private int increments;
     private int rangeDeletes;
@@ -64,6 +67,7 @@ final class BatchReader {
         this.end = end;
         timestampMs = 0;
         hasExpiryTimes = false;
+        hasLeaseConditions = false;
         reader.wrap(buffer, offset, end);
         final int conditionsHeader = reader.block(GroupSizeEncodingDecoder.ENCODED_LENGTH);
         if (conditionsHeader < 0) {
@@ -130,7 +134,7 @@ final class BatchReader {
         if (!reader.next(key) || !reader.next(value)) {
             return false;
         }
-        final boolean hasNumber = kind == COUNT || kind == EQUAL_WITH_EXPIRY;
+        final boolean hasNumber = kind == COUNT || kind == EQUAL_WITH_EXPIRY || kind == LEASE;
         return !hasNumber || splitNumber();
     }
 
@@ -171,7 +175,7 @@ final class BatchReader {
         return kind;
     }
 
-    /** Returns the TTL of a put, the delta of an increment, or the key count or expiry time that a condition expects. */
+    /** Returns the TTL of a put, the delta of an increment, or the key count, expiry time or lease that a condition expects. */
     long number() {
         return number;
     }
@@ -184,6 +188,10 @@ final class BatchReader {
     /** Returns true if any condition or operation in the batch has an absolute expiry time. */
     boolean hasExpiryTimes() {
         return hasExpiryTimes;
+    }
+
+    boolean hasLeaseConditions() {
+        return hasLeaseConditions;
     }
 
     boolean hasCountConditions() {
@@ -224,10 +232,10 @@ final class BatchReader {
         countConditions = 0;
         long countedKeys = 0;
         for (int i = 0; i < conditions; i++) {
-            if (!nextCondition() || kind > EQUAL_WITH_EXPIRY) {
+            if (!nextCondition() || kind > LEASE) {
                 return ApplyStatus.MALFORMED;
             }
-            final int status = kind == COUNT ? checkBounds() : checkKeyAndValue(valueBytesMax);
+            final int status = kind == COUNT ? checkBounds() : kind == LEASE ? checkLease() : checkKeyAndValue(valueBytesMax);
             if (status < 0) {
                 return status;
             }
@@ -272,6 +280,11 @@ final class BatchReader {
             }
         }
         return rangeDeletes > Limits.BATCH_RANGES_MAX ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
+    }
+
+    private int checkLease() {
+        hasLeaseConditions = true;
+        return key.isEmpty() && value.isEmpty() && LeaseRules.isId(number) ? ApplyStatus.OK : ApplyStatus.MALFORMED;
     }
 
     private int checkBounds() {

@@ -33,13 +33,13 @@ public final class CommandRewriter {
     }
 
     /**
-     * Converts the absolute expiry times in a batch to TTLs, which consumers of every release can decode, and drops that batch's conditions. Other
-     * commands are unchanged.
+     * Converts the absolute expiry times in a batch to TTLs, which consumers of every release can decode, and drops the conditions of such a
+     * batch, or of one that requires a lease. Other commands are unchanged.
      *
      * @param timestampMs the log time of the command's entry.
      */
     public void resolveExpiries(final Bytes command, final long timestampMs) {
-        if (read(command) == BatchDecoder.TEMPLATE_ID && reader.batch().hasExpiryTimes()) {
+        if (read(command) == BatchDecoder.TEMPLATE_ID && (reader.batch().hasExpiryTimes() || reader.batch().hasLeaseConditions())) {
             reader.batch().timestampMs(timestampMs);
             command.wrap(buffer, 0, copyOperations(reader.batch()));
         }

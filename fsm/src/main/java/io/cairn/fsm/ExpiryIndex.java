@@ -21,7 +21,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>The expiry id identifies the command that set the expiry (entry index × 4,096 + position in the batch), so each row belongs to one value. A
  * range delete or a dropped table can leave stale rows. A stale row has no effect when it becomes due, and the {@link ExpirySweep} may remove it
- * earlier.
+ * earlier. The keys of a lease are listed here too, with its id as their expiry time (see {@link LeaseTable}).
  *
  * <p>{@link #evict} processes a bounded number of rows per log entry. Owned by the Applier thread.
  */
@@ -153,11 +153,11 @@ final class ExpiryIndex {
 
     /**
      * Evicts keys that have expired at the entry's log time, earliest first, and records them in the entry's change details. Evicts at most
-     * {@link Limits#EXPIRIES_PER_ENTRY_MAX} keys, or fewer if the keys are long.
+     * {@code limit} keys, or fewer if the keys are long.
      */
-    void evict(final LogEntry entry, final UserTables userTables) {
+    void evict(final LogEntry entry, final UserTables userTables, final int limit) {
         int keyBytes = 0;
-        for (int i = 0; i < Limits.EXPIRIES_PER_ENTRY_MAX && keyBytes < Limits.EXPIRED_KEY_BYTES_PER_ENTRY; i++) {
+        for (int i = 0; i < limit && keyBytes < Limits.EXPIRED_KEY_BYTES_PER_ENTRY; i++) {
             nextMs = firstMs();
             if (nextMs > entry.timestampMs()) {
                 return;
@@ -168,6 +168,40 @@ final class ExpiryIndex {
             remove(nextMs, expiryId);
             keyBytes += length - Integer.BYTES;
         }
+    }
+
+    /** Counts the index rows with exactly this expiry time, which for the id of a lease are its keys. Stops at {@code limit}. */
+    int countAt(final long expiryMs, final int limit) {
+        int count = 0;
+        for (boolean isOn = seekAt(expiryMs); isOn && count < limit; isOn = cursor.next() && isAt(expiryMs)) {
+            count++;
+        }
+        return count;
+    }
+
+    /** Evicts the keys of a lease as {@link #evict} does those that have expired. Returns the number of index rows removed. */
+    int evictAt(final long leaseId, final int limit, final LogEntry entry, final UserTables userTables) {
+        int count = 0;
+        for (; count < limit && mayEvictMore(entry) && seekAt(leaseId); count++) {
+            final long expiryId = cursor.key().getLong(Long.BYTES, BIG_ENDIAN);
+            evictKey(leaseId, userTables, cursor.copyValue(row, 0, row.capacity()) - Integer.BYTES, entry.details());
+            remove(leaseId, expiryId);
+        }
+        return count;
+    }
+
+    /** Returns false once an entry has recorded so many bytes of evicted keys that it must remove no more keys of leases. */
+    static boolean mayEvictMore(final LogEntry entry) {
+        return entry.details().length() < Limits.EXPIRED_KEY_BYTES_PER_ENTRY;
+    }
+
+    private boolean seekAt(final long expiryMs) {
+        wrapRowKey(expiryMs, 0);
+        return cursor.seek(rowKey, 0, ROW_KEY_LENGTH) && isAt(expiryMs);
+    }
+
+    private boolean isAt(final long expiryMs) {
+        return cursor.key().getLong(0, BIG_ENDIAN) == expiryMs;
     }
 
     /**

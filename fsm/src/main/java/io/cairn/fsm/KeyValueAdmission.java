@@ -5,7 +5,12 @@ import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
 import io.cairn.fsm.codec.GetDecoder;
+import io.cairn.fsm.codec.GrantLeaseDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
+import io.cairn.fsm.codec.RenewLeaseDecoder;
+import io.cairn.fsm.codec.RevokeLeaseDecoder;
+import io.cairn.fsm.lease.LeaseCommands;
+import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.PageDescriptor;
 import org.agrona.DirectBuffer;
 
@@ -32,6 +37,8 @@ final class KeyValueAdmission {
     private static final int ENTRY_OVERHEAD_BYTES = 48;
     /** Pages reserved per range delete: copies of the root-to-leaf paths at both ends of the range, and of expiry index pages. */
     private static final int PAGES_PER_RANGE = 160;
+    /** Pages reserved to grant or renew a lease, which changes three rows. */
+    private static final int PAGES_PER_LEASE = 3 * PAGES_PER_KEY + OVERHEAD_PAGES;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
     /** Detects keys that feature level 0 does not support, by accepting only keys that fit in a page. */
@@ -64,8 +71,13 @@ final class KeyValueAdmission {
         switch (templateId) {
             case DeleteDecoder.TEMPLATE_ID:
                 return -(leafPages(firstLength(command, offset)) + OVERHEAD_PAGES);
-            case DeleteRangeDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID:
+            case DeleteRangeDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID:
                 return -PAGES_PER_RANGE;
+            case GrantLeaseDecoder.TEMPLATE_ID:
+                return PAGES_PER_LEASE;
+            case RenewLeaseDecoder.TEMPLATE_ID:
+                // A renewal adds nothing. It counts as a delete, so that leases outlast a full state or disk.
+                return -PAGES_PER_LEASE;
             case BatchDecoder.TEMPLATE_ID:
                 return reader.read(command, offset, length, valueBytesMax) < 0 ? 0 : batchPages(reader.batch());
             default:
@@ -107,6 +119,9 @@ final class KeyValueAdmission {
 
     int featureLevel(final DirectBuffer command, final int offset, final int length) {
         final boolean isBatch = readBatch(command, offset, length);
+        if (isBatch ? reader.batch().hasLeaseConditions() : LeaseCommands.isCommand(command, offset, length)) {
+            return LeaseRules.FEATURE_LEVEL;
+        }
         if (isBatch && reader.batch().hasExpiryTimes()) {
             return 2;
         }

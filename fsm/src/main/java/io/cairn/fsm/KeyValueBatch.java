@@ -17,6 +17,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 public final class KeyValueBatch {
     private static final int COUNT_OFFSET = GroupSizeEncodingEncoder.numInGroupEncodingOffset();
+    private static final int LEASE_CONDITION_LENGTH = BatchEncoder.ConditionsEncoder.sbeBlockLength() + 2 * Integer.BYTES + Long.BYTES;
 
     private final MessageHeaderEncoder header = new MessageHeaderEncoder();
     private final BatchEncoder batch = new BatchEncoder();
@@ -95,6 +96,24 @@ public final class KeyValueBatch {
         final DirectBuffer expected, final int expectedOffset, final int expectedLength, final long expiryMs) {
         condition(ConditionType.EQUAL_WITH_EXPIRY, tableId, key, keyOffset, keyLength, expected, 0, 0);
         return fillExpected(expiryMs, expected, expectedOffset, expectedLength);
+    }
+
+    /** Adds the condition that a lease is alive. Unlike the other conditions, it may be added after operations. */
+    public KeyValueBatch ifLeaseAlive(final long leaseId) {
+        final int insertAt = operationsOffset == 0 ? limit : operationsOffset;
+        final int tailLength = limit - insertAt;
+        final boolean hasOperations = operationsOffset != 0;
+        checkRoom(conditions);
+        for (int i = limit - 1; i >= insertAt; i--) {
+            target.putByte(i + LEASE_CONDITION_LENGTH, target.getByte(i));
+        }
+        limit = insertAt;
+        operationsOffset = 0;
+        condition(ConditionType.LEASE, KeyValueCommands.DEFAULT_TABLE, target, 0, 0, target, 0, 0);
+        fillExpected(leaseId, target, 0, 0);
+        operationsOffset = hasOperations ? limit : 0;
+        limit += tailLength;
+        return this;
     }
 
     /** Writes a number followed by bytes as the operand of the last condition, which was appended with an empty operand. */
@@ -202,11 +221,15 @@ public final class KeyValueBatch {
     }
 
     private int count(final int groupOffset, final int before) {
-        if (before >= Limits.BATCH_OPERATIONS_MAX) {
-            throw new IllegalStateException(ApplyStatus.explain(ApplyStatus.BATCH_TOO_LARGE));
-        }
+        checkRoom(before);
         target.putShort(groupOffset + COUNT_OFFSET, (short) (before + 1), LITTLE_ENDIAN);
         return before + 1;
+    }
+
+    private static void checkRoom(final int count) {
+        if (count >= Limits.BATCH_OPERATIONS_MAX) {
+            throw new IllegalStateException(ApplyStatus.explain(ApplyStatus.BATCH_TOO_LARGE));
+        }
     }
 
     private void append(final DirectBuffer source, final int offset, final int length) {

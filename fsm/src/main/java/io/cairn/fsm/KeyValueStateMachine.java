@@ -7,9 +7,12 @@ import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
 import io.cairn.fsm.codec.GetDecoder;
+import io.cairn.fsm.codec.GrantLeaseDecoder;
 import io.cairn.fsm.codec.IncrementDecoder;
 import io.cairn.fsm.codec.PutDecoder;
 import io.cairn.fsm.codec.PutIfAbsentDecoder;
+import io.cairn.fsm.codec.RenewLeaseDecoder;
+import io.cairn.fsm.codec.RevokeLeaseDecoder;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
 import org.agrona.DirectBuffer;
@@ -40,6 +43,7 @@ public final class KeyValueStateMachine implements StateMachine {
     private StateMachineContext context;
     private UserTables tables;
     private ExpiryIndex expiries;
+    private LeaseTable leases;
     private KeyValueOperations operations;
     private BatchOperations batches;
     private KeyValueQueries queries;
@@ -104,6 +108,15 @@ public final class KeyValueStateMachine implements StateMachine {
             case DropTableDecoder.TEMPLATE_ID:
                 dropTable(entry, reply);
                 break;
+            case GrantLeaseDecoder.TEMPLATE_ID:
+                leases.grant(reader.lease().leaseId(), reader.lease().number(), entry, reply);
+                break;
+            case RenewLeaseDecoder.TEMPLATE_ID:
+                leases.renew(reader.lease().leaseId(), entry, reply);
+                break;
+            case RevokeLeaseDecoder.TEMPLATE_ID:
+                leases.revoke(reader.lease().leaseId(), entry, reply);
+                break;
             default:
                 reply.only(ApplyStatus.BAD_COMMAND);
                 break;
@@ -164,10 +177,12 @@ public final class KeyValueStateMachine implements StateMachine {
         expiries.sweep().tick(tables);
     }
 
+    /** Leases go first, because their keys stay visible until they are evicted. Both kinds of keys share the limit of one entry. */
     private void expire(final LogEntry entry) {
         expiries.sweep().onEntry(entry);
+        final int removed = leases.count() == 0 ? 0 : leases.onEntry(entry);
         if (expiries.isDue(entry.timestampMs())) {
-            expiries.evict(entry, tables);
+            expiries.evict(entry, tables, Limits.EXPIRIES_PER_ENTRY_MAX - removed);
         }
     }
 
@@ -179,19 +194,20 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public boolean hasTimers() {
-        return !expiries.isEmpty();
+        return !expiries.isEmpty() || leases.count() > 0;
     }
 
     @Override
     public long nextTimerMs() {
-        return expiries.sweep().isDue() ? 0 : expiries.nextMs();
+        return expiries.sweep().isDue() ? 0 : Math.min(expiries.nextMs(), leases.nextTimerMs());
     }
 
     @Override
     public int ticksDue(final long logTimeMs, final int limit) {
         final int perEntry = Limits.EXPIRIES_PER_ENTRY_MAX;
         final long rows = expiries.sweep().isDue() ? Math.min(expiries.size(), limit * perEntry) : expiries.countDue(logTimeMs, limit * perEntry);
-        return (int)((rows + perEntry - 1) / perEntry);
+        final int ended = leases.countEnded(limit * perEntry - (int)rows);
+        return (int)((rows + ended + perEntry - 1) / perEntry);
     }
 
     @Override
@@ -205,12 +221,12 @@ public final class KeyValueStateMachine implements StateMachine {
     }
 
     /**
-     * Allows two pages per expiring key, since an eviction copies one table leaf and one expiry index leaf. The bound is capped at the number of live
-     * pages, because a page is copied at most once per epoch.
+     * Allows two pages per expiring key, since an eviction copies one table leaf and one expiry index leaf, and as many per lease. The bound is
+     * capped at the number of live pages, because a page is copied at most once per epoch.
      */
     @Override
     public long timerPagesBound() {
-        return Math.min(2 * expiries.size(), context.tables().arena().livePages());
+        return Math.min(2 * (expiries.size() + leases.count()), context.tables().arena().livePages());
     }
 
     @Override
@@ -241,6 +257,15 @@ public final class KeyValueStateMachine implements StateMachine {
     @Override
     public void close() {
         // There is nothing to release: the engine owns the tables.
+    }
+
+    /**
+     * Returns the number of leases, including ended ones whose keys are still being removed. Applier thread only.
+     *
+     * @hidden
+     */
+    public long leaseCount() {
+        return leases.count();
     }
 
     /** Decodes a table name that has already been validated as ASCII. */
@@ -274,9 +299,10 @@ public final class KeyValueStateMachine implements StateMachine {
     private void bindToTables() {
         tables = new UserTables(context.tables());
         expiries = new ExpiryIndex(context.tables());
+        leases = new LeaseTable(context.tables(), tables, expiries);
         operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
         lookups = new LookupBatch(context.tables().arena());
-        batches = new BatchOperations(tables, operations, lookups, context.tables().arena().memory());
+        batches = new BatchOperations(tables, operations, leases, lookups, context.tables().arena().memory());
         queries = new KeyValueQueries(tables, context.tables().arena());
     }
 

@@ -16,6 +16,7 @@ public final class LogEntry {
     private long timestampMs;
     private int featureLevel;
     private int machineVersion;
+    private boolean startsHistory;
 
     /**
      * Points this flyweight at an entry.
@@ -32,8 +33,23 @@ public final class LogEntry {
         this.buffer = buffer;
         this.offset = offset;
         this.length = length;
+        startsHistory = false;
         details.clear();
         return this;
+    }
+
+    /**
+     * Marks this entry as the first after a cluster was restored or recovered. Called by the engine.
+     *
+     * @hidden
+     */
+    public LogEntry startHistory() {
+        startsHistory = true;
+        return this;
+    }
+
+    boolean startsHistory() {
+        return startsHistory;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.ReadTree;
 import io.cairn.fsm.page.TableConsumer;
@@ -32,6 +33,17 @@ final class PinnedTables implements ReadTableSource {
         final ReadTree expiries = tables.table(KeyValueStateMachine.EXPIRIES_TABLE_NAME);
         final long expired = expiries == null ? 0 : ExpiryIndex.countExpired(expiries.cursor(), treeId, readTable(tableId), logTimeMs);
         return tables.table(treeId).size() - expired;
+    }
+
+    @Override
+    public BTreeCursor reservedCursor(final String name) {
+        final ReadTree tree = tables.table(name);
+        return tree == null ? null : tree.cursor();
+    }
+
+    @Override
+    public int tableIdOfTree(final int treeId) {
+        return treeId == defaultTableId ? KeyValueCommands.DEFAULT_TABLE : treeId;
     }
 
     @Override

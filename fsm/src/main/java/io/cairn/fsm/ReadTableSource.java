@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.TableConsumer;
 
 /** Looks up the user tables of a live or pinned state by the ids that commands use, in which 0 is the default table. Not thread-safe. */
@@ -9,6 +10,12 @@ interface ReadTableSource {
 
     /** Returns the number of unexpired keys in a table, which must exist. */
     long keyCount(int tableId, long logTimeMs);
+
+    /** Returns a new cursor over a reserved table, or null if it does not exist. */
+    BTreeCursor reservedCursor(String name);
+
+    /** Returns the id that commands use for a tree id of the expiry index. They differ only for the default table. */
+    int tableIdOfTree(int treeId);
 
     /** Returns the id of the named user table, or -1 if it does not exist. */
     int userTableId(String name);

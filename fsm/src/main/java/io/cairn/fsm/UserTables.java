@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.page.BTree;
+import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.TableConsumer;
 import io.cairn.fsm.page.Tables;
 import org.agrona.collections.Int2ObjectHashMap;
@@ -47,7 +48,7 @@ final class UserTables implements ReadTableSource {
 
     /** Returns the table id that commands use for a tree, which is 0 for the default table. */
     int idOf(final BTree tree) {
-        return tree == defaultTable.live ? KeyValueCommands.DEFAULT_TABLE : tree.tableId();
+        return tableIdOfTree(tree.tableId());
     }
 
     @Override
@@ -60,6 +61,17 @@ final class UserTables implements ReadTableSource {
     @Override
     public ReadTable readTable(final int tableId) {
         return tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTable : named.get(tableId);
+    }
+
+    @Override
+    public BTreeCursor reservedCursor(final String name) {
+        final BTree tree = tables.table(name);
+        return tree == null ? null : tree.cursor();
+    }
+
+    @Override
+    public int tableIdOfTree(final int treeId) {
+        return treeId == defaultTable.live.tableId() ? KeyValueCommands.DEFAULT_TABLE : treeId;
     }
 
     @Override

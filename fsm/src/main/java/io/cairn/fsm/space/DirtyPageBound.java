@@ -12,6 +12,8 @@ import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
+import io.cairn.fsm.codec.RevokeLeaseDecoder;
+import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.page.PageDescriptor;
 import org.agrona.DirectBuffer;
 
@@ -30,6 +32,8 @@ public final class DirtyPageBound {
     /** A range delete changes the leaves at its two ends, and their neighbours. */
     private static final int KEYS_PER_RANGE = 4;
     private static final int EXPIRY_ROWS_PER_RANGE = 128;
+    /** The rows that a lease command writes: the lease, its deadline and lease time. */
+    private static final int LEASE_PUTS = 3;
     private static final int NEW_PAGES_MIN = 2;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
@@ -69,6 +73,10 @@ public final class DirtyPageBound {
             reader.countBatch(inlineLengthMax, batch);
             return batch();
         }
+        if (LeaseCommands.isCommand(templateId)) {
+            final long keys = templateId == RevokeLeaseDecoder.TEMPLATE_ID ? Math.min(Limits.EXPIRIES_PER_ENTRY_MAX, expiringKeys) : 0;
+            return changedPages(keys + 2, LEASE_PUTS, keys);
+        }
         // The second put is the row of the expiry index.
         return changedPages(0, 2, 1) + newPages(length, length > inlineLengthMax ? 1 : 0);
     }
@@ -83,7 +91,7 @@ public final class DirtyPageBound {
         return changedPages(0, 0, 0);
     }
 
-    /** Returns the bound for the keys and sessions that any one entry may expire. */
+    /** Returns the bound for the keys, leases and sessions that any one entry may expire. */
     public long expiry() {
         final long keys = Math.min(Limits.EXPIRIES_PER_ENTRY_MAX, expiringKeys);
         return changedPages(keys + Limits.SESSION_EXPIRIES_PER_ENTRY_MAX, 0, keys);

@@ -2,6 +2,7 @@ package io.cairn.engine.client;
 
 import io.cairn.fsm.KeyValueBatch;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -29,8 +30,8 @@ import java.util.Objects;
  * <p>Table ids come from {@link KeyValueTable#id()}; methods without one use the default table. An id is valid only in the engine or cluster that
  * issued it, and may identify a different table elsewhere.
  *
- * <p>A cluster rejects a batch with {@code increment}, {@code deleteRange}, {@code ifCount}, {@code putUntil} or a condition on an expiry until every
- * member runs a release that supports it.
+ * <p>A cluster rejects a batch with {@code increment}, {@code deleteRange}, {@code ifCount}, {@code putUntil} or a condition on an expiry or a lease
+ * until every member runs a release that supports it.
  */
 public final class WriteBatch {
     private static final int INITIAL_BYTES = 512;
@@ -42,6 +43,8 @@ public final class WriteBatch {
     private final UnsafeBuffer valueBuffer = new UnsafeBuffer(NOTHING);
     private int conditions;
     private int operations;
+    /** The lease of the last condition {@link #ifLeaseAlive}, or 0 if there is none. */
+    private long requiredLeaseId;
 
     /** Creates an empty batch. */
     public WriteBatch() {
@@ -53,6 +56,7 @@ public final class WriteBatch {
         batch.begin(buffer, 0);
         conditions = 0;
         operations = 0;
+        requiredLeaseId = 0;
         return this;
     }
 
@@ -142,6 +146,31 @@ public final class WriteBatch {
         wrapRange(from, to);
         batch.ifCount(tableId, keyBuffer, 0, from.length, valueBuffer, 0, to.length, count);
         return condition();
+    }
+
+    /**
+     * Adds the condition that a lease is alive, so that the batch is refused once the lease has ended. It may be added after operations.
+     *
+     * @param leaseId the lease's {@code id()}.
+     */
+    public WriteBatch ifLeaseAlive(final long leaseId) {
+        if (!LeaseRules.isId(leaseId)) {
+            throw new IllegalArgumentException(leaseId + " is no lease id; use Lease.id()");
+        }
+        batch.ifLeaseAlive(leaseId);
+        requiredLeaseId = leaseId;
+        return condition();
+    }
+
+    /**
+     * Sets a key that belongs to a lease, and is removed when the lease ends. A later put without the lease detaches the key. This adds the condition
+     * {@link #ifLeaseAlive}, unless the last such condition names the same lease.
+     */
+    public WriteBatch putLeased(final int tableId, final byte[] key, final byte[] value, final long leaseId) {
+        if (leaseId != requiredLeaseId || leaseId == 0) {
+            ifLeaseAlive(leaseId);
+        }
+        return putUntil(tableId, key, value, leaseId);
     }
 
     /** Sets the value of a key. */

@@ -100,12 +100,13 @@ public final class EntryApplication {
     }
 
     private void applyConfiguration(final int flags, final ClusterConfiguration configuration) {
-        machine.tick(entry);
+        final boolean isNewHistory = (flags & ConfigurationCodec.FLAG_NEW_HISTORY) != 0;
+        machine.tick(isNewHistory ? entry.startHistory() : entry);
         if (configuration.featureLevel() > FeatureLevel.BASE) {
             PageFormat.upgrade(arena);
         }
         if (configuration.featureLevel() > FeatureLevel.BASE && configuration.clusterId() != 0) {
-            sessions.enterHistory(configuration.clusterId(), entry.index(), (flags & ConfigurationCodec.FLAG_NEW_HISTORY) != 0);
+            sessions.enterHistory(configuration.clusterId(), entry.index(), isNewHistory);
         }
         if (configuration.featureLevel() >= FeatureLevel.RULES) {
             raiseVersions(configuration.featureLevel(), 0);

@@ -47,10 +47,11 @@ final class TickSchedule {
         final long sinceMs = nowMs - lastEntryMs;
         final long spacingMs = pageWaitDeadlineMs != NOT_WAITING && nowMs < pageWaitDeadlineMs ? 1 : SPACING_MS;
         final long timerMs = positions.nextTimerMs.get();
-        // An entry that is logged but not yet applied will fire the timer. More ticks would only add to the backlog of a slow Applier.
+        // An entry that is logged but not yet applied will fire the timer. More ticks would only add to the backlog of a slow Applier,
+        // and advance lease time while nothing commits.
         final boolean isCovered = timerMs <= lastEntryMs && positions.applied.get() < lastIndex;
-        final boolean isExpiryDue = sinceMs >= spacingMs && timerMs <= nowMs && !isCovered;
-        return timerMs != PipelinePositions.NO_TIMER && (sinceMs >= intervalMs || isExpiryDue);
+        final boolean isExpiryDue = sinceMs >= spacingMs && timerMs <= nowMs;
+        return timerMs != PipelinePositions.NO_TIMER && !isCovered && (sinceMs >= intervalMs || isExpiryDue);
     }
 
     /**

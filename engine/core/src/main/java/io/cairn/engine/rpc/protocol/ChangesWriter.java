@@ -4,6 +4,7 @@ import io.cairn.engine.node.changes.Changes;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
 import io.cairn.fsm.CommandRewriter;
+import io.cairn.fsm.lease.LeaseCommands;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -86,6 +87,10 @@ public final class ChangesWriter implements Changes.Handler {
 
     @Override
     public void onCommand(final long index, final long term, final long timestampMs, final DirectBuffer buffer, final int offset, final int bytes) {
+        if (hasKeys && LeaseCommands.isCommand(buffer, offset, bytes)) {
+            // It is no event. The keys of a revoked lease are in the entry's details.
+            return;
+        }
         if (request.isSelective() && !isSelected(operations.wrap(buffer, offset, bytes))) {
             return;
         }
