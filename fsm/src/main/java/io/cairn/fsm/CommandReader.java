@@ -33,6 +33,7 @@ public final class CommandReader {
     private final VarDataReader reader = new VarDataReader();
     private final BatchReader batch;
     private final KeyListReader keys = new KeyListReader();
+    private final LeaseReader lease = new LeaseReader();
     private final ScanRange range = new ScanRange();
     private final Bytes key = new Bytes();
     private final Bytes value = new Bytes();
@@ -126,6 +127,10 @@ public final class CommandReader {
         return batch;
     }
 
+    LeaseReader lease() {
+        return lease;
+    }
+
     KeyListReader keys() {
         return keys;
     }
@@ -176,7 +181,7 @@ public final class CommandReader {
             case CountDecoder.TEMPLATE_ID:
                 return blockLength < CountDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : count(buffer, block);
             default:
-                return ApplyStatus.MALFORMED;
+                return lease.read(templateId, buffer, block, blockLength);
         }
     }
 

@@ -3,6 +3,8 @@ package io.cairn.fsm;
 import io.cairn.fsm.codec.CountDecoder;
 import io.cairn.fsm.codec.GetDecoder;
 import io.cairn.fsm.codec.GetManyDecoder;
+import io.cairn.fsm.codec.LeaseKeysDecoder;
+import io.cairn.fsm.codec.ListLeasesDecoder;
 import io.cairn.fsm.codec.ListTablesDecoder;
 import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
@@ -42,6 +44,12 @@ final class KeyValueQueries {
                 break;
             case CountDecoder.TEMPLATE_ID:
                 count(logTimeMs, reply);
+                break;
+            case ListLeasesDecoder.TEMPLATE_ID:
+                LeaseQueries.list(tables, reader.lease().leaseId(), reader.lease().number(), reply);
+                break;
+            case LeaseKeysDecoder.TEMPLATE_ID:
+                LeaseQueries.keys(tables, reader.lease().leaseId(), reader.lease().number(), reply);
                 break;
             case TableByNameDecoder.TEMPLATE_ID:
                 tableByName(reply);

@@ -3,7 +3,7 @@
                    package="io.cairn.fsm.codec"
                    id="100"
                    version="1"
-                   semanticVersion="1.2"
+                   semanticVersion="1.3"
                    description="Commands and queries of the key-value state machine"
                    byteOrder="littleEndian">
   <!-- Commands have template ids 1 to 31 and are logged; queries have 32 and above and are not. A reader accepts a later version of a message (its
@@ -31,6 +31,7 @@
       <validValue name="NOT_EQUAL" description="The key is absent or has another value">3</validValue>
       <validValue name="COUNT" description="A range holds so many keys. key: its start; expected: i64 count, then its end">4</validValue>
       <validValue name="EQUAL_WITH_EXPIRY" description="The key has this value and expiry. expected: i64 expiryMs, then the value">5</validValue>
+      <validValue name="LEASE" description="The lease is alive. No key; expected: i64 leaseId">6</validValue>
     </enum>
     <enum name="OperationType" encodingType="uint8" description="What a batch does to a key">
       <validValue name="PUT">0</validValue>
@@ -99,6 +100,24 @@
   </sbe:message>
   <sbe:message name="DropTable" id="9" description="Remove a named table and all its keys">
     <data name="name" id="1" type="varDataEncoding"/>
+  </sbe:message>
+  <sbe:message name="GrantLease" id="10" description="Create a lease">
+    <field name="leaseId" id="1" type="int64"/>
+    <field name="ttlMs" id="2" type="int64"/>
+  </sbe:message>
+  <sbe:message name="RenewLease" id="11" description="Give a live lease its full time to live again">
+    <field name="leaseId" id="1" type="int64"/>
+  </sbe:message>
+  <sbe:message name="RevokeLease" id="12" description="End a lease and remove its keys">
+    <field name="leaseId" id="1" type="int64"/>
+  </sbe:message>
+  <sbe:message name="ListLeases" id="40" description="Leases in the order of their ids, from the given id on">
+    <field name="leaseId" id="1" type="int64"/>
+    <field name="rowsMax" id="2" type="int32" description="Most rows; 0: one page"/>
+  </sbe:message>
+  <sbe:message name="LeaseKeys" id="41" description="One page of the keys of a lease">
+    <field name="leaseId" id="1" type="int64"/>
+    <field name="position" id="2" type="int64" description="0, or what the reply to the page before gave"/>
   </sbe:message>
 
   <sbe:message name="Get" id="32" description="The value of a key">

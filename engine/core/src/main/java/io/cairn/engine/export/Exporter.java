@@ -1,17 +1,23 @@
 package io.cairn.engine.export;
 
 import io.cairn.engine.client.ExportSummary;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.lease.LeaseCommands;
+import io.cairn.fsm.lease.LeaseRules;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -31,13 +37,14 @@ public final class Exporter {
         final Map<String, Integer> tables = VersionScan.tables(version);
         final List<String> names = new ArrayList<>(tables.keySet());
         names.sort(Comparator.comparing(name -> !KeyValueStore.CODECS_TABLE.equals(name)));
+        final Map<Long, Boolean> leases = new HashMap<>();
         final ExportWriter writer = new ExportWriter(out, version.index());
         try {
             for (final String name : names) {
                 writer.table(name);
                 final boolean isCodecs = KeyValueStore.CODECS_TABLE.equals(name);
                 VersionScan.rows(version, tables.get(name), new ScanRange(), row -> {
-                    if (!isCodecs || !belongsToDroppedTable(row, tables)) {
+                    if ((!isCodecs || !belongsToDroppedTable(row, tables)) && !belongsToLease(row, version, leases)) {
                         write(writer, row);
                         onRow.run();
                     }
@@ -54,6 +61,17 @@ public final class Exporter {
     private static boolean belongsToDroppedTable(final Row row, final Map<String, Integer> tables) {
         final CodecRow codecs = CodecRow.parse(row);
         return codecs != null && !codecs.tableId().equals(String.valueOf(tables.get(new String(row.key(), UTF_8))));
+    }
+
+    /** The keys of leases are left out, because nobody would renew or remove them after an import. Older members know no leases. */
+    private static boolean belongsToLease(final Row row, final Version version, final Map<Long, Boolean> known) {
+        return LeaseRules.isId(row.expiryMs()) && known.computeIfAbsent(row.expiryMs(), id -> {
+            final Version.Answer answer = version.query(LeaseCommands.list(id, 1));
+            if (answer.status() != ApplyStatus.OK && answer.status() != ApplyStatus.MALFORMED) {
+                throw new KeyValueException(answer.status());
+            }
+            return answer.status() == ApplyStatus.OK && answer.body().capacity() > 0 && answer.body().getLong(0, ByteOrder.LITTLE_ENDIAN) == id;
+        });
     }
 
     private static void write(final ExportWriter writer, final Row row) {
