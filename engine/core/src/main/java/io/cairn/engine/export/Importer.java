@@ -15,6 +15,7 @@ import io.cairn.fsm.Limits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +28,8 @@ import java.util.function.Consumer;
  */
 public final class Importer implements ExportReader.Visitor {
     private static final int BATCH_BYTES_MAX = 256 << 10;
+    /** Long enough that a row cannot expire between its put and the read of its expiry. */
+    private static final Duration PROBE_TIME_TO_LIVE = Duration.ofDays(1);
 
     private final KeyValueStore store;
     private final Consumer<String> onNonEmptyTable;
@@ -36,7 +39,7 @@ public final class Importer implements ExportReader.Visitor {
     private final Map<String, CodecRow> codecs = new HashMap<>();
     private boolean isInCodecs;
     private int tables;
-    private int tableId;
+    private KeyValueTable table;
     private long bytes;
     /** The current batch size limit. It is halved when the store rejects a batch, because a cluster's limit is not known in advance. */
     private long bytesMax = BATCH_BYTES_MAX;
@@ -76,7 +79,7 @@ public final class Importer implements ExportReader.Visitor {
     @Override
     public void onTable(final String name) {
         flush();
-        final KeyValueTable table = KeyValueStore.DEFAULT_TABLE.equals(name) ? store : store.createTable(name);
+        table = KeyValueStore.DEFAULT_TABLE.equals(name) ? store : store.createTable(name);
         if (isNonEmpty(table)) {
             onNonEmptyTable.accept(name);
         }
@@ -85,7 +88,6 @@ public final class Importer implements ExportReader.Visitor {
             store.table(name, KeyCodec.BYTES.named(names.keys()), Codec.BYTES.named(names.values()));
         }
         isInCodecs = KeyValueStore.CODECS_TABLE.equals(name);
-        tableId = table.id();
         tables++;
     }
 
@@ -117,21 +119,49 @@ public final class Importer implements ExportReader.Visitor {
         final WriteBatch batch = new WriteBatch();
         for (final Row row : part) {
             if (row.expiryMs() == Long.MAX_VALUE) {
-                batch.put(tableId, row.key(), row.value());
+                batch.put(table.id(), row.key(), row.value());
             } else {
-                batch.putUntil(tableId, row.key(), row.value(), row.expiryMs());
+                batch.putUntil(table.id(), row.key(), row.value(), row.expiryMs());
             }
         }
         try {
             store.write(batch);
             writtenRows += part.size();
         } catch (final KeyValueException ex) {
-            if (ex.status() != ReplyStatus.TOO_LARGE || part.size() == 1) {
+            if (ex.status() != ReplyStatus.TOO_LARGE) {
                 throw ex;
+            }
+            if (part.size() == 1) {
+                put(part.get(0));
+                writtenRows++;
+                return;
             }
             bytesMax = Math.min(bytesMax, part.stream().mapToLong(row -> row.key().length + row.value().length).sum() / 2);
             write(part.subList(0, part.size() / 2));
             write(part.subList(part.size() / 2, part.size()));
+        }
+    }
+
+    /**
+     * Writes a row that fits into a put, but not into a batch, whose encoding is a few bytes longer. A put takes only a time to live, so a first put
+     * finds the log time. The row then expires late by the time between the two puts, and never early.
+     */
+    private void put(final Row row) {
+        if (row.expiryMs() == Long.MAX_VALUE) {
+            table.put(row.key(), row.value());
+            return;
+        }
+        table.put(row.key(), row.value(), PROBE_TIME_TO_LIVE);
+        final Row probe = table.getRow(row.key());
+        if (probe == null || probe.expiryMs() == Long.MAX_VALUE) {
+            // Another client has deleted or replaced the row since, and its write is the later one.
+            return;
+        }
+        final long remainingMs = row.expiryMs() - (probe.expiryMs() - PROBE_TIME_TO_LIVE.toMillis());
+        if (remainingMs > 0) {
+            table.put(row.key(), row.value(), Duration.ofMillis(remainingMs));
+        } else {
+            table.delete(row.key());
         }
     }
 

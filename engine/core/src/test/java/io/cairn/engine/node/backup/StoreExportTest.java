@@ -4,8 +4,11 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.KeyCodec;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TypedTable;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.StoreRig;
 import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -59,6 +63,49 @@ final class StoreExportTest {
         try (KeyValueStore store = Cairn.openReadOnly(dir)) {
             assertEquals(names, store.tableNames());
         }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldImportTheLongestRowsThatAPutAccepts(@TempDir final Path dir) throws IOException {
+        try (Cairn source = withShortRecords(dir.resolve("source")); Cairn copy = withShortRecords(dir.resolve("copy"))) {
+            final byte[] plain = new byte[Limits.KEY_BYTES_MAX];
+            final byte[] expiring = new byte[Limits.KEY_BYTES_MAX];
+            expiring[0] = 1;
+            final byte[] value = new byte[longestValue(source, plain)];
+            source.put(plain, value);
+            source.put(expiring, value, Duration.ofHours(1));
+            final WriteBatch batch = new WriteBatch().put(plain, value);
+            assertEquals(ReplyStatus.TOO_LARGE, assertThrows(KeyValueException.class, () -> source.write(batch)).status());
+
+            final ByteArrayOutputStream out = new ByteArrayOutputStream();
+            source.exportTo(out);
+            final long startNs = System.nanoTime();
+            assertEquals(2, copy.importFrom(new ByteArrayInputStream(out.toByteArray()), false).rows());
+            final long importMs = Duration.ofNanos(System.nanoTime() - startNs).toMillis();
+
+            assertEquals(source.getRow(plain), copy.getRow(plain));
+            assertArrayEquals(value, copy.get(expiring));
+            final long lateMs = copy.getRow(expiring).expiryMs() - source.getRow(expiring).expiryMs();
+            assertTrue(lateMs >= 0 && lateMs <= 2 * importMs + 1, lateMs + " ms");
+        }
+    }
+
+    private static Cairn withShortRecords(final Path dir) {
+        return Cairn.open(new EngineContext().dataDirectory(dir).profile("small").set("durability", "os").set("wal.record.max", "64k"));
+    }
+
+    private static int longestValue(final Cairn store, final byte[] key) {
+        int accepted = 0;
+        for (int step = 8 << 20; step > 0; step /= 2) {
+            try {
+                store.put(key, new byte[accepted + step]);
+                accepted += step;
+            } catch (final KeyValueException | IllegalArgumentException tooLong) {
+                // Try a shorter one.
+            }
+        }
+        return accepted;
     }
 
     private static byte[] check(final KeyValueStore source) throws IOException {
