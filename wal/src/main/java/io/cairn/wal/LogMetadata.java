@@ -1,9 +1,11 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.StorageIo;
 import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 
 /**
  * The log's persistent state outside its segments: the durable index (floor), the first index, the intents of truncations and resets in progress, the
@@ -22,19 +24,19 @@ final class LogMetadata {
     static final long NONE = -1;
 
     private static final int RECORD = 1;
-    static final int GENERATION_OFFSET = StableFile.FIELDS_OFFSET;
-    static final int FIRST_INDEX_OFFSET = 32;
-    static final int DURABLE_INDEX_OFFSET = 40;
-    static final int TRUNCATE_FROM_OFFSET = 48;
-    static final int RESET_INDEX_OFFSET = 56;
+    private static final int GENERATION_OFFSET = StableFile.FIELDS_OFFSET;
+    private static final int FIRST_INDEX_OFFSET = 32;
+    private static final int DURABLE_INDEX_OFFSET = 40;
+    private static final int TRUNCATE_FROM_OFFSET = 48;
+    private static final int RESET_INDEX_OFFSET = 56;
     private static final int RESET_TERM_OFFSET = 64;
     private static final int RESET_CHAIN_OFFSET = 72;
-    static final int OPEN_STATE_OFFSET = 76;
+    private static final int OPEN_STATE_OFFSET = 76;
     private static final int IN_USE = 0;
-    static final int CLOSED = 1;
+    private static final int CLOSED = 1;
     private static final int IN_USE_UNSYNCED = 2;
-    static final int ACTIVE_BASE_OFFSET = 80;
-    static final int ACTIVE_SEGMENT_ID_OFFSET = 88;
+    private static final int ACTIVE_BASE_OFFSET = 80;
+    private static final int ACTIVE_SEGMENT_ID_OFFSET = 88;
     private static final int SEGMENT_ID_LIMIT_OFFSET = 96;
     private static final int BOOT_ID_OFFSET = 104;
     private static final int BOOT_ID_LENGTH_MAX = 64;
@@ -57,6 +59,14 @@ final class LogMetadata {
         file.load(RECORD, record);
         check(record, file);
         nextSegmentId = record.getLong(SEGMENT_ID_LIMIT_OFFSET);
+    }
+
+    /** Reads the metadata of a log that is not opened, and refuses the stable file if a writer would. The result cannot be updated. */
+    static LogMetadata read(final StorageIo storageIo, final Path dir) {
+        try (StableFile file = StableFile.open(storageIo, dir, null)) {
+            new StableStore(file);
+            return new LogMetadata(file);
+        }
     }
 
     /** Rejects invalid fields even if the checksum matches. */

@@ -1,126 +1,64 @@
 package io.cairn.wal;
 
-import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
-import io.cairn.wal.layout.SegmentDescriptor;
-import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 
 /**
- * Reads the entries of a stopped log in order, without taking its lock, running recovery or changing any file. Each record's header, payload, chain
- * checksum, index and term are verified, and the record must continue the previous one, also across segments. Reading stops at the first invalid
- * record, and {@link #end()} gives the reason.
- *
- * <p>Missing entries are judged as in recovery. The durable index (floor) is the highest index that the metadata or a record shows to be fsynced. If
- * the log ends below it, data has been lost and the reader throws {@link WalException} of kind {@link WalException.Kind#CORRUPT}. An invalid record
- * above it is treated as the end of the log.
+ * Reads the entries of a log in order, without taking its lock or changing any file. The log ends where recovery would end it, because both use the
+ * same {@link LogJudgement}. What recovery would warn of is in {@link #warnings()}, and what it would refuse is thrown after the last intact entry.
+ * Each record's header, payload, chain checksum, index and term are verified as it is read.
  *
  * <p>Not thread-safe. I/O errors are thrown as {@link io.cairn.wal.io.StorageException}.
  *
  * @hidden
  */
 public final class LogReader implements AutoCloseable {
-    private static final int METADATA_RECORD = 1;
-
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;
-    /** The highest index known to be fsynced, from the metadata and the records read so far. It never decreases. */
-    private long floor;
-    private final boolean isClosedInOrder;
-    private final long storedFirstIndex;
-    private final long truncateFromIndex;
-    /** The first index of the last segment that the metadata knows, and that segment's file. */
-    private final long activeBase;
-    private final Path activeSegment;
-    private final List<Path> segments = new ArrayList<>();
-    /** The first this many of {@link #segments} have their final names. The rest are spares that were already in use. */
-    private int namedCount;
-    /** The position in {@link #segments} of the segment to open after that of {@link #reader}, which is null if none is open. */
-    private int nextSegment;
+    private final LogMetadata metadata;
+    private final long firstIndex;
+    private boolean isSalvaging;
+
+    /** The judgement of the last {@link #seek}, or null before the first. */
+    private JudgedLog judged;
+    private final List<String> warnings = new ArrayList<>();
+    /** The segment that holds the current entry, or null if none is open. */
     private SegmentReader reader;
-    /** The last intact entry read, or the one before the first. {@link #term} and {@link #chain} belong to it. */
+    /** The base index of the segment after that of {@link #reader}, or {@code Long.MAX_VALUE}. */
+    private long nextBase;
+    /** The last entry read, or the one before the first. {@link #term} and {@link #chain} belong to it. */
     private long index;
     private long term;
     private int chain;
     /** Null until the end of the log is reached. Then empty for a regular end, or else a description of the problem. */
     private String end;
+    private boolean isStoppedAtDamage;
 
     /**
      * Opens the log in {@code dir} for reading. Call {@link #seek} next.
      *
-     * @throws WalException if the directory is not a log, or has an unfinished reset that recovery must complete first.
+     * @throws WalException if the directory is not a log, its stable file is damaged, or it has an unfinished reset that recovery must complete.
      */
     public LogReader(final StorageIo storageIo, final Path dir) {
         this.storageIo = storageIo;
         this.dir = dir;
         clusterId = LogIdentity.read(storageIo, dir).clusterId();
-        final UnsafeBuffer metadata = newestMetadata();
-        if (metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) != LogMetadata.NONE) {
-            throw new WalException(
-                WalException.Kind.USAGE,
-                dir + ": a snapshot was being installed up to entry " + metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) +
-                    " when the member stopped, and the log before it is to go: start the member once, so that it finishes");
-        }
-        floor = metadata.getLong(LogMetadata.DURABLE_INDEX_OFFSET);
-        isClosedInOrder = metadata.getInt(LogMetadata.OPEN_STATE_OFFSET) == LogMetadata.CLOSED;
-        storedFirstIndex = metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET);
-        truncateFromIndex = metadata.getLong(LogMetadata.TRUNCATE_FROM_OFFSET);
-        activeBase = metadata.getLong(LogMetadata.ACTIVE_BASE_OFFSET);
-        activeSegment = dir.resolve(SegmentNames.active(activeBase, metadata.getLong(LogMetadata.ACTIVE_SEGMENT_ID_OFFSET)));
-        findSegments(metadata.getLong(LogMetadata.GENERATION_OFFSET));
+        metadata = JudgedLog.metadata(storageIo, dir);
+        final long firstBase = storageIo.list(dir).stream().filter(SegmentNames::isActive).mapToLong(SegmentNames::baseIndex).min().orElse(0);
+        firstIndex = Math.max(metadata.firstIndex(), firstBase);
     }
 
-    /** Lists the named segments, followed by any spares that a crash left with entries but without their final name. */
-    private void findSegments(final long generation) {
-        final TreeMap<Long, Path> begun = new TreeMap<>();
-        for (final String name : storageIo.list(dir)) {
-            if (SegmentNames.isActive(name)) {
-                segments.add(dir.resolve(name));
-            } else if (SegmentNames.isSpare(name) && !SegmentNames.isTemporary(name)) {
-                try (SegmentReader spare = new SegmentReader(storageIo, dir.resolve(name))) {
-                    if (spare.problem() == null && spare.baseIndex() != SegmentDescriptor.NOT_BEGUN && spare.generation() == generation) {
-                        begun.put(spare.baseIndex(), spare.path());
-                    }
-                }
-            }
-        }
-        namedCount = segments.size();
-        segments.addAll(begun.values());
-    }
-
-    private UnsafeBuffer newestMetadata() {
-        final UnsafeBuffer newest = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.PAGE_LENGTH, 64));
-        final UnsafeBuffer copy = new UnsafeBuffer(0, 0);
-        final ChunkedFileReader bytes = new ChunkedFileReader(StableFile.PAGE_LENGTH);
-        final Path path = dir.resolve(StableFile.FILE_NAME);
-        long sequence = -1;
-        try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            bytes.open(file, StableFile.FILE_LENGTH);
-            for (int page = 0; page < StableFile.PAGES_PER_RECORD; page++) {
-                copy.wrap(bytes.addressOf(StableFile.offset(METADATA_RECORD, page % 2, page / 2), StableFile.PAGE_LENGTH), StableFile.PAGE_LENGTH);
-                if (StableFile.isValid(copy, METADATA_RECORD) &&
-                    copy.getLong(StableFile.SEQUENCE_OFFSET) > sequence) {
-                    sequence = copy.getLong(StableFile.SEQUENCE_OFFSET);
-                    newest.putBytes(0, copy, 0, StableFile.PAGE_LENGTH);
-                }
-            }
-        }
-        if (sequence < 0) {
-            throw new WalException(
-                WalException.Kind.CORRUPT, path +
-                    ": no copy of the log's metadata is intact; see cairn wal verify, and restore the file from a copy");
-        }
-        return newest;
+    /** Sets whether damage that recovery would refuse only ends the log, with a warning that names the entries that may be missing. */
+    public LogReader salvage(final boolean value) {
+        isSalvaging = value;
+        return this;
     }
 
     /** Returns the cluster id with which the directory was formatted. */
@@ -128,76 +66,68 @@ public final class LogReader implements AutoCloseable {
         return clusterId;
     }
 
-    /** Returns the durable index: the highest index known to be fsynced, from the metadata and the records read so far. It is 0 if none is. */
+    /** Returns the durable index: the highest index known to be fsynced, or 0. Before {@link #seek}, only the metadata counts. */
     public long floor() {
-        return floor;
+        return judged == null ? metadata.durableIndex() : judged.floor();
     }
 
     /** Returns true if the log was closed cleanly, in which case its durable index is its last index. */
     public boolean isClosedInOrder() {
-        return isClosedInOrder;
+        return metadata.isClean();
     }
 
     /** Returns the lowest readable index. If the log is empty, that is one past the last index. */
     public long firstIndex() {
-        return segments.isEmpty() ? storedFirstIndex : Math.max(storedFirstIndex, baseIndex(0));
-    }
-
-    private long baseIndex(final int segment) {
-        final Path path = segments.get(segment);
-        if (segment < namedCount) {
-            return SegmentNames.baseIndex(path.getFileName().toString());
-        }
-        try (SegmentReader begun = new SegmentReader(storageIo, path)) {
-            return begun.baseIndex();
-        }
+        return firstIndex;
     }
 
     /**
-     * Positions the reader just before an entry. Damage in earlier entries is ignored, except in the immediately preceding one. If the log ends
-     * earlier, {@link #index()} returns its last index.
+     * Judges the log as if a snapshot covered all earlier entries, and positions the reader just before an entry. If the log ends earlier,
+     * {@link #index()} returns its last index. Entries that are appended after this call are not read.
      *
      * @param fromIndex the index of the first entry that {@link #next()} should move to.
-     * @throws WalException if the entry has been compacted, or if the preceding entry or the segment header is damaged.
+     * @throws WalException if the entry has been compacted, or damage keeps the reader from reaching it.
      */
     public void seek(final long fromIndex) {
         closeReader();
-        nextSegment = 0;
-        for (int i = 0; i < segments.size() && baseIndex(i) <= fromIndex; i++) {
-            nextSegment = i;
+        judged = JudgedLog.of(storageIo, dir, fromIndex - 1);
+        if (fromIndex < judged.firstIndex()) {
+            throw new WalException(
+                WalException.Kind.USAGE, dir + ": entry " + fromIndex + " is no longer here, the log begins at " + judged.firstIndex());
         }
-        if (fromIndex < firstIndex()) {
-            throw new WalException(WalException.Kind.USAGE, dir + ": entry " + fromIndex + " is no longer here, the log begins at " + firstIndex());
-        }
+        warnings.clear();
+        judged.warnings().forEach(warning -> warnings.add(warning.toString()));
         end = null;
+        isStoppedAtDamage = false;
         index = fromIndex - 1;
-        if (nextSegment >= segments.size()) {
+        if (judged.refusal() != null && (judged.lastIndex() < index || judged.segments().isEmpty())) {
+            stopAtDamage(judged.refusal());
             return;
         }
-        openSegment();
-        if (reader.problem() != null) {
-            throw damageException(fromIndex, reader.problem());
+        index = Math.min(index, judged.lastIndex());
+        if (!judged.segments().isEmpty() && openSegment()) {
+            skipToIndex();
         }
-        index = reader.baseIndex() - 1;
-        term = reader.prevTerm();
-        chain = reader.prevChain();
-        skipTo(fromIndex);
     }
 
-    /** Skips the entries before {@code fromIndex} and ignores damage in them. Only the last one must be intact, to verify its successor. */
-    private void skipTo(final long fromIndex) {
-        while (index < fromIndex - 1) {
-            if (!reader.next()) {
-                next();
-                return;
-            }
-            if (reader.recordProblem() == null) {
-                if (reader.index() >= fromIndex) {
-                    throw new WalException(
-                        WalException.Kind.CORRUPT, location(reader.offset()) + "the entry before " + fromIndex + " is damaged; see cairn wal verify");
-                }
-                acceptRecord();
-            }
+    /** Opens the segment that holds the entry after {@link #index}. Returns false if the reader has stopped at damage instead. */
+    private boolean openSegment() {
+        closeReader();
+        final Long following = judged.segments().higherKey(index + 1);
+        nextBase = following == null ? Long.MAX_VALUE : following;
+        reader = new SegmentReader(storageIo, judged.segments().floorEntry(index + 1).getValue());
+        return reader.problem() == null || stopAtDamage(0, reader.problem());
+    }
+
+    /** Skips the entries up to {@link #index}, and ignores damage in them. */
+    private void skipToIndex() {
+        while (reader.passedIndex() < index && reader.next()) {
+            // Only the position matters.
+        }
+        term = reader.lastTerm();
+        chain = reader.passedChain();
+        if (reader.passedIndex() != index) {
+            stopAtDamage(reader.offset(), reader.recordProblem());
         }
     }
 
@@ -205,104 +135,72 @@ public final class LogReader implements AutoCloseable {
      * Moves to the next entry.
      *
      * @return false after the last intact entry; {@link #end()} gives the reason.
-     * @throws WalException if an fsynced entry is missing or damaged.
+     * @throws WalException if an entry that may have been acknowledged is missing or damaged, unless the reader {@linkplain #salvage salvages}.
      */
     public boolean next() {
-        while (end == null) {
-            if (index + 1 == truncateFromIndex) {
-                end = "a truncation at entry " + truncateFromIndex + " was started";
-            } else if (reader == null) {
-                end = "";
-            } else if (reader.next()) {
-                return acceptIfIntact();
-            } else {
-                nextReader();
+        if (end != null || judged == null) {
+            return false;
+        }
+        if (index >= judged.lastIndex()) {
+            if (judged.refusal() != null) {
+                return stopAtDamage(judged.refusal());
             }
+            end = judged.end();
+            return false;
         }
-        if (index < floor && truncateFromIndex == LogMetadata.NONE) {
-            throw damageException(index + 1, end.isEmpty() ? "the log ends before it" : end);
+        if (index + 1 == nextBase && !openSegment()) {
+            return false;
         }
+        // The judgement has not read the records of a sealed segment, and a running node may have truncated or recycled any segment since.
+        if (reader.passedIndex() != index || reader.passedChain() != chain) {
+            return stopAtDamage(0, "the segment does not continue the one before");
+        }
+        if (!reader.next() || reader.recordProblem() != null) {
+            return stopAtDamage(reader.offset(), reader.recordProblem());
+        }
+        index++;
+        term = reader.lastTerm();
+        chain = reader.passedChain();
+        return true;
+    }
+
+    private boolean stopAtDamage(final int offset, final String problem) {
+        return stopAtDamage(new WalException(WalException.Kind.CORRUPT, dir + ": entry " + (index + 1) + " was fsynced (the durable index is " +
+            floor() + ") but is damaged: " + reader.path() + ": offset " + offset + ": " + (problem == null ? RecordIterator.MISSING : problem),
+            "see cairn wal verify"));
+    }
+
+    /** Throws the refusal, or ends the log if the reader salvages. Returns false, as {@link #next()} does at the end. */
+    private boolean stopAtDamage(final WalException refusal) {
+        if (!isSalvaging) {
+            throw refusal;
+        }
+        end = refusal.finding();
+        isStoppedAtDamage = true;
+        final long known = Math.max(floor(), judged.lastIndex());
+        final String missing = known > index ? "entries " + (index + 1) + " to " + known + " are missing, and later ones may be" :
+            "entries from " + (index + 1) + " on may be missing";
+        warnings.add("the log is damaged: " + missing + ": " + end);
         return false;
     }
 
     /**
-     * Checks, at the end of a stopped log, that it did not end early because its last segment is missing.
+     * Does nothing.
      *
-     * @throws WalException of kind {@link WalException.Kind#LOST} if it did.
+     * @deprecated {@link #next()} throws if the last segment is missing.
      */
+    @Deprecated
     public void checkLastSegment() {
-        if (activeBase != LogMetadata.NONE && truncateFromIndex == LogMetadata.NONE && index < activeBase && !segments.contains(activeSegment)) {
-            throw new WalException(WalException.Kind.LOST, activeSegment + ": the segment is missing", "restore the file from a copy");
-        }
     }
 
-    private boolean acceptIfIntact() {
-        final String problem = reader.recordProblem();
-        if (problem != null) {
-            end = location(reader.offset()) + problem;
-            scanForDurableIndex();
-            return next();
-        }
-        acceptRecord();
-        return true;
+    /** Returns what a writer would warn of when it opens this log, and the damage at which a salvaging reader has stopped, one line each. */
+    public List<String> warnings() {
+        return List.copyOf(warnings);
     }
 
-    private void acceptRecord() {
-        index = reader.index();
-        term = UnsafeApi.getLong(recordAddress() + RecordDescriptor.TERM_OFFSET);
-        chain = reader.expectedChain();
-        floor = Math.max(floor, index - floorLag());
-    }
-
-    /** Scans the records after a damaged one. They are not returned, but their floorLag shows how far the log had been fsynced. */
-    private void scanForDurableIndex() {
-        while (reader != null) {
-            while (reader.next()) {
-                if (reader.recordProblem() == null) {
-                    floor = Math.max(floor, reader.index() - floorLag());
-                }
-            }
-            closeReader();
-            if (nextSegment < segments.size()) {
-                openSegment();
-            }
-        }
-    }
-
-    private int floorLag() {
-        return UnsafeApi.getInt(recordAddress() + RecordDescriptor.DURABLE_LAG_OFFSET);
-    }
-
-    private void nextReader() {
-        if (nextSegment == segments.size()) {
-            end = "";
-            return;
-        }
-        openSegment();
-        final boolean continues = reader.problem() == null && reader.baseIndex() == index + 1 && reader.prevChain() == chain &&
-            reader.prevTerm() == term;
-        if (!continues && nextSegment > namedCount) {
-            // A spare that does not continue the log is a crash leftover, not damage.
-            end = "";
-        } else if (!continues) {
-            end = location(0) + (reader.problem() == null ? "the segment does not continue the one before" : reader.problem());
-            scanForDurableIndex();
-        }
-    }
-
-    private void openSegment() {
-        closeReader();
-        reader = new SegmentReader(storageIo, segments.get(nextSegment++));
-    }
-
-    private String location(final int offset) {
-        return reader.path() + ": offset " + offset + ": ";
-    }
-
-    private WalException damageException(final long at, final String problem) {
-        return new WalException(
-            WalException.Kind.CORRUPT,
-            dir + ": entry " + at + " was fsynced (the durable index is " + floor + ") but is damaged: " + problem + "; see cairn wal verify");
+    /** Returns true if entries that were acknowledged may follow the last one that this reader can deliver. */
+    public boolean mayLackEntries() {
+        return isStoppedAtDamage || judged != null && judged.warnings().stream().anyMatch(warning -> warning.index() > judged.lastIndex());
     }
 
     /**

@@ -57,7 +57,7 @@ final class MemberRecovery {
     }
 
     /**
-     * Links the named segments again, this time continuing past damage. Reuses the scans that {@link WalRecovery} has made.
+     * Links the named segments again, this time continuing past damage. Reuses the scans that the {@link LogJudgement} has made.
      *
      * @param refusal the exception that a single node would throw. It is thrown here if a member cannot repair the damage either.
      * @return false if this call recorded a truncation or reset, which must be carried out before recovery continues.
@@ -203,7 +203,7 @@ final class MemberRecovery {
         if (covered >= log.firstIndex) {
             report.addFinding(new WalFinding(behind, 0, log.firstIndex, "the segment that held the entries before it is missing; a valid snapshot" +
                 " covers those up to " + covered + ", so the log begins at index " + (covered + 1)));
-            log.raiseFirstIndex(covered + 1);
+            raiseFirstIndex(covered + 1);
         }
         if (log.firstIndex == next) {
             return;
@@ -234,6 +234,11 @@ final class MemberRecovery {
         active.add(0, name);
     }
 
+    private void raiseFirstIndex(final long newFirst) {
+        log.firstIndex = newFirst;
+        metadata.recordFirstIndex(newFirst);
+    }
+
     /** Moves the first index past the faulty ranges that a valid snapshot covers, because those need no repair. */
     private void skipCoveredRanges() {
         long newFirst = log.firstIndex;
@@ -249,7 +254,7 @@ final class MemberRecovery {
             }
         }
         if (newFirst > log.firstIndex) {
-            log.raiseFirstIndex(newFirst);
+            raiseFirstIndex(newFirst);
         }
     }
 

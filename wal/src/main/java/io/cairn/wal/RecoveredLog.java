@@ -1,13 +1,15 @@
 package io.cairn.wal;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 
 /**
  * The working state of recovery: the file names in the log directory, the segments opened so far, and those among them that form the log. Each
- * segment is opened and scanned only once, even if both single-node and member recovery examine it.
+ * segment is opened and scanned only once, even if both a {@link LogJudgement} and member recovery examine it. It changes no file.
  */
 final class RecoveredLog {
     /** The file names of the named segments, in index order. */
@@ -18,28 +20,32 @@ final class RecoveredLog {
     final List<SegmentScan> linkedSegments = new ArrayList<>();
     /** The segments of a damaged log that have no valid footer, and that member recovery has scanned and fsynced. */
     final List<Segment> repairableSegments = new ArrayList<>();
+    /** The changes that must be made, in this order, before the directory matches this state. */
+    final Queue<RecoveryStep> steps = new ArrayDeque<>();
     final ChunkedFileReader bytes;
     /** The evidence of the current recovery pass. Each pass starts with a new one. */
     SyncEvidence evidence;
-    /** The log's first index. Between the steps of recovery it equals the one in the metadata. */
+    /** The log's first index. It equals the one in the metadata while {@link #steps} is empty. */
     long firstIndex;
     /** The last entry of the log as recovered so far. */
     LogEnd end = new LogEnd(0, 0, 0, 0);
 
-    private final WalContext context;
     private final LogMetadata metadata;
-    private final SegmentAllocator allocator;
     private final SegmentDirectory directory;
     /** The open segments by file name, including all of {@link #linkedSegments}. */
     private final Map<String, SegmentScan> opened = new HashMap<>();
     private final String[] problem = new String[1];
 
-    RecoveredLog(final WalContext context, final LogMetadata metadata, final SegmentAllocator allocator, final SegmentDirectory directory) {
-        this.context = context;
+    RecoveredLog(final LogMetadata metadata, final SegmentDirectory directory) {
         this.metadata = metadata;
-        this.allocator = allocator;
         this.directory = directory;
-        bytes = ChunkedFileReader.forRecovery(ChunkedFileReader.CHUNK_LENGTH, context.storageIo(), context.dir());
+        bytes = directory.newReader(ChunkedFileReader.CHUNK_LENGTH);
+    }
+
+    /** @param names the sorted names of the files in the log directory. */
+    void addFiles(final List<String> names) {
+        names.stream().filter(SegmentNames::isActive).forEach(namedFiles::add);
+        names.stream().filter(SegmentNames::isSpare).forEach(spareFiles::add);
     }
 
     /** Opens a segment. Returns null if its header or file length is damaged, in which case {@link #problem()} describes the damage. */
@@ -73,12 +79,12 @@ final class RecoveredLog {
     }
 
     /**
-     * Durably raises the first index. This must precede the removal of any file, so that a crash leaves surplus files, which the next recovery
+     * Raises the first index. This must precede the removal of any file, so that a crash leaves surplus files, which the next recovery
      * discards, and never a gap.
      */
     void raiseFirstIndex(final long newFirst) {
-        firstIndex = newFirst;
-        metadata.recordFirstIndex(newFirst);
+        firstIndex = Math.max(firstIndex, newFirst);
+        steps.add(new RecoveryStep(RecoveryStep.Kind.RAISE_FIRST_INDEX, null, null, firstIndex));
     }
 
     /** Recycles the segments that lie entirely below the first index. They have been compacted, so their contents do not matter. */
@@ -95,15 +101,11 @@ final class RecoveredLog {
         }
     }
 
-    /** Removes a file from the log, and either passes it to the allocator for reuse or deletes it. */
+    /** Removes a file from the log. Its segment stays open, because earlier steps may need it. */
     void recycle(final String name) {
-        close(name);
         namedFiles.remove(name);
         spareFiles.remove(name);
-        final SpareFile leftover = directory.recycleOrDelete(name, context.segmentBytesMin(), context.segmentBytes());
-        if (leftover != null) {
-            allocator.addLeftover(leftover);
-        }
+        steps.add(new RecoveryStep(RecoveryStep.Kind.RECYCLE, name, null, 0));
     }
 
     /** Recycles the unused spares, closes the segments that are not part of the log, and removes entries past the end from the segment indexes. */
@@ -123,7 +125,7 @@ final class RecoveredLog {
         return scan.segment().path().getFileName().toString();
     }
 
-    private void close(final String name) {
+    void close(final String name) {
         final SegmentScan scan = opened.remove(name);
         if (scan != null) {
             scan.segment().close();

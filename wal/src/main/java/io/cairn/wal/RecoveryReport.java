@@ -7,6 +7,7 @@ import java.util.List;
 /** Describes what recovery found and did when a log was opened. It does not change after the open. */
 public final class RecoveryReport {
     private final List<WalFinding> findings = new ArrayList<>();
+    private final List<WalFinding> warnings = new ArrayList<>();
     /** Like all fields here, written only while the log is being opened. The accessors give their meanings. */
     private boolean formatted;
     private boolean unclean;
@@ -105,6 +106,11 @@ public final class RecoveryReport {
         return Collections.unmodifiableList(findings);
     }
 
+    /** Returns the findings that a single node warns of: new damage that a snapshot covers, and entries that may have been acknowledged and lost. */
+    public List<WalFinding> warnings() {
+        return Collections.unmodifiableList(warnings);
+    }
+
     void formatted(final boolean isFormatted) {
         formatted = isFormatted;
     }
@@ -141,6 +147,20 @@ public final class RecoveryReport {
 
     void addFinding(final WalFinding finding) {
         findings.add(finding);
+    }
+
+    void addFinding(final WalFinding finding, final boolean isWarning) {
+        findings.add(finding);
+        if (isWarning) {
+            warnings.add(finding);
+        }
+    }
+
+    /** Adds to the last warning what recovery has done about it. */
+    void amendLastWarning(final String outcome) {
+        final WalFinding last = warnings.remove(warnings.size() - 1);
+        findings.remove(last);
+        addFinding(new WalFinding(last.file(), last.offset(), last.index(), last.reason() + "; " + outcome), true);
     }
 
     @Override

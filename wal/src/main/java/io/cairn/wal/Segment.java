@@ -93,12 +93,17 @@ final class Segment {
     private volatile BitSet unreadable;
 
     Segment(final StorageFile file, final MappedRegion region, final Path path, final long id) {
+        this(file, region, region.buffer().capacity(), path, id);
+    }
+
+    /** @param region null for a segment that is only judged, which reads its file and changes nothing. */
+    Segment(final StorageFile file, final MappedRegion region, final int length, final Path path, final long id) {
         this.file = file;
         this.region = region;
         this.path = path;
         this.id = id;
-        address = region.buffer().addressOffset();
-        length = region.buffer().capacity();
+        this.length = length;
+        address = region == null ? 0 : region.buffer().addressOffset();
         limit = length - SegmentDescriptor.footerLength(length);
         crcState = Crc32c.stateOf(id);
     }
@@ -560,7 +565,9 @@ final class Segment {
 
     /** Unmaps the segment and closes its file. No cursor may have it pinned. */
     void close() {
-        region.close();
+        if (region != null) {
+            region.close();
+        }
         file.close();
     }
 }

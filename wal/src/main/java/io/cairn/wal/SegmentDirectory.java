@@ -20,13 +20,24 @@ final class SegmentDirectory {
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;
+    private final boolean isWritable;
     private final ChunkedFileReader headerReader;
 
     SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId) {
+        this(storageIo, dir, clusterId, true);
+    }
+
+    /** @param isWritable false to open segments for reading, without mapping them. */
+    SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId, final boolean isWritable) {
         this.storageIo = storageIo;
         this.dir = dir;
         this.clusterId = clusterId;
-        headerReader = ChunkedFileReader.forRecovery(SegmentDescriptor.PAGE_LENGTH, storageIo, dir);
+        this.isWritable = isWritable;
+        headerReader = newReader(SegmentDescriptor.PAGE_LENGTH);
+    }
+
+    ChunkedFileReader newReader(final int chunkLength) {
+        return ChunkedFileReader.forRecovery(chunkLength, storageIo, dir);
     }
 
     long clusterId() {
@@ -90,7 +101,7 @@ final class SegmentDirectory {
     }
 
     /**
-     * Maps a segment file and loads its header.
+     * Opens a segment file and loads its header.
      *
      * @return the segment, or null if its header or length is invalid, with the reason in {@code reason[0]}.
      */
@@ -100,15 +111,17 @@ final class SegmentDirectory {
         MappedRegion region = null;
         Segment segment = null;
         try {
-            file = storageIo.open(path, OpenMode.READ_WRITE);
+            file = storageIo.open(path, isWritable ? OpenMode.READ_WRITE : OpenMode.READ);
             final long size = file.size();
             if (size < SegmentDescriptor.SEGMENT_BYTES_MIN || size > Integer.MAX_VALUE || size % SegmentDescriptor.PAGE_LENGTH != 0) {
                 reason[0] = "the file has " + size + " bytes, which no segment has";
                 return null;
             }
-            region = file.map(0, (int)size, true);
-            region.advise(Advice.RANDOM);
-            segment = loadSegment(name, path, file, region, reason);
+            if (isWritable) {
+                region = file.map(0, (int)size, true);
+                region.advise(Advice.RANDOM);
+            }
+            segment = loadSegment(name, file, (int)size, region, reason);
             return segment;
         } finally {
             if (segment == null && region != null) {
@@ -184,10 +197,11 @@ final class SegmentDirectory {
         }
     }
 
-    private Segment loadSegment(final String name, final Path path, final StorageFile file, final MappedRegion region, final String[] reason) {
+    private Segment loadSegment(final String name, final StorageFile file, final int length, final MappedRegion region, final String[] reason) {
+        final Path path = dir.resolve(name);
         final long address = headerOf(file);
         final long id = SegmentNames.segmentId(name);
-        reason[0] = checkHeader(path, address, region.buffer().capacity(), id);
+        reason[0] = checkHeader(path, address, length, id);
         if (reason[0] == null && SegmentNames.isActive(name) &&
             UnsafeApi.getLong(address + SegmentDescriptor.BASE_INDEX_OFFSET) != SegmentNames.baseIndex(name)) {
             reason[0] = "the header says base index " + UnsafeApi.getLong(address + SegmentDescriptor.BASE_INDEX_OFFSET) +
@@ -196,7 +210,7 @@ final class SegmentDirectory {
         if (reason[0] != null) {
             return null;
         }
-        final Segment segment = new Segment(file, region, path, id);
+        final Segment segment = new Segment(file, region, length, path, id);
         segment.loadHeader(address);
         segment.activated(SegmentNames.isActive(name));
         return segment;

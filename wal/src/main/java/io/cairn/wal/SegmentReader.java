@@ -243,10 +243,6 @@ final class SegmentReader implements AutoCloseable {
         return prevChain;
     }
 
-    long generation() {
-        return generation;
-    }
-
     /** Describes what is wrong with the segment's header or length, or returns null if both are valid. */
     String problem() {
         return problem;
@@ -280,6 +276,16 @@ final class SegmentReader implements AutoCloseable {
             headerReader = new ChunkedFileReader(SegmentDescriptor.PAGE_LENGTH).open(file, length);
         }
         return UnsafeApi.getLong(headerReader.addressOf(at, RecordDescriptor.HEADER_LENGTH) + RecordDescriptor.INDEX_OFFSET);
+    }
+
+    /** Returns the last index that the iteration has passed, whether that entry is intact or not. */
+    long passedIndex() {
+        return iterator.index();
+    }
+
+    /** Returns the chain checksum of the entry at {@link #passedIndex()}. If that is damaged, the next record's header has supplied it. */
+    int passedChain() {
+        return (int)iterator.chain();
     }
 
     long expectedIndex() {

@@ -76,7 +76,9 @@ final class SegmentScan {
             return;
         }
         if (end == null || end.index() > lastIndexMax) {
-            segment.region().advise(Advice.WILL_NEED);
+            if (segment.region() != null) {
+                segment.region().advise(Advice.WILL_NEED);
+            }
             scan(lastIndexMax);
         }
         segment.index(index);

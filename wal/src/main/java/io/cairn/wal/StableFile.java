@@ -51,6 +51,7 @@ final class StableFile implements AutoCloseable {
     private final ChunkedFileReader bytes = new ChunkedFileReader(PAGE_LENGTH);
     /** The sequence number of the newest durable version of each record. The next version goes to the other slot. */
     private final long[] sequences = new long[RECORD_COUNT];
+    /** Null if the file is open only for reading. */
     private final LogHealth health;
 
     private StableFile(final StorageFile file, final LogHealth health) {
@@ -87,6 +88,7 @@ final class StableFile implements AutoCloseable {
         return false;
     }
 
+    /** @param health null to open the file only for reading. */
     static StableFile open(final StorageIo storageIo, final Path dir, final LogHealth health) {
         final Path path = dir.resolve(FILE_NAME);
         if (!storageIo.exists(path)) {
@@ -97,7 +99,7 @@ final class StableFile implements AutoCloseable {
                 "restore the file, or delete the whole directory if you can afford to lose its data");
         }
         refuseNewer(storageIo, path);
-        final StorageFile file = storageIo.open(path, OpenMode.READ_WRITE);
+        final StorageFile file = storageIo.open(path, health == null ? OpenMode.READ : OpenMode.READ_WRITE);
         if (file.size() != FILE_LENGTH) {
             final long size = file.size();
             file.close();
@@ -124,7 +126,7 @@ final class StableFile implements AutoCloseable {
         }
     }
 
-    /** Reads the newest version of a record into {@code dst}, then rewrites all its copies and fsyncs them. */
+    /** Reads the newest version of a record into {@code dst}. A writer then rewrites all its copies and fsyncs them. */
     synchronized void load(final int record, final UnsafeBuffer dst) {
         long newest = -1;
         bytes.open(file, FILE_LENGTH);
@@ -142,6 +144,10 @@ final class StableFile implements AutoCloseable {
                     "restore the file from a copy");
             }
         }
+        if (health == null) {
+            return;
+        }
+
         // The record may exist only in the page cache, because a failed fsync marks pages clean, and a damaged copy must be replaced. So write the
         // newest version to all copies and fsync it before it is used.
         put(record, dst, newest + 1);

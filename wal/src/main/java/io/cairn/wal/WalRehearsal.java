@@ -71,9 +71,10 @@ public final class WalRehearsal {
                 (isLeftByACrash(finding, opening) ? leftovers : damage).add(finding);
             }
         }
-        if (opening.undecidedIndex() > 0) {
-            // An undecided entry may have been acknowledged, so dropping it counts as damage.
-            damage.addAll(opening.findings());
+        // An undecided entry may have been acknowledged, so dropping it counts as damage.
+        for (final WalFinding warning : opening.warnings()) {
+            leftovers.removeIf(leftover -> leftover.index() == warning.index());
+            damage.add(warning);
         }
         return new WalVerification(
             before.segmentCount(), after.recordCount(), after.firstIndex(), after.lastIndex(), List.copyOf(damage), List.copyOf(leftovers));

@@ -16,7 +16,8 @@ import java.util.List;
 
 /**
  * Reads every byte of a stopped log and reports any problem: wrong checksums, breaks in the chain, wrong names or counts, and unused or padding bytes
- * that are not zero. It takes no lock and modifies nothing. If the log is being appended to, its unfinished end appears as findings.
+ * that are not zero. Whether entries are missing is decided by the {@link LogJudgement}, whose refusal and warnings are findings too. It takes no
+ * lock and modifies nothing. If the log is being appended to, its unfinished end appears as findings.
  *
  * <p>Each verification uses its own instance, on the calling thread.
  *
@@ -27,10 +28,9 @@ public final class WalVerifier {
     private final Path dir;
     private final List<WalFinding> findings = new ArrayList<>();
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.PAGE_LENGTH, 64));
-    private final UnsafeBuffer metadata = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.PAGE_LENGTH, 64));
     private final ChunkedFileReader stableReader = new ChunkedFileReader(StableFile.PAGE_LENGTH);
-    /** The sequence number of the copy in {@link #metadata}, which is the newest valid one so far, or -1 if there is none. */
-    private long metadataSequence = -1;
+    /** The index below which the log has been compacted, or 0 if the metadata cannot be read. */
+    private long compactedBelow;
     /** The number of intact records so far. {@link #firstIndex} and {@link #lastIndex} are -1 until a segment in use has been verified. */
     private long recordCount;
     private long firstIndex = -1;
@@ -53,6 +53,7 @@ public final class WalVerifier {
     private WalVerification run() {
         verifyIdentity();
         verifyStable();
+        final List<WalFinding> judged = judge();
         final List<Path> paths = WalInspector.segmentPaths(storageIo, dir);
         for (final Path path : paths) {
             try (SegmentReader reader = new SegmentReader(storageIo, path)) {
@@ -61,7 +62,7 @@ public final class WalVerifier {
                 addFinding(path, 0, -1, failure.getMessage());
             }
         }
-        verifyEnd(paths);
+        judged.stream().filter(found -> findings.stream().noneMatch(known -> isSameDamage(known, found))).forEach(findings::add);
         return new WalVerification(paths.size(), recordCount, firstIndex, lastIndex, List.copyOf(findings));
     }
 
@@ -123,10 +124,6 @@ public final class WalVerifier {
         final int used = record == 0 ? StableStore.USED_LENGTH : LogMetadata.USED_LENGTH;
         verifyZero(file.path(), offset, used, SegmentDescriptor.SECTOR_CRC_OFFSET);
         verifyZero(file.path(), offset, SegmentDescriptor.SECTOR_LENGTH, StableFile.PAGE_LENGTH);
-        if (record == 1 && page.getLong(StableFile.SEQUENCE_OFFSET) > metadataSequence) {
-            metadataSequence = page.getLong(StableFile.SEQUENCE_OFFSET);
-            metadata.putBytes(0, page, 0, StableFile.PAGE_LENGTH);
-        }
     }
 
     /** Reports the first non-zero byte in [from, to) of the buffered page, which starts at file offset {@code base}. */
@@ -183,7 +180,7 @@ public final class WalVerifier {
         if (nextIndex < 0) {
             return;
         }
-        if (reader.baseIndex() > nextIndex && reader.baseIndex() <= metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET)) {
+        if (reader.baseIndex() > nextIndex && reader.baseIndex() <= compactedBelow) {
             // A gap below the first index is harmless, because compacted segments are recycled in any order.
             firstIndex = reader.baseIndex();
         } else if (reader.baseIndex() != nextIndex) {
@@ -270,26 +267,21 @@ public final class WalVerifier {
         }
     }
 
-    /** Checks the log against its metadata: the first index, the active segment and the durable index must all be present. */
-    private void verifyEnd(final List<Path> paths) {
-        if (metadataSequence < 0) {
-            return;
+    /** Returns what a writer would refuse or warn of. */
+    private List<WalFinding> judge() {
+        try {
+            final JudgedLog judged = JudgedLog.of(storageIo, dir, 0);
+            compactedBelow = judged.firstIndex();
+            return judged.refused() == null ? judged.warnings() : List.of(judged.refused());
+        } catch (final WalException | StorageException failure) {
+            // A reset in progress is no damage, and a damaged identity or stable file usually has its finding already.
+            final boolean isReset = failure instanceof WalException refusal && refusal.kind() == WalException.Kind.USAGE;
+            compactedBelow = isReset ? Long.MAX_VALUE : 0;
+            return isReset || !findings.isEmpty() ? List.of() : List.of(new WalFinding(dir, 0, -1, failure.getMessage()));
         }
-        final long floor = metadata.getLong(LogMetadata.DURABLE_INDEX_OFFSET);
-        final long releasedBelow = metadata.getLong(LogMetadata.FIRST_INDEX_OFFSET);
-        if (firstIndex > releasedBelow && metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) < 0) {
-            addFinding(dir, 0, releasedBelow, "entries " + releasedBelow + " to " + (firstIndex - 1) + " are missing before the first segment");
-        }
-        final long activeBase = metadata.getLong(LogMetadata.ACTIVE_BASE_OFFSET);
-        if (activeBase >= 0 && metadata.getLong(LogMetadata.TRUNCATE_FROM_OFFSET) < 0 && metadata.getLong(LogMetadata.RESET_INDEX_OFFSET) < 0) {
-            final Path active = dir.resolve(SegmentNames.active(activeBase, metadata.getLong(LogMetadata.ACTIVE_SEGMENT_ID_OFFSET)));
-            if (!paths.contains(active) && (nextIndex < 0 || nextIndex <= activeBase)) {
-                addFinding(active, 0, activeBase, "the segment is missing");
-                return;
-            }
-        }
-        if (nextIndex >= 0 && nextIndex <= floor && findings.isEmpty()) {
-            addFinding(dir, 0, nextIndex, "entries up to index " + floor + " were fsynced, but the log ends earlier");
-        }
+    }
+
+    private static boolean isSameDamage(final WalFinding one, final WalFinding other) {
+        return one.index() == other.index() || one.file().equals(other.file()) && one.offset() == other.offset();
     }
 }

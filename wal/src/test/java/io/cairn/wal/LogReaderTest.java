@@ -146,8 +146,8 @@ class LogReaderTest {
         flip(record.file(), record.offset() + 50);
         try (LogReader reader = new LogReader(storageIo, dir)) {
             assertEquals(149, readAll(reader, 152));
-            final WalException refusal = assertThrows(WalException.class, () -> reader.seek(151));
-            assertTrue(refusal.getMessage().contains("the entry before 151 is damaged"), refusal.getMessage());
+            assertEquals(150, readAll(reader, 151));
+            assertThrows(WalException.class, () -> readAll(reader, 150));
         }
     }
 
@@ -200,7 +200,7 @@ class LogReaderTest {
         try (LogReader reader = new LogReader(storageIo, copy)) {
             assertEquals(0, reader.floor());
             final WalException refusal = assertThrows(WalException.class, () -> readAll(reader, 1));
-            assertTrue(refusal.getMessage().contains("entry 4 was fsynced (the durable index is 5)"), refusal.getMessage());
+            assertTrue(refusal.getMessage().contains("index 4: the header's checksum does not match, and index 5 was fsynced"), refusal.getMessage());
         }
     }
 
@@ -227,7 +227,7 @@ class LogReaderTest {
         write(10);
         Files.write(dir.resolve("stable"), new byte[StableFile.FILE_LENGTH]);
         final WalException refusal = assertThrows(WalException.class, () -> new LogReader(storageIo, dir));
-        assertTrue(refusal.getMessage().contains("no copy of the log's metadata is intact"), refusal.getMessage());
+        assertTrue(refusal.getMessage().contains("both copies of slot 0 of record 0 are damaged"), refusal.getMessage());
     }
 
     @Test

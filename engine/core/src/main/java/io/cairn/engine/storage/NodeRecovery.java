@@ -166,14 +166,8 @@ final class NodeRecovery {
                 throw ex;
             }
             log = new WriteAheadLog(NodeStorage.walContext(settings).coveredIndex(appliedIndex).conclude());
-            // A torn write at the end of the log is a normal result of a crash, so it alone causes no warning.
-            if (log.repairs().count() > 0 || log.recovery().isEndLost() || log.recovery().tornIndex() <= 0) {
-                log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
-            }
         }
-        if (warnings.isEmpty() && log.recovery().undecidedIndex() > 0) {
-            log.recovery().findings().forEach(finding -> warnings.add(finding.toString()));
-        }
+        log.recovery().warnings().forEach(warning -> warnings.add(warning.toString()));
         resources.accept(log);
     }
 
