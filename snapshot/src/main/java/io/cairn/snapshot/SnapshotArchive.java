@@ -1,9 +1,10 @@
 package io.cairn.snapshot;
 
-import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.fsm.page.PageArena;
+import io.cairn.snapshot.format.Findings;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Read-only access to a snapshot directory that another process may own. Unlike a {@link SnapshotStore}, it never deletes crash leftovers or renames
@@ -13,8 +14,8 @@ import java.util.List;
  */
 public final class SnapshotArchive {
     private final SnapshotContext context;
-    private final SnapshotCatalog catalog = new SnapshotCatalog();
-    private final List<SnapshotFinding> findings = new ArrayList<>();
+    private final SnapshotCatalog catalog;
+    private final SnapshotChoice choice;
 
     /**
      * Reads every manifest.
@@ -24,19 +25,21 @@ public final class SnapshotArchive {
      */
     public SnapshotArchive(final SnapshotContext context) {
         this.context = context;
+        final SnapshotInventory inventory = new SnapshotInventory(context.storageIo(), context);
+        catalog = inventory.catalog;
         final CatalogReader reader = new CatalogReader(context, catalog);
         reader.readAll();
-        findings.addAll(reader.findings());
+        choice = new SnapshotChoice(context, inventory, reader);
     }
 
-    /** Returns the published snapshots that have a readable manifest and a complete chain, oldest first. */
+    /** Returns the published snapshots that have a complete chain in which no damage has been found, oldest first. */
     public List<SnapshotManifest> list() {
         return catalog.all();
     }
 
     /** Returns the damage found so far, in manifests and by {@link #restore}. */
     public List<SnapshotFinding> findings() {
-        return List.copyOf(findings);
+        return List.copyOf(choice.findings);
     }
 
     /**
@@ -45,12 +48,34 @@ public final class SnapshotArchive {
      * @return the state, or null if the snapshot is damaged; {@link #findings()} then has the details.
      */
     public LoadedSnapshot restore(final SnapshotManifest manifest, final ArenaFactory factory) {
-        try (SnapshotChain chain = SnapshotReader.open(context, catalog.chain(manifest))) {
-            final LoadedSnapshot loaded = new SnapshotReader(context).restore(manifest, factory, chain);
-            if (loaded == null) {
-                findings.addAll(SnapshotFinding.of(chain));
-            }
-            return loaded;
+        return restore(manifest::equals, false, factory);
+    }
+
+    /** Restores the newest or the oldest of the eligible snapshots that proves intact, or returns null if none does. */
+    public LoadedSnapshot restore(final Predicate<SnapshotManifest> isEligible, final boolean prefersOldest, final ArenaFactory factory) {
+        return choice.restore(() -> list().stream().filter(isEligible).reduce((older, newer) -> prefersOldest ? older : newer).orElse(null), factory);
+    }
+
+    /** Rejects the snapshot in which reads of a restored arena have found a damaged page since the last call. Returns false if they have not. */
+    public boolean rejectDamaged(final PageArena arena) {
+        final Findings found = CachedArenas.takeDamage(arena);
+        if (found != null) {
+            choice.reject(SnapshotFinding.of(found).subList(0, 1));
         }
+        return found != null;
+    }
+
+    /** Returns the newest snapshot whose chain is intact in every byte, or null. */
+    public SnapshotManifest newestVerified() {
+        final SnapshotVerifier verifier = new SnapshotVerifier(context.storageIo());
+        for (SnapshotManifest top = catalog.newest(); top != null; top = catalog.newest()) {
+            final List<SnapshotFinding> found =
+                catalog.chain(top).stream().flatMap(element -> verifier.findDamage(context.dir(), element.name()).stream().limit(1)).toList();
+            if (found.isEmpty()) {
+                return top;
+            }
+            choice.reject(found);
+        }
+        return null;
     }
 }

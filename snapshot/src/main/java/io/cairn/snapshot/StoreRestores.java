@@ -21,29 +21,22 @@ final class StoreRestores {
     }
 
     RestoreReport restoreNewest(final ArenaFactory factory, final CatalogReader catalogReader) {
-        final List<SnapshotFinding> found = new ArrayList<>(catalogReader.findings());
-        final List<String> skipped = new ArrayList<>();
-        inventory.reject(List.copyOf(catalogReader.unusable()), skipped, found);
-        catalogReader.unusable().clear();
-        catalogReader.findings().clear();
-        LoadedSnapshot loaded = null;
-        while (loaded == null && inventory.catalog.newest() != null) {
-            final SnapshotManifest top = inventory.catalog.newest();
-            SnapshotReader.checkOwner(context, top);
-            try (SnapshotChain chain = SnapshotReader.open(context, inventory.catalog.chain(top))) {
-                loaded = new SnapshotReader(context).restore(top, factory, chain);
-                if (loaded == null) {
-                    found.addAll(SnapshotFinding.of(chain));
-                    inventory.reject(chain.damaged(), skipped, found);
-                }
-            }
-        }
+        final SnapshotChoice choice = new SnapshotChoice(context, inventory, catalogReader);
+        final LoadedSnapshot loaded = choice.restore(this::checkedNewest, factory);
         inventory.setStateBase(loaded == null ? null : loaded.manifest());
         if (loaded != null) {
             cached.onRestored(loaded);
             inventory.quarantineUnlessLast();
         }
-        return new RestoreReport(Optional.ofNullable(loaded), List.copyOf(skipped), List.copyOf(found));
+        return new RestoreReport(Optional.ofNullable(loaded), List.copyOf(choice.skipped), List.copyOf(choice.findings));
+    }
+
+    private SnapshotManifest checkedNewest() {
+        final SnapshotManifest newest = inventory.catalog.newest();
+        if (newest != null) {
+            SnapshotReader.checkOwner(context, newest);
+        }
+        return newest;
     }
 
     LoadedSnapshot restore(final SnapshotManifest manifest, final ArenaFactory factory, final ReadPace pace) {
