@@ -12,6 +12,8 @@ import java.nio.file.Path;
 
 /** The options that select a data directory or a cluster, shared by the commands that read and write keys. */
 final class StoreOptions {
+    static final String SALVAGE = "Reads a data directory's damaged log up to the damage, and names the entries that may be missing.";
+
     @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory.")
     private Path dataDir;
 
@@ -34,6 +36,9 @@ final class StoreOptions {
         description = "Uses buffers for values of 2 to 8 MiB with a cluster whose wal.record.max allows them.")
     private boolean largeValues;
 
+    @Option(names = "--salvage", scope = ScopeType.INHERIT, description = SALVAGE)
+    private boolean salvage;
+
     @Mixin
     private ConfigurationOptions configuration;
 
@@ -54,7 +59,7 @@ final class StoreOptions {
         if (cluster == null) {
             checkLocal(command);
         }
-        final KvSource readOnly = cluster == null ? KvReadOnly.tryOpen(dataDir, configuration, console) : null;
+        final KvSource readOnly = cluster == null ? KvReadOnly.tryOpen(dataDir, configuration, salvage, console) : null;
         return readOnly != null ? readOnly : open(command, console, KvNode.Purpose.READ, false);
     }
 
@@ -64,6 +69,9 @@ final class StoreOptions {
      * @param isNamed true if the command uses a named session.
      */
     KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
+        if (salvage) {
+            throw new ParameterException(command, "--salvage is for export, kv get, kv scan and kv tables with the --data-dir of a stopped node");
+        }
         if (cluster != null) {
             return openCluster(command, console, purpose, isNamed);
         }

@@ -72,6 +72,9 @@ final class WalReplay {
                 + "The first index that differs is named, with exit code 1.")
         private Path compare;
 
+        @Option(names = "--salvage", description = StoreOptions.SALVAGE)
+        private boolean salvage;
+
         @Mixin
         private ConfigurationOptions configuration;
 
@@ -112,17 +115,21 @@ final class WalReplay {
         if (options.compare != null) {
             readExpectedDigests();
         }
-        context.configuration(options.configuration.conclude());
+        context.configuration(options.configuration.conclude()).salvage(options.salvage);
         if (options.machine != null) {
             context.stateMachine(MachineClass.load(options.machine, options.classPath));
         }
         try (LogReplay replay = LogReplay.open(context)) {
             final long startIndex = replay.index();
             showStart(replay);
+            final int shownCount = replay.findings().size();
             final long startNs = System.nanoTime();
             applyAll(replay, options.isToCommitted() ? Math.min(to, replay.committedIndex()) : to);
             final double seconds = Math.max(1, System.nanoTime() - startNs) / 1e9;
             replay.checkStillUnused();
+            final List<String> shown = replay.findings().stream().limit(shownCount).map(String::valueOf).toList();
+            replay.warnings().stream().filter(warning -> !shown.contains(warning))
+                .forEach(warning -> root.console().err().println("cairn: warning: " + ErrorMessages.oneLine(warning)));
             showEnd(replay, startIndex, seconds);
             failOnDifference(replay);
         }
@@ -212,8 +219,9 @@ final class WalReplay {
             showJson(replay, startIndex, seconds);
             return;
         }
+        final boolean isTorn = replay.warnings().size() == replay.findings().size();
         final String end = replay.end() == null ? "not reached" : replay.end().isEmpty() ? "entry " + replay.index() :
-            "entry " + replay.index() + ", the rest was never fsynced and is incomplete: " + replay.end();
+            "entry " + replay.index() + (isTorn ? ", the rest was never fsynced and is incomplete: " : ", the rest is damaged: ") + replay.end();
         root.console().out().println("log end      " + end + "; fsynced to " + replay.floor() +
             (replay.isClosedInOrder() ? ", closed cleanly" : ", not closed cleanly"));
         root.console().out().println("committed    " + describeCommitted(replay, replay.index()));

@@ -143,7 +143,7 @@ class WalReplayTest {
             raw.write(value ^ 4);
         }
         final String damaged = refusal(1);
-        assertTrue(damaged.contains("entry 100 was fsynced (the durable index is ") && damaged.contains(segment + ": offset " + offset), damaged);
+        assertTrue(damaged.contains("index 100: the payload's checksum does not match") && damaged.contains(segment + ": offset " + offset), damaged);
         assertEquals(1, digests(replay("--to", "99")).size());
         Files.delete(dataDir.resolve("wal/identity"));
         assertTrue(refusal(1).contains("identity"));

@@ -17,6 +17,8 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
@@ -25,34 +27,48 @@ import org.agrona.concurrent.EpochClock;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The final state of a stopped single node: its newest intact snapshot, with the log after it replayed into memory. It holds shared locks on the data
- * directory and the log, and changes no file. Thread-safe.
+ * directory and the log, and changes no file. After a damaged page, reads continue on a state that is rebuilt from an older snapshot. Thread-safe.
  *
  * <p>Each version is read at the log time with which the node would start at that moment, so keys go on expiring.
  */
 public final class StoppedNode implements Version.Source, AutoCloseable {
+    /** Each retry of a query follows the rejection of a snapshot, and no chain is longer. */
+    private static final int RETRIES_MAX = 1_000;
+
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private final EpochClock clock;
     private LogReplay replay;
     private long clockOffsetMs;
     /** The latest time of any version, so that an expired key does not return if the wall clock is set back. Guarded by this object's monitor. */
     private long logTimeMs;
+    /** The listener, the warnings that it has received, and the snapshot that the replay had started from then. Guarded by the monitor. */
+    private Consumer<String> onWarning = warning -> { };
+    private final Set<String> reported = new HashSet<>();
+    private SnapshotManifest reportedStart;
 
     private StoppedNode(final EpochClock clock) {
         this.clock = clock;
     }
 
-    /** Locks the directory and replays its log. Throws the exceptions of {@link LogReplay}, or of {@link StorageIo#lockShared}. */
-    public static StoppedNode open(final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock) {
+    /**
+     * Locks the directory and replays its log. Throws the exceptions of {@link LogReplay}, or of {@link StorageIo#lockShared}.
+     *
+     * @param isSalvaging see {@link LogReplayContext#salvage}.
+     */
+    public static StoppedNode open(
+        final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock, final boolean isSalvaging) {
         final StoppedNode node = new StoppedNode(clock);
         // An interrupt would close the file channels.
         final boolean isInterrupted = Thread.interrupted();
         try {
             node.lock(dir, configuration, io);
-            node.replay(dir, configuration, io);
+            node.replay(dir, configuration, io, isSalvaging);
             return node;
         } catch (final RuntimeException | Error ex) {
             CloseHelper.quietCloseAll(node.open);
@@ -83,9 +99,9 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         }
     }
 
-    private void replay(final Path dir, final EffectiveConfiguration configuration, final StorageIo io) {
-        replay = LogReplay.open(
-            new LogReplayContext().dataDirectory(dir).configuration(configuration).storageIo(io).from(LogReplayContext.FROM_LATEST));
+    private void replay(final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final boolean isSalvaging) {
+        replay = LogReplay.open(new LogReplayContext()
+            .dataDirectory(dir).configuration(configuration).storageIo(io).from(LogReplayContext.FROM_LATEST).salvage(isSalvaging));
         open.push(replay);
         while (replay.next()) {
             if (replay.isCacheFull()) {
@@ -98,19 +114,34 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         clockOffsetMs = offsetMs == ClockFile.UNKNOWN ? 0 : offsetMs;
     }
 
-    /** Returns one line for each damaged snapshot that was skipped. The state is complete nevertheless. */
-    public List<String> warnings() {
-        return replay.findings().stream().map(String::valueOf).toList();
+    /** Passes the {@linkplain LogReplay#warnings() warnings} to a listener: those so far at once, and later ones on the thread of a read. */
+    public synchronized void onWarning(final Consumer<String> listener) {
+        onWarning = listener;
+        reported.clear();
+        reportWarnings();
+    }
+
+    private void reportWarnings() {
+        reportedStart = replay.start();
+        replay.warnings().stream().filter(reported::add).forEach(onWarning);
     }
 
     /** Pins the state. The index is ignored, because the state includes every entry. */
     @Override
     public synchronized Version open(final long leastIndex) {
+        logTimeMs = Math.max(logTimeMs, clock.time() + clockOffsetMs);
+        return new RetryingVersion(logTimeMs);
+    }
+
+    private synchronized Version pin(final long timeMs) {
         if (open.isEmpty()) {
             throw new KeyValueException(ReplyStatus.CLOSED, "the store is closed");
         }
-        logTimeMs = Math.max(logTimeMs, clock.time() + clockOffsetMs);
-        return ViewVersion.local(replay.readView(logTimeMs));
+        final Version version = ViewVersion.local(replay.readView(timeMs));
+        if (replay.start() != reportedStart) {
+            reportWarnings();
+        }
+        return version;
     }
 
     /** Releases the locks. Versions that are open stay readable. */
@@ -120,6 +151,43 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
             CloseHelper.closeAll(open);
         } finally {
             open.clear();
+        }
+    }
+
+    /** A version that moves to the rebuilt state after a damaged page. That state has the same rows, so a scan can continue. */
+    private final class RetryingVersion implements Version {
+        private final long timeMs;
+        private Version pinned;
+
+        RetryingVersion(final long timeMs) {
+            this.timeMs = timeMs;
+            pinned = pin(timeMs);
+        }
+
+        @Override
+        public long index() {
+            return pinned.index();
+        }
+
+        @Override
+        public Answer query(final byte[] query) {
+            for (int retries = 0; ; retries++) {
+                try {
+                    return pinned.query(query);
+                } catch (final DamagedPageException ex) {
+                    if (retries == RETRIES_MAX) {
+                        throw ex;
+                    }
+                    final Version damaged = pinned;
+                    pinned = pin(timeMs);
+                    damaged.close();
+                }
+            }
+        }
+
+        @Override
+        public void close() {
+            pinned.close();
         }
     }
 }

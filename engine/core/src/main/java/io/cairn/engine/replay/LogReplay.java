@@ -18,6 +18,7 @@ import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
+import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.SnapshotArchive;
@@ -28,10 +29,12 @@ import io.cairn.wal.LogReader;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.CloseHelper;
+import org.agrona.collections.MutableLong;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
@@ -41,7 +44,9 @@ import java.util.function.Supplier;
  * and expiry. The digest of the state is available after any entry. Use it to check that a state machine is deterministic, or that two
  * implementations agree.
  *
- * <p>The replay only reads the directory, and takes no lock. It refuses a directory that a running process has open.
+ * <p>The replay only reads the directory, and takes no lock. It refuses a directory that a running process has open. It treats damage as a node
+ * does: it refuses the same logs and gives the same {@link #warnings()}. When it meets a damaged page, it rebuilds the state from an older snapshot,
+ * in a new state machine.
  *
  * <p>A single node commits every entry in its log. A cluster member does not store its commit index, so only the entries covered by a snapshot are
  * known to be committed ({@link #committedIndex()}). In rare cases, later entries are replaced when the member restarts.
@@ -59,7 +64,12 @@ public final class LogReplay implements AutoCloseable {
     private final StorageIo storageIo;
     private final Path dataDirectory;
     private final long to;
+    private final boolean isSalvaging;
     private String machineName;
+    private Supplier<StateMachine> supplier;
+    private Path walDirectory;
+    private int pageSize;
+    private long newestSnapshotIndex;
     private LogReader reader;
     private SnapshotArchive archive;
     private ReplayStart origin;
@@ -75,12 +85,15 @@ public final class LogReplay implements AutoCloseable {
     private long term;
     private long timestampMs;
     private long commandCount;
+    /** True while the state is not that of the entry {@link #applied}, and for good if an entry or a rebuild has failed. */
+    private boolean isIncomplete;
     private boolean isClosed;
 
     private LogReplay(final LogReplayContext context) {
         storageIo = context.storageIo();
         dataDirectory = context.dataDirectory();
         to = context.to();
+        isSalvaging = context.isSalvaging();
     }
 
     /** Opens the directory and loads the starting state. The replay is positioned before the first entry to apply. */
@@ -99,33 +112,81 @@ public final class LogReplay implements AutoCloseable {
         checkUnused();
         final EffectiveConfiguration configuration = context.configuration();
         final Path named = configuration.directory(ConfigKeys.WAL_DIR, dataDirectory.resolve(NodeStorage.WAL_DIRECTORY));
-        final Path walDirectory = storageIo.exists(named) ? named : dataDirectory;
-        reader = new LogReader(storageIo, walDirectory);
+        walDirectory = storageIo.exists(named) ? named : dataDirectory;
+        reader = new LogReader(storageIo, walDirectory).salvage(isSalvaging);
         open.push(reader);
+        open.push(this::closeState);
         archive = new SnapshotArchive(new SnapshotContext()
             .dir(configuration.directory(ConfigKeys.SNAPSHOT_DIR, dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY)))
             .storageIo(storageIo)
             .conclude());
-        final Supplier<StateMachine> supplier = supplierFor(context);
+        supplier = supplierFor(context);
+        pageSize = pageSize(configuration);
+        newestSnapshotIndex = archive.list().stream().mapToLong(SnapshotManifest::index).max().orElse(0);
         origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.automaticBytes(configuration));
-        final LoadedSnapshot loaded = origin.load(context.from(), to);
-        if (loaded == null) {
-            tables = new Tables(origin.newArena(pageSize(configuration)));
-        } else {
-            start = loaded.manifest();
-            tables = loaded.tables();
-            applied = start.index();
-            term = start.term();
-            timestampMs = start.timestampMs();
-        }
-        open.push(tables.arena());
-        seek(walDirectory);
-        views = new ReadViews(tables);
-        sessions = new SessionTable(tables);
         sum = new StateSum(KEY_VALUE.equals(machineName));
         answer = new UnsafeBuffer(new byte[(int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8]);
-        openMachine(supplier, loaded == null ? SnapshotSource.EMPTY : loaded.source());
+        while (!attempt(() -> startFrom(origin.load(context.from(), to)))) {
+            // Each failed attempt rejects a snapshot, so the loop ends.
+        }
+        isIncomplete = false;
+    }
+
+    /** Replaces the state with that of a snapshot, or with an empty one if it is null, and positions the log after it. */
+    private void startFrom(final LoadedSnapshot loaded) {
+        isIncomplete = true;
+        closeState();
+        start = loaded == null ? null : loaded.manifest();
+        tables = loaded == null ? new Tables(origin.newArena(pageSize)) : loaded.tables();
+        applied = start == null ? 0 : start.index();
+        term = start == null ? 0 : start.term();
+        timestampMs = start == null ? 0 : start.timestampMs();
+        frozenIndex = -1;
+        seek();
+        views = new ReadViews(tables);
+        sessions = new SessionTable(tables);
+        openMachine(loaded == null ? SnapshotSource.EMPTY : loaded.source());
         application.useState(machine, sessions, tables.arena());
+    }
+
+    private void closeState() {
+        CloseHelper.closeAll(machine, tables == null ? null : tables.arena());
+        machine = null;
+    }
+
+    /** Runs an action on the state. Returns false if it has met a damaged page, even one that the machine ignored; that snapshot is then rejected. */
+    private boolean attempt(final Runnable action) {
+        try {
+            action.run();
+        } catch (final RuntimeException ex) {
+            if (tables == null || !archive.rejectDamaged(tables.arena())) {
+                throw ex;
+            }
+            return false;
+        }
+        return !archive.rejectDamaged(tables.arena());
+    }
+
+    /** Brings a state from an older snapshot to the last applied entry. If there is no such snapshot, the present state stays. */
+    private void rebuild() {
+        final long lastIndex = applied;
+        final long count = commandCount;
+        while (!attempt(() -> catchUp(lastIndex))) {
+            // Each failed attempt rejects a snapshot, so the loop ends.
+        }
+        commandCount = count;
+        isIncomplete = false;
+    }
+
+    private void catchUp(final long lastIndex) {
+        startFrom(origin.load(LogReplayContext.FROM_LATEST, lastIndex));
+        while (applied < lastIndex) {
+            if (!reader.next() || isCacheFull()) {
+                throw new EngineException(archive.findings().get(0) + "; the state cannot be rebuilt from an older snapshot: " +
+                    (reader.end() != null ? reader.end() : "the log after it changes too many pages; raise state.cache.size"));
+            }
+            apply();
+        }
     }
 
     private void checkUnused() {
@@ -160,21 +221,21 @@ public final class LogReplay implements AutoCloseable {
         return archive.list().isEmpty() ? (int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE) : archive.list().get(0).pages().pageSize();
     }
 
-    private void seek(final Path walDirectory) {
+    private void seek() {
         reader.seek(applied + 1);
-        if (reader.index() < applied) {
+        if (reader.index() < applied && !isSalvaging) {
             throw new EngineException(walDirectory + ": the log ends at entry " + reader.index() + ", before the snapshot at entry " + applied);
         }
-        if (applied > 0 && (reader.chain() != start.walChain() || reader.term() != term)) {
+        // The chain checksum covers the term.
+        if (applied > 0 && reader.index() == applied && reader.end() == null && reader.chain() != start.walChain()) {
             throw new EngineException(
                 walDirectory + ": the log does not continue the snapshot " + start.name() + ": they are not of the same history");
         }
     }
 
-    private void openMachine(final Supplier<StateMachine> supplier, final SnapshotSource source) {
+    private void openMachine(final SnapshotSource source) {
         try {
             machine = supplier.get();
-            open.push(machine);
             MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + applied + " has state machine");
             machine.open(new StateMachineContext().tables(tables).machineVersion(sessions.machineVersion()).conclude());
             machine.restore(source);
@@ -199,13 +260,21 @@ public final class LogReplay implements AutoCloseable {
      */
     public synchronized boolean next() {
         checkOpen();
-        if (applied >= to) {
-            return false;
+        final long index = applied + 1;
+        while (applied < index) {
+            if (applied >= to || !reader.next()) {
+                return false;
+            }
+            isIncomplete = true;
+            if (!attempt(this::apply)) {
+                rebuild();
+            }
+            isIncomplete = false;
         }
-        if (!reader.next()) {
-            reader.checkLastSegment();
-            return false;
-        }
+        return true;
+    }
+
+    private void apply() {
         final long index = reader.index();
         final int type = reader.type();
         timestampMs = reader.timestampMs();
@@ -221,31 +290,43 @@ public final class LogReplay implements AutoCloseable {
         }
         applied = index;
         commandCount += type == RecordDescriptor.COMMAND ? 1 : 0;
-        return true;
     }
 
     /** Returns the digest of the state as of {@link #index()}. */
     public synchronized long digest() {
         checkOpen();
         try {
-            return sum.of(views, machine, applied, timestampMs);
+            final MutableLong digest = new MutableLong();
+            while (!attempt(() -> digest.set(sum.of(views, machine, applied, timestampMs)))) {
+                rebuild();
+            }
+            return digest.get();
         } catch (final RuntimeException ex) {
             throw new EngineException("no digest of the state at entry " + applied + ": " + describe(ex), ex);
         }
     }
 
     /**
-     * Returns a view of the tables as of {@link #index()}, which the caller must close. Any thread may call this.
+     * Returns a view of the tables as of {@link #index()}, which the caller must close. Any thread may call this. If a view throws a
+     * {@link DamagedPageException}, call this again: it rebuilds the state first, or throws if it cannot.
      *
      * @param logTimeMs keys that have expired by this time, or by that of the last entry, are absent.
      */
     public synchronized ReadView readView(final long logTimeMs) {
         checkOpen();
+        while (!attempt(() -> freeze(logTimeMs))) {
+            rebuild();
+        }
+        return views.open(logTimeMs);
+    }
+
+    /** Freezes the state if it has changed, and opens a first view, which reads the list of tables. */
+    private void freeze(final long logTimeMs) {
         if (frozenIndex != applied) {
             views.freeze(applied, timestampMs);
             frozenIndex = applied;
+            views.open(logTimeMs).close();
         }
-        return views.open(logTimeMs);
     }
 
     /** Returns true once the changed pages fill three quarters of {@code state.cache.size}. They stay in memory, so going on exceeds that size. */
@@ -283,6 +364,16 @@ public final class LogReplay implements AutoCloseable {
         return archive.findings();
     }
 
+    /** Returns what a node would warn of when it opens the directory, as far as it has been read, and what a salvage has lost; one line each. */
+    public synchronized List<String> warnings() {
+        final List<String> warnings = new ArrayList<>(reader.warnings());
+        if (start != null && reader.index() < start.index()) {
+            warnings.add("the log ends before the snapshot " + start.name() + ": entries from " + (start.index() + 1) + " on may be missing");
+        }
+        archive.findings().forEach(finding -> warnings.add(finding.toString()));
+        return warnings;
+    }
+
     /** Returns the name of the state machine that the directory belongs to. */
     public String machineName() {
         return machineName;
@@ -310,8 +401,7 @@ public final class LogReplay implements AutoCloseable {
 
     /** Returns the last index known to be committed; {@link Long#MAX_VALUE} for a single node, which commits its entire log. */
     public long committedIndex() {
-        final List<SnapshotManifest> snapshots = archive.list();
-        return !isMember() ? Long.MAX_VALUE : snapshots.isEmpty() ? 0 : snapshots.get(snapshots.size() - 1).index();
+        return isMember() ? newestSnapshotIndex : Long.MAX_VALUE;
     }
 
     /** Returns why reading stopped: an empty string at the normal end of the log, or null if the end has not been reached. */
@@ -322,6 +412,9 @@ public final class LogReplay implements AutoCloseable {
     private void checkOpen() {
         if (isClosed) {
             throw new EngineException("the replay is closed");
+        }
+        if (isIncomplete) {
+            throw new EngineException(dataDirectory + ": the replay has failed, and its state is incomplete; open it again");
         }
     }
 

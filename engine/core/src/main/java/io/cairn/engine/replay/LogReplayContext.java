@@ -28,6 +28,7 @@ public final class LogReplayContext {
     private StorageIo storageIo = new MappedStorageIo();
     private long from = FROM_EARLIEST;
     private long to = Long.MAX_VALUE;
+    private boolean isSalvaging;
 
     /** Creates a context that replays the entire log through the built-in state machine. */
     public LogReplayContext() {
@@ -97,5 +98,18 @@ public final class LogReplayContext {
 
     long to() {
         return to;
+    }
+
+    /**
+     * Sets whether to replay a damaged log up to the damage, instead of failing. {@link LogReplay#warnings()} then names the entries that may be
+     * missing. The default is false.
+     */
+    public LogReplayContext salvage(final boolean value) {
+        isSalvaging = value;
+        return this;
+    }
+
+    boolean isSalvaging() {
+        return isSalvaging;
     }
 }

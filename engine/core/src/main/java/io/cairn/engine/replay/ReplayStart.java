@@ -8,9 +8,7 @@ import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotManifest;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
+import java.util.function.Predicate;
 
 /** Selects and loads the snapshot that a replay starts from. Not thread-safe. */
 final class ReplayStart {
@@ -47,14 +45,15 @@ final class ReplayStart {
     LoadedSnapshot load(final long from, final long to) {
         final boolean isFromNothing = from == LogReplayContext.FROM_NOTHING || from == LogReplayContext.FROM_EARLIEST && firstIndex == 1;
         if (!isFromNothing) {
-            final List<SnapshotManifest> candidates = candidates(from, Math.min(to, from > 0 ? from : Long.MAX_VALUE));
-            for (final SnapshotManifest candidate : candidates) {
-                final LoadedSnapshot loaded = archive.restore(candidate, (pageSize, pageCount) -> newArena(pageSize));
-                if (loaded != null) {
-                    return loaded;
-                }
+            final long indexMax = Math.min(to, from > 0 ? from : Long.MAX_VALUE);
+            final Predicate<SnapshotManifest> isContinued = manifest -> manifest.index() >= firstIndex - 1 && manifest.index() <= indexMax;
+            final boolean hasCandidate = archive.list().stream().anyMatch(isContinued);
+            final LoadedSnapshot loaded =
+                archive.restore(isContinued, from == LogReplayContext.FROM_EARLIEST, (pageSize, pageCount) -> newArena(pageSize));
+            if (loaded != null) {
+                return loaded;
             }
-            if (from > 0 && candidates.isEmpty() && !archive.list().isEmpty() && firstIndex > 1) {
+            if (from > 0 && !hasCandidate && !archive.list().isEmpty() && firstIndex > 1) {
                 throw new EngineException("no snapshot at or below entry " + from + " that the log continues, which begins at " + firstIndex +
                     "; see cairn snapshot list");
             }
@@ -62,18 +61,9 @@ final class ReplayStart {
         if (firstIndex > 1) {
             throw new EngineException(
                 walDirectory + ": the log begins at entry " + firstIndex + ", earlier entries are only in snapshots: " +
-                    (isFromNothing ? "start from one of them" : archive.findings().isEmpty() ? "bring them back" : "" + archive.findings().get(0)));
+                    (isFromNothing ? "start from one of them" : archive.findings().isEmpty() ? "bring them back" :
+                        archive.findings().get(0) + "; bring back that snapshot's directory, or restore a backup"));
         }
         return null;
-    }
-
-    /** Returns the snapshots that the log continues without a gap, in the order to try them. */
-    private List<SnapshotManifest> candidates(final long from, final long indexMax) {
-        final List<SnapshotManifest> candidates = new ArrayList<>(archive.list());
-        candidates.removeIf(manifest -> manifest.index() < firstIndex - 1 || manifest.index() > indexMax);
-        if (from != LogReplayContext.FROM_EARLIEST) {
-            Collections.reverse(candidates);
-        }
-        return candidates;
     }
 }

@@ -9,11 +9,15 @@ import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.snapshot.SnapshotArchive;
+import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Reads the data directory of a running or stopped node as a backup source, without taking its lock. Not thread-safe. */
@@ -22,6 +26,9 @@ public final class DirectorySource implements AutoCloseable {
     private final Path dir;
     private final Path logDirectory;
     private final SegmentLogSource log;
+    /** The snapshots as they were last listed, or null before {@link #open}. */
+    private SnapshotArchive archive;
+    private SnapshotContext snapshotContext;
 
     /** @throws EngineException if the directory holds an unfinished restore, or is marked as diverged. */
     public DirectorySource(final StorageIo io, final Path dir) {
@@ -44,6 +51,8 @@ public final class DirectorySource implements AutoCloseable {
      * other members have committed.
      */
     public BackupSource open(final Path snapshots, final boolean isStaleAllowed, final long nowMs) {
+        snapshotContext = new SnapshotContext().dir(snapshots).storageIo(io).conclude();
+        archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
         if (WriteAheadLog.isFormatted(io, logDirectory)) {
             return new BackupSource(io, snapshots, log, this, 0, io.exists(dir.resolve(BootstrapFile.FILE_NAME)) ? 0 : nowMs, offsetMs);
@@ -53,6 +62,29 @@ public final class DirectorySource implements AutoCloseable {
                 "with --allow-stale");
         }
         return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs);
+    }
+
+    /**
+     * Returns the name of the snapshot that a writable open would fall back to, after a copy of the newest one has failed. It reads whole chains.
+     *
+     * @throws RuntimeException the failure, unless the newest snapshot is damaged and an older one is intact.
+     */
+    String fallbackAfter(final RuntimeException failure) {
+        if (failure instanceof StorageException storage && storage.kind() == StorageException.Kind.NO_SPACE) {
+            throw failure;
+        }
+        archive = new SnapshotArchive(snapshotContext);
+        final int known = archive.findings().size();
+        final SnapshotManifest intact = archive.newestVerified();
+        if (intact == null || archive.findings().size() == known) {
+            throw failure;
+        }
+        return intact.name();
+    }
+
+    /** Returns one line for each damaged snapshot that was passed over, as a writable open reports it. */
+    List<String> warnings() {
+        return archive.findings().stream().map(String::valueOf).toList();
     }
 
     SegmentLogSource log() {

@@ -12,6 +12,7 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Reads entries from the segment files of a node that may be running. It neither pins nor maps segments, so a slow backup cannot keep the node from
@@ -65,20 +66,21 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     }
 
     /**
-     * Scans to the end of the log. The result includes every entry that was appended before this call.
+     * Scans to the end of the log, as a writable open would find it. The result includes every entry that was appended before this call.
      *
+     * @param isSalvaging true to end before damage that a writable open would refuse, with a warning.
      * @throws UnreadableTailException if the entries after the snapshot cannot be read.
      */
-    Tail tail(final LogPoint snapshot, final ReadPace pace) {
+    Tail tail(final LogPoint snapshot, final ReadPace pace, final boolean isSalvaging) {
         LogPoint end = snapshot;
         long lastWriteIndex = snapshot.index();
-        try (LogReader scan = new LogReader(io, dir)) {
+        try (LogReader scan = new LogReader(io, dir).salvage(isSalvaging)) {
             scan.seek(snapshot.index() + 1);
-            if (scan.index() != snapshot.index() || scan.chain() != snapshot.chain()) {
+            if (scan.end() == null && (scan.index() != snapshot.index() || scan.chain() != snapshot.chain())) {
                 throw new UnreadableTailException(dir + ": the log does not continue the snapshot at entry " + snapshot.index());
             }
             long unpacedBytes = 0;
-            while (next(scan)) {
+            while (scan.next()) {
                 end = new LogPoint(scan.index(), scan.term(), scan.timestampMs(), scan.chain());
                 if (scan.type() == RecordDescriptor.COMMAND || scan.type() == RecordDescriptor.CONFIGURATION) {
                     lastWriteIndex = scan.index();
@@ -89,30 +91,9 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
                     unpacedBytes = 0;
                 }
             }
-            // Check for compaction, because a segment that was recycled during the scan looks like the end of the log.
-            try (LogReader now = new LogReader(io, dir)) {
-                if (now.firstIndex() > end.index() + 1) {
-                    throw new UnreadableTailException(dir + ": the log was compacted while it was read");
-                }
-            }
+            return new Tail(end, lastWriteIndex, !scan.mayLackEntries(), scan.warnings());
         } catch (final WalException | StorageException ex) {
             throw new UnreadableTailException(ex.getMessage());
-        }
-        return new Tail(end, lastWriteIndex);
-    }
-
-    /**
-     * Advances the scan. A reader that catches up with the appender can see a hole with entries after it. Unlike damage, that hole is gone on a
-     * second read, and it is treated as the end of the log.
-     */
-    private boolean next(final LogReader scan) {
-        try {
-            return scan.next();
-        } catch (final WalException ex) {
-            if (read(scan.index() + 1, scan.index() + 1).capacity() == 0) {
-                throw ex;
-            }
-            return false;
         }
     }
 
@@ -123,7 +104,12 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
         reader = null;
     }
 
-    /** The last entry of a log, and the index of its last command or configuration entry, ignoring ticks and session entries. */
-    record Tail(LogPoint end, long lastWriteIndex) {
+    /**
+     * The last entry of a log, and the index of its last command or configuration entry, ignoring ticks and session entries.
+     *
+     * @param isWhole false if acknowledged entries may have followed; a warning then says so.
+     * @param warnings those of a writable open, or of the salvage.
+     */
+    record Tail(LogPoint end, long lastWriteIndex, boolean isWhole, List<String> warnings) {
     }
 }

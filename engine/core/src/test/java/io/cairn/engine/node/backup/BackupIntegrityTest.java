@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.engine.Backup;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.ReadPace;
@@ -68,8 +69,10 @@ final class BackupIntegrityTest {
         rig.files(DATA.resolve("wal"), "").stream().filter(file -> file.getFileName().toString().startsWith("0"))
             .forEach(file -> rig.flip(file, 10_000));
         assertRefused("the writes after the newest snapshot cannot be copied", () -> rig.backup().take(DATA));
-        assertFalse(rig.take(rig.backup().allowStale(true), Source.DIRECTORY).isCurrent());
-        assertEquals(first, rig.verified(rig.backup()::restore));
+        final Backup.Report report = rig.take(rig.backup().allowStale(true), Source.DIRECTORY);
+        assertFalse(report.isCurrent());
+        assertTrue(report.warnings().get(0).contains("entries " + (first + 2) + " to "), report::toString);
+        assertEquals(first + 1, rig.verified(rig.backup()::restore));
     }
 
     @ParameterizedTest
