@@ -28,7 +28,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -88,15 +90,29 @@ public final class Cairn implements KeyValueStore {
      *
      * @throws EngineException if there is no such store, or the log changes more than that.
      * @throws io.cairn.wal.io.StorageException of kind {@code LOCKED} if a writer has the directory open.
-     * @throws io.cairn.wal.WalException if the log is damaged.
+     * @throws io.cairn.wal.WalException if the log is damaged so that a writable open would refuse it; see {@link #salvage}.
      */
     public static KeyValueStore openReadOnly(final EngineContext context) {
+        return openReadOnly(context, false, ApiEvents::onReadOnlyWarning);
+    }
+
+    /**
+     * Like {@link #openReadOnly(EngineContext)}, but reads a damaged log up to the damage. The store may lack acknowledged writes.
+     *
+     * @param onWarning receives one line for each piece of damage; that of the log names the entries that may be missing.
+     */
+    public static KeyValueStore salvage(final EngineContext context, final Consumer<String> onWarning) {
+        return openReadOnly(context, true, Objects.requireNonNull(onWarning, "onWarning"));
+    }
+
+    private static KeyValueStore openReadOnly(final EngineContext context, final boolean isSalvaging, final Consumer<String> onWarning) {
         LibraryVersions.check(false);
         LibraryVersions.checkCompression();
         JvmFlags.check();
         final NodeSettings settings = context.conclude();
-        final StoppedNode node = StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock());
-        node.warnings().forEach(ApiEvents::onReadOnlyWarning);
+        final StoppedNode node =
+            StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock(), isSalvaging);
+        node.onWarning(onWarning);
         settings.configuration().inputWarnings().forEach(ApiEvents::onReadOnlyWarning);
         return EmbeddedKeyValueStore.readOnly(node, node);
     }

@@ -14,10 +14,12 @@ import org.agrona.concurrent.SystemEpochClock;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /** A data directory that this process has opened read-only. Not thread-safe. */
 final class KvReadOnly implements KvSource {
+    private static final Set<WalException.Kind> DAMAGE = Set.of(WalException.Kind.CORRUPT, WalException.Kind.LOST);
+
     private final StoppedNode node;
     private final Interruption interruption;
 
@@ -28,16 +30,19 @@ final class KvReadOnly implements KvSource {
     }
 
     /** Returns null if the directory should be opened for writing instead, which can replay a longer log, and explains every other problem. */
-    static KvReadOnly tryOpen(final Path dir, final ConfigurationOptions options, final Console console) {
+    static KvReadOnly tryOpen(final Path dir, final ConfigurationOptions options, final boolean isSalvaging, final Console console) {
         final EffectiveConfiguration configuration = KvNode.conclude(options::conclude);
         if (!Files.isDirectory(dir) || !Files.isReadable(dir)) {
             return null;
         }
         final StoppedNode node;
         try {
-            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE);
+            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging);
         } catch (final EngineException | WalException | SnapshotException | StorageException ex) {
-            if (Files.isWritable(dir)) {
+            if (!isSalvaging && ex instanceof WalException refusal && DAMAGE.contains(refusal.kind())) {
+                throw new CliFailure(ex.getMessage() + "; if only a segment is damaged, --salvage reads the entries before it", ex);
+            }
+            if (!isSalvaging && Files.isWritable(dir)) {
                 return null;
             }
             throw ex;
@@ -45,7 +50,8 @@ final class KvReadOnly implements KvSource {
             // A JVM flag or a library is missing, which the engine's start names.
             return null;
         }
-        KvNode.warn(Stream.concat(node.warnings().stream(), configuration.inputWarnings().stream()).toList(), console);
+        node.onWarning(warning -> console.err().println("cairn: warning: " + ErrorMessages.oneLine(warning)));
+        KvNode.warn(configuration.inputWarnings(), console);
         return new KvReadOnly(node, console.interruption());
     }
 

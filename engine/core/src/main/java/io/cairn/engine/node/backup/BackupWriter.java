@@ -5,11 +5,13 @@ import io.cairn.engine.storage.ForeignFiles;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
@@ -48,6 +50,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private BackupCatalog existing;
     private BackupInfo previousInfo;
     private boolean isTailSkipped;
+    private boolean isSalvaging;
+    /** The source's log after the snapshot, as the last attempt found it, or null if that is not copied. */
+    private SegmentLogSource.Tail tail;
     private boolean wasDamaged;
     private EpochClock wallClock;
     /** Null unless this run adds a snapshot to a backup that follows the log. */
@@ -86,7 +91,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         try (lock) {
             for (int attempt = 1; ; attempt++) {
                 try {
-                    return finish(copy.run(null));
+                    return finish(copyNewestIntact(copy));
                 } catch (final UnreadableTailException ex) {
                     if (attempt >= ATTEMPTS) {
                         skipTail(ex);
@@ -122,6 +127,17 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return follower == null ? this : follower;
     }
 
+    private SnapshotCopy.Result copyNewestIntact(final SnapshotCopy copy) {
+        try {
+            return copy.run(null);
+        } catch (final SnapshotException | StorageException ex) {
+            if (source.directory() == null) {
+                throw ex;
+            }
+            return copy.run(source.directory().fallbackAfter(ex));
+        }
+    }
+
     /** Returns the error for an attempt to back up into a node's own snapshot directory. */
     public static EngineException ownSnapshotsError(final Path dir) {
         return new EngineException(dir + ": here a node keeps its own snapshots; name a directory outside of it");
@@ -135,7 +151,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private void skipTail(final UnreadableTailException cause) {
         final String problem = "the writes after the newest snapshot cannot be copied (" + cause.getMessage() + ")";
         if (!options.isStaleAllowed()) {
-            throw new EngineException(problem + "; try again, or copy only the snapshot with --allow-stale", cause);
+            throw new EngineException(problem + "; try again, or copy what is left with --allow-stale", cause);
+        }
+        if (!isSalvaging) {
+            isSalvaging = true;
+            return;
         }
         warnings.add(problem);
         isTailSkipped = true;
@@ -160,8 +180,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         }
         existing = options.catalog();
         final LogPoint snapshot = LogPoint.of(top);
-        final SegmentLogSource.Tail tail =
-            source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, options.throttle());
+        tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, options.throttle(), isSalvaging);
         previousInfo = checkHistory(incoming);
         if (tail != null && tail.end().isBefore(previousInfo.index(), previousInfo.term())) {
             throw new EngineException(dir + " already reaches entry " + previousInfo.index() + ", and the source's log is older: it ends at entry " +
@@ -177,7 +196,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (includesLog) {
             copyLogBetweenSnapshots(incoming);
         }
-        final boolean needsTail = tail != null && (includesLog || hasNewWrites(snapshot, tail));
+        final boolean needsTail = tail != null && (includesLog || hasNewWrites(snapshot));
         if (needsTail && !copyLog(snapshot, tail.end())) {
             throw new UnreadableTailException("the log was compacted or truncated while it was read");
         }
@@ -249,7 +268,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
      * Returns true if the source's log has writes that the backup lacks, or contradicts the backup's log. The tick entries of an idle node alone do
      * not justify a new log file.
      */
-    private boolean hasNewWrites(final LogPoint snapshot, final SegmentLogSource.Tail tail) {
+    private boolean hasNewWrites(final LogPoint snapshot) {
         final LogPoint held = existing.log().lastContiguous(snapshot, Long.MAX_VALUE);
         if (held.index() < tail.lastWriteIndex()) {
             return true;
@@ -308,7 +327,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private Outcome finish(final SnapshotCopy.Result result) {
         final BackupCatalog after;
         final LogPoint end;
-        final long currentAtMs = isTailSkipped ? 0 : source.currentAtMs();
+        final long currentAtMs = isTailSkipped || tail != null && !tail.isWhole() ? 0 : source.currentAtMs();
+        warnings.addAll(tail == null ? List.of() : tail.warnings());
+        warnings.addAll(source.directory() == null ? List.of() : source.directory().warnings());
         synchronized (logGuard()) {
             after = options.catalog();
             end = after.end();

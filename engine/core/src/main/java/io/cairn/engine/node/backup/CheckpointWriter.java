@@ -33,6 +33,8 @@ public final class CheckpointWriter {
     private final StorageIo io;
     private final NewDataDirectory target;
     private final long historyId;
+    /** True in the last attempt, if the source may lack acknowledged writes: a damaged log is then copied up to the damage. */
+    private boolean isSalvaging;
 
     /** @param settings those of the source. */
     public CheckpointWriter(final BackupOptions options, final NodeSettings settings, final BackupSource source) {
@@ -59,8 +61,9 @@ public final class CheckpointWriter {
     private Outcome writeWithRetries() {
         for (int attempt = 1; ; attempt++) {
             final List<String> names = new SnapshotVerifier(io).names(source.snapshots());
+            isSalvaging = attempt == ATTEMPTS && options.isStaleAllowed();
             try {
-                return write(names.isEmpty() && source.directory() != null ? null : copy().find(null));
+                return names.isEmpty() && source.directory() != null ? write(null) : writeNewestIntact();
             } catch (final EngineException | SnapshotException | StorageException | UnreadableTailException ex) {
                 // Links that are left behind would keep the source from freeing space.
                 target.clear();
@@ -70,6 +73,18 @@ public final class CheckpointWriter {
                         new EngineException("the writes after the newest snapshot cannot be copied (" + ex.getMessage() + ")", ex) : ex;
                 }
             }
+        }
+    }
+
+    private Outcome writeNewestIntact() {
+        try {
+            return write(copy().find(null));
+        } catch (final SnapshotException | StorageException ex) {
+            if (source.directory() == null) {
+                throw ex;
+            }
+            target.clear();
+            return write(copy().find(source.directory().fallbackAfter(ex)));
         }
     }
 
@@ -85,7 +100,11 @@ public final class CheckpointWriter {
         }
         // What the source may delete soonest comes first. Links take no time, but a copy could outlast the log.
         final long linkedBytes = snapshot == null ? 0 : copy().link(snapshot.name());
-        final LogPoint end = writeLog(snapshot);
+        final LogPoint start = snapshot == null ? ORIGIN : LogPoint.of(snapshot);
+        final SegmentLogSource.Tail tail = source.directory() == null ? new SegmentLogSource.Tail(start, start.index(), true, List.of()) :
+            source.directory().log().tail(start, options.throttle(), isSalvaging);
+        final LogPoint end = tail.end();
+        writeLog(snapshot, start, end);
         if (snapshot != null && linkedBytes == 0) {
             copy().restore(snapshot.name());
         }
@@ -93,17 +112,16 @@ public final class CheckpointWriter {
         if (machineName != null) {
             MachineIdentity.claim(io, target.dir(), machineName);
         }
-        final List<String> warnings = new ArrayList<>();
+        final List<String> warnings = new ArrayList<>(tail.warnings());
+        warnings.addAll(source.directory() == null ? List.of() : source.directory().warnings());
         if (linkedBytes > io.usableSpaceBytes(target.dir())) {
             warnings.add(target.dir() + ": the checkpoint keeps " + linkedBytes + " bytes in use as the source changes, more than the volume has " +
                 "free; delete it before the source runs out of space");
         }
-        return new Outcome(end.index(), end.timestampMs(), linkedBytes, source.currentAtMs() != 0, warnings);
+        return new Outcome(end.index(), end.timestampMs(), linkedBytes, source.currentAtMs() != 0 && tail.isWhole(), warnings);
     }
 
-    private LogPoint writeLog(final SnapshotManifest snapshot) {
-        final LogPoint start = snapshot == null ? ORIGIN : LogPoint.of(snapshot);
-        final LogPoint end = source.directory() == null ? start : source.directory().log().tail(start, options.throttle()).end();
+    private void writeLog(final SnapshotManifest snapshot, final LogPoint start, final LogPoint end) {
         final long logId = snapshot != null ? snapshot.clusterId() : WriteAheadLog.clusterIdOf(io, LogLocation.find(io, settings.dataDirectory()));
         try (NewLog log = new NewLog(settings, target.wal(), logId, options.progress())) {
             log.begin(start, end.index());
@@ -121,7 +139,6 @@ public final class CheckpointWriter {
                 log.appendSingleNode(end, historyId);
             }
         }
-        return end;
     }
 
     /** The result of a checkpoint; {@code Checkpoint.Report} documents the fields. */

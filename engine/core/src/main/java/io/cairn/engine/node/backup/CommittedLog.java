@@ -99,7 +99,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 checkSingleNode(io, dir);
                 files = new DirectorySource(io, dir);
                 try {
-                    return files.log().tail(position, ReadPace.NONE).end().index();
+                    return files.log().tail(position, ReadPace.NONE, false).end().index();
                 } catch (final UnreadableTailException ex) {
                     return -1;
                 }
