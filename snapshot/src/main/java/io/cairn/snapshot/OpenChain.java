@@ -21,8 +21,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * keeps its disk space while it is open, and the node's writers come first:
  * <ol>
  * <li>Each snapshot's files are closed as soon as they are copied, oldest first, which is the order in which the node cleans them.</li>
- * <li>While deleted files are open on a volume with little free space, the copy is {@linkplain #isUrgent urgent}.</li>
- * <li>If they take more than the free space, or the node asks for it, all files are closed, and the copy starts over from a newer snapshot.</li>
+ * <li>Once a deleted file is open on a volume with little free space, the rest of the copy is {@linkplain #isUrgent urgent}.</li>
+ * <li>If the node asks for the space, all files are closed, and the copy starts over from a newer snapshot. A node that does not know of the copy
+ * cannot ask, so that happens once the deleted files take more than the free space.</li>
  * </ol>
  *
  * <p>The copy's thread owns this object. The node may {@linkplain #revoke revoke} it from another thread.
@@ -39,7 +40,7 @@ final class OpenChain implements AutoCloseable {
     private final Map<String, Element> elements = new LinkedHashMap<>();
     private volatile boolean isRevoked;
     private long uncheckedBytes;
-    private boolean isUrgent;
+    private volatile boolean isUrgent;
 
     OpenChain(final StorageIo io, final Path dir, final SnapshotHolds holds) {
         this.io = io;
@@ -51,6 +52,7 @@ final class OpenChain implements AutoCloseable {
     void open(final List<SnapshotManifest> chain) {
         lock.lock();
         try {
+            isRevoked = false;
             for (final SnapshotManifest manifest : chain) {
                 final Element element =
                     new Element(manifest, new ArrayList<>(), holds.hold(manifest.name(), manifest.lengthBytes(), this::revoke));
@@ -101,8 +103,13 @@ final class OpenChain implements AutoCloseable {
         return io.exists(dir.resolve(manifest.name())) ? failure : new VanishedException(failure.getMessage());
     }
 
-    /** Counts bytes that the copy has read anywhere, and returns true while it should ignore its rate limit. */
-    boolean isUrgent(final long readBytes) {
+    /** Returns true if the copy should ignore its rate limit, and fsync each file only at its end. */
+    boolean isUrgent() {
+        return isUrgent;
+    }
+
+    /** Counts bytes that the copy has read anywhere, and returns {@link #isUrgent()}. */
+    boolean onRead(final long readBytes) {
         uncheckedBytes += readBytes;
         if (uncheckedBytes >= CHECK_BYTES) {
             uncheckedBytes = 0;
@@ -124,12 +131,13 @@ final class OpenChain implements AutoCloseable {
             lock.unlock();
         }
         final long freeBytes = open.isEmpty() ? Long.MAX_VALUE : io.usableSpaceBytes(dir);
-        isUrgent = false;
         if (freeBytes / 2 < open.stream().mapToLong(SnapshotManifest::lengthBytes).sum()) {
             final Set<String> present = new HashSet<>(io.list(dir));
             final long deletedBytes = open.stream().filter(each -> !present.contains(each.name())).mapToLong(SnapshotManifest::lengthBytes).sum();
-            isUrgent = deletedBytes > 0;
-            if (deletedBytes > freeBytes) {
+            if (deletedBytes > 0) {
+                isUrgent = true;
+            }
+            if (deletedBytes > freeBytes && holds == SnapshotHolds.NONE) {
                 revoke();
             }
         }
@@ -137,6 +145,7 @@ final class OpenChain implements AutoCloseable {
 
     /** Closes all files now, or else when the read in progress ends. */
     private void revoke() {
+        isUrgent = true;
         isRevoked = true;
         if (lock.tryLock()) {
             try {

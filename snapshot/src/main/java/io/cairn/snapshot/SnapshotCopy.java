@@ -125,11 +125,12 @@ public final class SnapshotCopy {
      * @throws StorageException if an I/O operation fails. Snapshots that were intact in the target remain intact.
      */
     public Result run(final String name) {
+        final OpenChain files = new OpenChain(sourceIo, source, holds);
         for (int i = 1; ; i++) {
-            try (OpenChain files = new OpenChain(sourceIo, source, holds)) {
+            try (files) {
                 final List<SnapshotManifest> chain = chain(name);
                 files.open(chain);
-                throttle.suspendWhile(files::isUrgent);
+                throttle.suspendWhile(files::onRead);
                 return copy(chain, files);
             } catch (final OpenChain.VanishedException e) {
                 if (i == ATTEMPTS) {
@@ -302,6 +303,9 @@ public final class SnapshotCopy {
                 final SnapshotFile file = manifest.files().get(i);
                 for (long position = 0; position < file.lengthBytes(); ) {
                     final int length = files.read(manifest, i, position, chunk, (int)Math.min(CHUNK_BYTES, file.lengthBytes() - position));
+                    if (files.isUrgent()) {
+                        installer.syncEvery(Long.MAX_VALUE);
+                    }
                     installer.onChunk(file.name(), position, chunk, 0, length);
                     position += length;
                     copied += length;

@@ -7,7 +7,7 @@ package io.cairn.snapshot;
  */
 @FunctionalInterface
 public interface SnapshotHolds {
-    /** For a source in another process, or one that no node has open. */
+    /** For a source that cannot be told: a directory that another process has open, or nobody. */
     SnapshotHolds NONE = (snapshot, bytes, revoke) -> () -> { };
 
     /**

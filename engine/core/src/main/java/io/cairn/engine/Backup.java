@@ -217,8 +217,9 @@ public final class Backup {
         final long offsetMs = BackupSource.offsetMs(logTimeMs.orElse(ClockFile.UNKNOWN), askedMs, nowMs());
         member.takeSnapshot(pause);
         final LogSource log = logTimeMs.isPresent() ? member::readLog : LogSource.NONE;
-        return write(new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, isStaleAllowed ? 0 : startMs, offsetMs), null,
-            this::nowMs);
+        final long currentAtMs = isStaleAllowed ? 0 : startMs;
+        return write(
+            new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS), null, this::nowMs);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotHolds;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedRegion;
@@ -27,6 +28,9 @@ import java.util.OptionalLong;
 public final class MemberSnapshots implements StorageIo, AutoCloseable {
     /** The path of the member's snapshot directory within this file system. */
     public static final Path ROOT = Path.of("snapshots");
+
+    /** The member itself records which files it has opened for this reader. */
+    public static final SnapshotHolds HOLDS = (snapshot, bytes, revoke) -> () -> { };
 
     private static final int PAUSES_PER_POLL = 20;
 
