@@ -16,6 +16,8 @@ import java.nio.file.Path;
  * 150 ms to every start. The methods return the results of the C functions. Thread-safe.
  */
 final class CLibrary {
+    private static final int FALLOC_FL_PUNCH_HOLE_KEEP_SIZE = 0x2 | 0x1;
+
     private final Invoker invoker = Invoker.getInstance();
     private final MemoryIO memory = MemoryIO.getInstance();
     private final Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
@@ -70,6 +72,11 @@ final class CLibrary {
 
     int fallocate(final int fd, final long lengthBytes) {
         return (int)invoker.invokeN4(fallocate.context, fallocate.address, fd, 0, 0, lengthBytes);
+    }
+
+    /** Frees the blocks of a range, and keeps the file's length. */
+    int punchHole(final int fd, final long position, final long lengthBytes) {
+        return (int)invoker.invokeN4(fallocate.context, fallocate.address, fd, FALLOC_FL_PUNCH_HOLE_KEEP_SIZE, position, lengthBytes);
     }
 
     long mmap(final long address, final long lengthBytes, final int protection, final int flags, final int fd) {

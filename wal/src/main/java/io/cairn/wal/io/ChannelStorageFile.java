@@ -3,7 +3,9 @@ package io.cairn.wal.io;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.agrona.UnsafeApi;
 
+import java.io.FileDescriptor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -240,6 +242,18 @@ final class ChannelStorageFile implements StorageFile {
             Fallbacks.report(
                 "fallocate", "fallocate was refused for " + path + ", so space is reserved by writing zeros, which is slower; prefer ext4 or XFS");
         }
+    }
+
+    /** Uses the channel's own descriptor, because the file may have been unlinked. */
+    @Override
+    public boolean tryDeallocate(final long position, final long lengthBytes) {
+        final long descriptorOffset = JdkFields.offset(channel.getClass(), "fd", FileDescriptor.class);
+        final long numberOffset = JdkFields.offset(FileDescriptor.class, "fd", int.class);
+        if (!PosixMemory.isAvailable() || descriptorOffset == JdkFields.MISSING || numberOffset == JdkFields.MISSING || !channel.isOpen()) {
+            return false;
+        }
+        final int descriptor = UnsafeApi.getInt(UnsafeApi.getReference(channel, descriptorOffset), numberOffset);
+        return PosixMemory.POSIX.punchHole(descriptor, position, lengthBytes) == 0;
     }
 
     @Override

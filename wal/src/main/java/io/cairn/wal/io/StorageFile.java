@@ -111,6 +111,15 @@ public interface StorageFile extends AutoCloseable {
     void allocate(long lengthBytes);
 
     /**
+     * Tries to free the blocks of a range whose contents are no longer needed. The file keeps its length.
+     *
+     * @return false if the blocks stay allocated, as on a file system without holes.
+     */
+    default boolean tryDeallocate(final long position, final long lengthBytes) {
+        return false;
+    }
+
+    /**
      * Maps a range that lies entirely inside the file. The caller must keep the file open for as long as it uses the region.
      *
      * @param position the start of the range, a multiple of 4,096.
