@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
@@ -86,6 +87,11 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
     @Override
     public long sync() {
         return await(read(reads -> reads.version().index()));
+    }
+
+    @Override
+    public BulkLoader bulkLoader(final BulkLoader.Options options) {
+        throw readOnlyError();
     }
 
     @Override

@@ -1,10 +1,15 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.load.LoadTarget;
+import io.cairn.engine.load.StoreLoader;
 import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.versions.Version;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
@@ -32,6 +37,9 @@ public final class StoreGroup implements AutoCloseable {
     private final LocalReads localReads;
     private final Version.Source versions;
     private final Semaphore pins;
+    /** The open loaders, each with its store. */
+    private final Map<BulkLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
+    private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
     private volatile LongSupplier historyId = () -> 0;
     private StoreWriter localWriter;
     private LocalCommands localCommands;
@@ -124,6 +132,29 @@ public final class StoreGroup implements AutoCloseable {
         return this;
     }
 
+    /** Tells the stores' loaders about the engine's limits and disk. */
+    public StoreGroup loadingInto(final LoadTarget target) {
+        loadTarget = target;
+        return this;
+    }
+
+    BulkLoader newLoader(final KeyValueStore store, final BulkLoader.Options options) {
+        final BulkLoader loader = new StoreLoader(store, loadTarget, options, isInvoker, loaders::remove);
+        loaders.put(loader, store);
+        return loader;
+    }
+
+    /** Closes the loaders of one store, or of all stores if it is null. */
+    void closeLoaders(final KeyValueStore store) {
+        if (!loaders.isEmpty()) {
+            loaders.forEach((loader, owner) -> {
+                if (store == null || owner == store) {
+                    loader.close();
+                }
+            });
+        }
+    }
+
     /** Returns a new store. */
     public KeyValueStore keyValueStore() {
         return new EmbeddedKeyValueStore(this);
@@ -210,7 +241,13 @@ public final class StoreGroup implements AutoCloseable {
 
     /** Completes the calls in flight, and releases rings and threads even if stores are still open. Call after the engine has stopped. */
     @Override
-    public synchronized void close() {
+    public void close() {
+        closeConnections();
+        // A loader that waited for a reply has failed by now.
+        closeLoaders(null);
+    }
+
+    private synchronized void closeConnections() {
         if (commands != null) {
             commands.close();
         }

@@ -6,6 +6,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
@@ -275,6 +276,9 @@ final class EveryMethod {
         }
         if (WriteBatch.class == type) {
             return new WriteBatch().put(new byte[] {'k'}, new byte[1]);
+        }
+        if (BulkLoader.Options.class == type) {
+            return BulkLoader.Options.DEFAULT;
         }
         if (SessionIdentity.class == type) {
             return null;

@@ -1,0 +1,95 @@
+package io.cairn.engine.load;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.pipeline.link.DiskHolders;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.StateFactory;
+import io.cairn.fsm.Limits;
+import io.cairn.snapshot.sort.ExternalSort;
+import io.cairn.snapshot.sort.SpillSpace;
+import io.cairn.wal.io.MappedStorageIo;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * What a loader knows about its store beyond the store's interface.
+ *
+ * @param rowBytesMax no key and value that are longer together can be written.
+ * @param directory the engine's snapshot directory; null if there is none in this machine's file system.
+ * @param disk the account of that directory's volume; null if there is no such directory.
+ */
+public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, DiskHolders disk) {
+    /** A cluster, whose own limits a client does not know. */
+    public static final LoadTarget REMOTE = new LoadTarget(Limits.VALUE_BYTES_CAP, Long.MAX_VALUE, null, null);
+
+    private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
+
+    /** Describes an engine that has just started, and deletes what a crash has left of a spill file. */
+    public static LoadTarget open(final EffectiveConfiguration configuration, final NodeStorage storage, final DiskHolders disk) {
+        final int valueBytesMax = StateFactory.valueBytesMax(configuration);
+        final long rowBytesMax = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
+        if (!(storage.storageIo() instanceof MappedStorageIo)) {
+            return new LoadTarget(valueBytesMax, rowBytesMax, null, null);
+        }
+        ExternalSort.removeLeftovers(storage.storageIo(), storage.snapshotDirectory());
+        return new LoadTarget(valueBytesMax, rowBytesMax, storage.snapshotDirectory(), disk);
+    }
+
+    /** @param chosen the directory that the user has chosen, or null. */
+    SpillSpace spillSpace(final Path chosen) {
+        return new SpillSpace() {
+            /** Whether the spill file shares the store's volume; null until its first write. */
+            private Boolean isCounted;
+
+            @Override
+            public Path directory() {
+                return chosen != null ? chosen : directory != null ? directory : temporaryDirectory();
+            }
+
+            @Override
+            public void reserve(final Path file, final long bytes) {
+                if (isCounted == null) {
+                    isCounted = disk != null && (chosen == null || isOnStoresVolume(chosen));
+                }
+                if (isCounted) {
+                    disk.reserveSpill(file, bytes);
+                }
+            }
+
+            @Override
+            public void release(final long bytes) {
+                if (Boolean.TRUE.equals(isCounted)) {
+                    disk.releaseSpill(bytes);
+                }
+            }
+        };
+    }
+
+    private boolean isOnStoresVolume(final Path other) {
+        try {
+            return Files.getAttribute(other, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"));
+        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+            return true;
+        }
+    }
+
+    private static Path temporaryDirectory() {
+        return Stream.of(System.getProperty("java.io.tmpdir"), "/var/tmp").map(Path::of).filter(LoadTarget::isWritableDisk).findFirst()
+            .orElseThrow(() -> new EngineException("neither java.io.tmpdir nor /var/tmp is a writable directory on a disk; choose a spill directory"
+                + " with BulkLoader.Options.withSpillDirectory, or --spill-dir"));
+    }
+
+    private static boolean isWritableDisk(final Path candidate) {
+        try {
+            return Files.isWritable(candidate) && !MEMORY_FILE_SYSTEMS.contains(Files.getFileStore(candidate).type());
+        } catch (final IOException unknown) {
+            return false;
+        }
+    }
+}
