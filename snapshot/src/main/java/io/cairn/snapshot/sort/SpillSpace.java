@@ -2,14 +2,16 @@ package io.cairn.snapshot.sort;
 
 import java.nio.file.Path;
 
-/** The directory of a sort's spill file, and the account of its disk space. Called by one thread at a time. */
+/** The directory of a sort's spill file, and the account of its disk space, if it has one. Called by one thread at a time. */
 public interface SpillSpace {
     /** Returns the directory, which is created if it is missing. Not called unless the sort spills. */
     Path directory();
 
     /** Called before bytes are written. Throws a {@code StorageException} of kind {@code NO_SPACE} if they do not fit. */
-    void reserve(Path file, long bytes);
+    default void reserve(final Path file, final long bytes) {
+    }
 
     /** Called after reserved bytes have been freed. */
-    void release(long bytes);
+    default void release(final long bytes) {
+    }
 }
