@@ -35,7 +35,7 @@ final class CapacityCommandTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "--rows disk|there are open, start, restart, compacted, space, steady, speed, load, after-load, memory, large",
+        "--rows disk|there are open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory, large",
         "--only oracle|there are cairn, rocksdb, lmdb",
         "--rows large --only lmdb|measures only Cairn",
         "--rows load,memory|memory includes load",
@@ -90,6 +90,14 @@ final class CapacityCommandTest {
         assertEquals(0, run("--rows start,after-load --only cairn --keys 2k --size 1m --no-cgroup --sustain 120ms --data-dir " + directory),
             text::toString);
         for (final String figure : List.of("p90 of the first 2 s, us", "p90 of the next 2 s, us", "gets/s, part 12 of 12")) {
+            assertTrue(text.toString().matches("(?s).*" + figure + ": [1-9].*"), text::toString);
+        }
+    }
+
+    @Test
+    void shouldMeasureTheSortedLoadsBesideAReader() {
+        assertEquals(0, run("--rows bulk --only cairn,rocksdb-sst --size 8m --no-cgroup --data-dir " + directory), text::toString);
+        for (final String figure : List.of("cairn: bulk load, puts/s", "rocksdb-sst: bulk load, puts/s", "cairn: bulk load, p99 of a reader, us")) {
             assertTrue(text.toString().matches("(?s).*" + figure + ": [1-9].*"), text::toString);
         }
     }

@@ -24,13 +24,15 @@ import java.util.function.Consumer;
 public final class CapacityRun {
     /** The names of the available benchmarks. {@code measureLarge} measures only Cairn. */
     public static final List<String> ROWS =
-        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "after-load", "memory", "large");
+        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large");
     /** Product name for Cairn with {@code snapshot.fallback=false}. */
     public static final String NO_FALLBACK = "no-fallback";
     /** Product name for the other Cairn build given by {@link CapacityPlan#baseline}. */
     public static final String BASELINE = "baseline";
+    /** Product name for RocksDB loaded through a sort and {@code SstFileWriter}. Only the row {@code bulk} differs from {@code rocksdb}. */
+    public static final String ROCKSDB_SST = "rocksdb-sst";
     /** The names of all products that can be measured. */
-    public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb", NO_FALLBACK, BASELINE);
+    public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb", NO_FALLBACK, BASELINE, ROCKSDB_SST);
 
     private static final List<String> JVM_FLAGS = List.of(
         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
@@ -51,6 +53,8 @@ public final class CapacityRun {
     private static final long START_PHASE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long AFTER_LOAD_NS = TimeUnit.MINUTES.toNanos(2);
     private static final int AFTER_LOAD_PARTS = 12;
+    private static final int BULK_GETS_PER_SECOND = 1_000;
+    private static final int BULK_CHECKED_KEYS = 5_000;
     private static final double NS_PER_US = 1e3;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
@@ -69,6 +73,7 @@ public final class CapacityRun {
     private String turnName;
     private int keys;
     private boolean isOrdered;
+    private boolean isBulk;
     private boolean isJson;
 
     /**
@@ -96,10 +101,11 @@ public final class CapacityRun {
      */
     public void run(final String row, final List<String> products, final String values, final boolean isNamed) throws IOException {
         isOrdered = "large".equals(row);
+        isBulk = "bulk".equals(row);
         isJson = "json".equals(values);
         label = isNamed ? values + ": " : "";
         final boolean hasTurns = "memory".equals(row) || "load".equals(row) && plan.hasGets();
-        final boolean isLimited = List.of("load", "after-load", "memory", "large").contains(row);
+        final boolean isLimited = List.of("load", "bulk", "after-load", "memory", "large").contains(row);
         keys = isLimited ? (int) (plan.sizeBytes() / StoreWorker.ENTRY_BYTES) : plan.keys();
         final List<String> names = isOrdered ? products.stream().filter(CapacityRun::isCairn).toList() : products;
         try {
@@ -128,6 +134,7 @@ public final class CapacityRun {
                 case "open" -> open(run);
                 case "start" -> measureStartup();
                 case "after-load" -> measureAfterLoad();
+                case "bulk" -> measureBulkLoad();
                 case "restart" -> measureRestart();
                 case "compacted" -> measureCompacted();
                 case "space" -> measureSpace();
@@ -329,25 +336,51 @@ public final class CapacityRun {
 
     /** Loads a store and records its rate, disk use and write amplification. Returns false if the load hit the time limit. */
     private boolean loadBeyondMemory(final StoreProcess store) throws IOException {
+        final long durationNs = measureLoad(store, "memory limit, load", "load " + (isCairn(product) ? Long.MAX_VALUE : plan.loadLimitNs()), null);
+        final long loaded = store.sendRequest("loaded");
+        recordMetric("memory limit, random load, puts/s", loaded * NS_PER_S / durationNs);
+        recordMetric("memory limit, random load, % of the keys", 100 * loaded / keys);
+        return loaded == keys;
+    }
+
+    /** Measures a load in random order beside a reader. The products that have no sorted load write batches. */
+    private void measureBulkLoad() throws IOException {
+        final boolean isSorted = ROCKSDB_SST.equals(product) || isCairn(product) && !BASELINE.equals(product);
+        try (StoreProcess store = start()) {
+            sendRequest(store, "create");
+            store.sync();
+            sendRequest(store, "steady-reader " + BULK_GETS_PER_SECOND);
+            recordMetric("bulk load, puts/s", keys * NS_PER_S / measureLoad(store, "bulk load", isSorted ? "bulk" : "load", "steady-stop"));
+            recordMetric("bulk load, p99 of a reader, us", store.sendRequest("steady-latency 99") / NS_PER_US);
+            sendRequest(store, "read " + BULK_CHECKED_KEYS);
+        }
+    }
+
+    /**
+     * Runs a load, records its disk use and write amplification, and returns its duration.
+     *
+     * @param lastCommand sent as soon as the load has ended; may be null.
+     */
+    private long measureLoad(final StoreProcess store, final String name, final String command, final String lastCommand) throws IOException {
         final Optional<BlockDevice> device = device();
         store.sync();
         final long writtenBeforeBytes = device.isPresent() ? device.get().writtenBytes() : 0;
         store.startSampling();
         final long startNs = System.nanoTime();
-        final long liveBytes = sendRequest(store, "load " + (isCairn(product) ? Long.MAX_VALUE : plan.loadLimitNs()));
+        final long liveBytes = sendRequest(store, command);
         final long durationNs = System.nanoTime() - startNs;
+        if (lastCommand != null) {
+            store.sendRequest(lastCommand);
+        }
         final long peakBytes = store.peakDiskBytes();
         store.stopSampling();
-        final long loaded = store.sendRequest("loaded");
-        recordMetric("memory limit, random load, puts/s", loaded * NS_PER_S / durationNs);
-        recordMetric("memory limit, random load, % of the keys", 100 * loaded / keys);
-        recordMetric("memory limit, load, peak disk, MiB", peakBytes / MIB);
-        recordMetric("memory limit, load, peak disk / live", (double) peakBytes / liveBytes);
+        recordMetric(name + ", peak disk, MiB", peakBytes / MIB);
+        recordMetric(name + ", peak disk / live", (double) peakBytes / liveBytes);
         if (device.isPresent()) {
             store.sync();
-            recordMetric("memory limit, load, bytes written / bytes put", (double) (device.get().writtenBytes() - writtenBeforeBytes) / liveBytes);
+            recordMetric(name + ", bytes written / bytes put", (double) (device.get().writtenBytes() - writtenBeforeBytes) / liveBytes);
         }
-        return loaded == keys;
+        return durationNs;
     }
 
     private Optional<BlockDevice> device() throws IOException {
@@ -433,11 +466,11 @@ public final class CapacityRun {
     }
 
     /**
-     * Returns the heap size that the manual recommends. An ordered load needs less, because it fills pages completely and does not modify them during
-     * a snapshot.
+     * Returns the heap size that the manual recommends. An ordered or sorted load needs less, because it fills pages completely and does not modify
+     * them during a snapshot.
      */
     private long heapMib() {
-        final long mibPerGib = isOrdered ? HEAP_MIB_PER_GIB * 2 / 3 : HEAP_MIB_PER_GIB;
+        final long mibPerGib = isOrdered || isBulk ? HEAP_MIB_PER_GIB * 2 / 3 : HEAP_MIB_PER_GIB;
         return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * StoreWorker.ENTRY_BYTES >> 30));
     }
 

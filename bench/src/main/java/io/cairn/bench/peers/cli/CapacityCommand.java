@@ -47,7 +47,8 @@ import java.util.stream.Stream;
             + "compacted (disk of a new store, and after a load and a compaction), space (peak disk and memory during overwrites, and after "
             + "deleting 90 %%), steady (bytes written, peak disk and latency of overwrites at a fixed rate), speed (open, gets and sustained puts), "
             + "load (random load and gets under a memory limit), memory (the same, then Zipfian gets and a mix), large (Cairn only: load in key "
-            + "order, open, verify and back up under that limit). Minutes each."
+            + "order, open, verify and back up under that limit), bulk (the same random load through Cairn's bulk loader, beside 1,000 gets/s of "
+            + "cached keys; the others write batches). Minutes each."
     })
 final class CapacityCommand implements Callable<Integer> {
     private static final long KEYS_MAX = 1_000_000_000;
@@ -59,12 +60,13 @@ final class CapacityCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
-        description = "Some of open, start, restart, compacted, space, steady, speed, load, after-load, memory and large "
+        description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory and large "
             + "(default: ${DEFAULT-VALUE}).")
     private List<String> rows;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",", defaultValue = "cairn,rocksdb,lmdb",
-        description = "Measure only these products; no-fallback is Cairn with snapshot.fallback=false (default: ${DEFAULT-VALUE}).")
+        description = "Measure only these products; no-fallback is Cairn with snapshot.fallback=false, and in the row bulk "
+            + "rocksdb-sst is RocksDB with Cairn's sort in front of SstFileWriter (default: ${DEFAULT-VALUE}).")
     private List<String> products;
 
     @Option(names = "--baseline", paramLabel = "CLASSPATH",
@@ -107,15 +109,15 @@ final class CapacityCommand implements Callable<Integer> {
     private long idleNs;
 
     @Option(names = "--size", paramLabel = "SIZE", defaultValue = "2g", converter = Converters.SizeBytes.class,
-        description = "load, after-load, memory, large: keys and values to load (default: ${DEFAULT-VALUE}).")
+        description = "load, bulk, after-load, memory, large: keys and values to load (default: ${DEFAULT-VALUE}).")
     private long sizeBytes;
 
     @Option(names = "--memory", paramLabel = "SIZE", defaultValue = "1g", converter = Converters.SizeBytes.class,
-        description = "load, after-load, memory, large: limit of the store's control group, page cache included (default: ${DEFAULT-VALUE}).")
+        description = "load, bulk, after-load, memory, large: limit of the store's control group, page cache included (default: ${DEFAULT-VALUE}).")
     private long memoryBytes;
 
     @Option(names = "--no-cgroup",
-        description = "load, after-load, memory, large: make no control group, because this command already runs under a limit.")
+        description = "load, bulk, after-load, memory, large: make no control group, because this command already runs under a limit.")
     private boolean isLimitedAlready;
 
     @Option(names = "--threads", paramLabel = "N", defaultValue = "4",

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /**
  * The child process of a capacity benchmark. It runs one store on the data of the service workload, without fsync unless it is opened with "open
@@ -71,7 +72,7 @@ public final class StoreWorker {
         final long stateBytes = (long) keys * ENTRY_BYTES;
         return switch (product) {
             case "cairn" -> new SharedCairn(settings);
-            case "rocksdb" -> new SharedRocks(stateBytes, memoryBytes / 3, CompressionType.LZ4_COMPRESSION);
+            case "rocksdb", "rocksdb-sst" -> new SharedRocks(stateBytes, memoryBytes / 3, CompressionType.LZ4_COMPRESSION);
             default -> new SharedLmdb(stateBytes);
         };
     }
@@ -100,10 +101,10 @@ public final class StoreWorker {
     /**
      * Executes one command and returns its reply:
      * <ul>
-     * <li>"load" and "delete": the live bytes.
+     * <li>"load", "bulk" and "delete": the live bytes.
      * <li>"loaded": the number of keys written by the last load.
      * <li>"get", "put" and "mix": operations per second.
-     * <li>"steady-...": a measurement of the last steady writer, or of the last "paced" mix.
+     * <li>"steady-...": a measurement of the last steady writer or reader, or of the last "paced" mix.
      * <li>Any other command: its duration in nanoseconds.
      * </ul>
      */
@@ -122,6 +123,12 @@ public final class StoreWorker {
             case "load" -> {
                 return load(words.length > 1 ? Long.parseLong(words[1]) : Long.MAX_VALUE);
             }
+            case "bulk" -> {
+                final ServiceData data = new ServiceData(++seed, isJson);
+                return store instanceof SharedCairn cairn ? BulkLoads.load(cairn.engine(), data, keys) :
+                    BulkLoads.ingest(((SharedRocks) store).db(), directory, data, keys);
+            }
+            case "steady-reader" -> startReader(words[1]);
             case "loaded" -> {
                 return loadedKeys;
             }
@@ -131,7 +138,7 @@ public final class StoreWorker {
             case "get", "put", "mix" -> {
                 return measure(words);
             }
-            case "read" -> read(keys);
+            case "read" -> read(words.length > 1 ? Math.min(keys, Integer.parseInt(words[1])) : keys);
             case "steady" -> writer = WorkloadRunner.start(
                 store, workload("put").withSetting("rate", words[1]).withDurations(0, STEADY_NS_MAX), 1, new SplittableRandom(++seed));
             case "paced" -> written = WorkloadRunner.run(
@@ -169,6 +176,15 @@ public final class StoreWorker {
     private void open(final boolean isSynced) throws Exception {
         store.open(directory, isSynced);
         client = store.newClient();
+    }
+
+    /** Puts one batch, and starts a thread that reads those few keys at a fixed rate, so that they stay in the cache. */
+    private void startReader(final String rate) throws Exception {
+        final int count = Math.min(keys, BATCH_ROWS);
+        final ServiceData data = new ServiceData(++seed, isJson);
+        client.putAll(IntStream.range(0, count).mapToObj(number -> new Row(key(data, number), data.value(number))).toList());
+        final Workload gets = workload("get").withSetting("keys", count).withSetting("rate", rate).withDurations(0, STEADY_NS_MAX);
+        writer = WorkloadRunner.start(store, gets, 1, new SplittableRandom(++seed));
     }
 
     private byte[] key(final ServiceData data, final int number) {

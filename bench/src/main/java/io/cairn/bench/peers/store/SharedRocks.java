@@ -85,6 +85,10 @@ public final class SharedRocks implements PeerStore {
         });
     }
 
+    public RocksDB db() {
+        return rocks.db();
+    }
+
     @Override
     public PeerClient newClient() {
         return new RocksCalls(rocks.db(), rocks.writeOptions());
