@@ -68,7 +68,8 @@ final class HouseTest {
         // The simulator damages single page records, so it knows the format.
         .that().resideOutsideOfPackages("io.cairn.snapshot..", "io.cairn.engine.sim..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.snapshot..")
-            .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan", "io.cairn.snapshot.pace"))));
+            .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan", "io.cairn.snapshot.pace",
+                "io.cairn.snapshot.sort"))));
 
     @ArchTest
     static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles();

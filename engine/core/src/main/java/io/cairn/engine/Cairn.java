@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyRange;
@@ -219,6 +220,11 @@ public final class Cairn implements KeyValueStore {
     @Override
     public <T> T transaction(final Function<Transaction, T> body) {
         return store.transaction(body);
+    }
+
+    @Override
+    public BulkLoader bulkLoader(final BulkLoader.Options options) {
+        return store.bulkLoader(options);
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.embedded.SessionOpening;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.gateway.AdminHandler;
+import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.node.EngineMonitor;
 import io.cairn.engine.node.LibraryVersions;
 import io.cairn.engine.node.backup.BackupSession;
@@ -153,6 +154,7 @@ public final class StorageEngine implements AutoCloseable {
         adminServer = cluster == null ? null : newAdminServer();
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null)
+            .loadingInto(LoadTarget.open(configuration, storage, pipeline.positions().space.holders))
             .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, CycleArbiter.Scheduler.THREADS) : null);
         shutdown = new AutoCloseable[] {
             pipeline::giveUpLeadership, adminServer, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};

@@ -16,13 +16,13 @@ import java.util.stream.Stream;
  * Selects the LZ4 implementation: native if its library loads, otherwise pure Java. Both write the same format. Only methods present in every
  * lz4-java release are used, because Kafka may put another version on the class path.
  */
-final class Lz4 {
+public final class Lz4 {
     private static final Path MAPPINGS = Path.of("/proc/self/maps");
     private static final LZ4Factory FACTORY = factory();
 
-    static final LZ4Compressor COMPRESSOR = FACTORY.fastCompressor();
+    public static final LZ4Compressor COMPRESSOR = FACTORY.fastCompressor();
     /** The safe decompressor checks the bounds of both buffers, even for corrupt input. */
-    static final LZ4SafeDecompressor DECOMPRESSOR = FACTORY.safeDecompressor();
+    public static final LZ4SafeDecompressor DECOMPRESSOR = FACTORY.safeDecompressor();
 
     private Lz4() {
     }

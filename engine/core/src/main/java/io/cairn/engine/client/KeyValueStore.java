@@ -140,6 +140,16 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
         throw new UnsupportedOperationException("this store cannot sync");
     }
 
+    /** Returns a loader that writes many rows in any order, much faster than batches do once the data exceeds memory. The caller must close it. */
+    default BulkLoader bulkLoader() {
+        return bulkLoader(BulkLoader.Options.DEFAULT);
+    }
+
+    /** Like {@link #bulkLoader()}, with the given memory and spill directory. */
+    default BulkLoader bulkLoader(final BulkLoader.Options options) {
+        throw new UnsupportedOperationException("this store has no bulk loader");
+    }
+
     /**
      * Writes all tables, keys, values and expiry times of one consistent state, in the format of {@code cairn export}, while the store keeps serving.
      * The state is pinned as for {@link #iterate}, and includes every write acknowledged before this call. The stream is flushed but not closed.

@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
@@ -303,6 +304,11 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     @Override
+    public BulkLoader bulkLoader(final BulkLoader.Options options) {
+        return group.newLoader(this, options);
+    }
+
+    @Override
     public ExportSummary exportTo(final OutputStream out) throws IOException {
         return PinnedReads.export(defaultTable.tryPin(), out);
     }
@@ -339,6 +345,10 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     @Override
     public void close() {
-        calls.close();
+        try {
+            group.closeLoaders(this);
+        } finally {
+            calls.close();
+        }
     }
 }
