@@ -333,6 +333,11 @@ public final class Pipeline implements AutoCloseable {
         return path.localWrites().finishedCount() + path.localWrites().unfinishedCount();
     }
 
+    /** Returns the index of the last appended entry, published or not, in an engine without threads. */
+    public long lastAssignedIndex() {
+        return sequencer.lastAssignedIndex();
+    }
+
     public long ingressDepthBytes() {
         return path.ingress().size();
     }

@@ -7,6 +7,9 @@ import io.cairn.engine.raft.Role;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WriteAheadLog;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
+
 /**
  * Checks log time, by which keys and sessions expire, against true simulated time, regardless of the members' wall clocks. A leader's log time must
  * advance at the rate of its monotonic clock, and a new leader must continue from its predecessor's log time. A new leader may lag by the time that
@@ -33,9 +36,11 @@ final class LogTimeChecker {
     private final double[] lastAppendMs;
     /** The term of each member's last log entry. */
     private final long[] seenTerm;
-    private long seenLocalWrites;
-    /** Entries up to this index may be local writes that were published in a later step than they were appended. */
-    private long localIndexMax;
+    /** The appends that are not checked yet, oldest first. A store's caller may append an entry that is published only in a later step. */
+    private final Queue<Append> appends = new ArrayDeque<>();
+    private final boolean isSingleNode;
+    /** On a single node, the last entry that was put into {@link #appends}, or that was logged during startup. */
+    private long notedIndex;
     private long term;
     private double leaderOffsetMs;
     private double leaderStartMs;
@@ -43,19 +48,24 @@ final class LogTimeChecker {
     private double latestMs;
     private boolean isTimeCommitted;
 
+    /** The true time and the member's monotonic time at which an entry was appended. */
+    private record Append(long index, double realMs, double ownMs) {
+    }
+
     LogTimeChecker(final FaultMix mix, final Coverage coverage) {
         this.coverage = coverage;
         jumpMaxMs = mix.isClockDrifting() ? DRIFT_JUMP_MAX_MS : JUMP_MAX_MS;
+        isSingleNode = mix.variant().isSingleNode();
         // Double the tolerance on a single node. It reads its monotonic clock once per wall-clock millisecond, which may span almost three monotonic
         // milliseconds.
-        roundingMs = mix.variant().isSingleNode() ? 2 * ROUNDING_MS : ROUNDING_MS;
+        roundingMs = isSingleNode ? 2 * ROUNDING_MS : ROUNDING_MS;
         lastPositions = new long[mix.members() + mix.spares()];
         lastAppendMs = new double[lastPositions.length];
         seenTerm = new long[lastPositions.length];
     }
 
     /**
-     * Checks the timestamp of a leader's newest entry after the member has done a step of work.
+     * Checks the timestamp of a leader's newest entry. Call it before time advances, whenever the member or a store's caller has worked.
      *
      * @param nowNs the true simulated time.
      * @param isCommitted whether any entry was ever committed. Until then, log time may start over.
@@ -70,22 +80,20 @@ final class LogTimeChecker {
         final long heard = lastPositions[id];
         final double heardMs = lastAppendMs[id];
         final double realMs = (double)nowNs / NS_PER_MS;
+        final double ownMs = (double)member.clocks().nanoTime() / NS_PER_MS;
+        if (isSingleNode && EngineAccess.lastAssignedIndex(engine) > notedIndex) {
+            notedIndex = EngineAccess.lastAssignedIndex(engine);
+            appends.add(new Append(notedIndex, realMs, ownMs));
+        }
         if (log.appendedPosition() == heard) {
             return;
         }
         lastPositions[id] = log.appendedPosition();
         lastAppendMs[id] = realMs;
         seenTerm[id] = log.lastTerm();
-        final long localWrites = EngineAccess.localWriteCount(engine);
-        if (localWrites != seenLocalWrites) {
-            // A store's caller appends between the member's steps, so the newest entry may be older than this step. The write may also be
-            // unpublished yet, behind a tick that the same call has published.
-            localIndexMax = Math.max(localIndexMax, log.lastIndex()) + localWrites - seenLocalWrites;
-            seenLocalWrites = localWrites;
-            return;
-        }
-        if (log.lastIndex() <= localIndexMax) {
-            return;
+        if (!isSingleNode) {
+            appends.clear();
+            appends.add(new Append(log.lastIndex(), realMs, ownMs));
         }
         final MemberStatus status = EngineAccess.control(engine).status();
         if (status.role() != Role.LEADER || status.term() < term) {
@@ -97,17 +105,20 @@ final class LogTimeChecker {
         try (LogCursor entry = log.newCursor()) {
             final double heardOffsetMs = status.term() != term && entry.seek(WriteAheadLog.index(heard)) && entry.next() ?
                 logMs(entry) - heardMs : offsetMs;
-            if (entry.seek(log.lastIndex()) && entry.next()) {
-                check(id, status.term(), logMs(entry), realMs, (double)member.clocks().nanoTime() / NS_PER_MS, Math.min(offsetMs, heardOffsetMs));
-                isTimeCommitted |= isCommitted;
+            while (!appends.isEmpty() && appends.peek().index() <= log.lastIndex()) {
+                final Append append = appends.remove();
+                if (entry.seek(append.index()) && entry.next()) {
+                    check(id, status.term(), logMs(entry), append.realMs(), append.ownMs(), Math.min(offsetMs, heardOffsetMs));
+                    isTimeCommitted |= isCommitted;
+                }
             }
         }
     }
 
     /** Skips the entries that a single node logged during startup, because the times at which they were appended are unknown. */
     void onStartedAlone(final SimulatedMember member) {
-        seenLocalWrites = 0;
-        localIndexMax = 0;
+        appends.clear();
+        notedIndex = EngineAccess.lastAssignedIndex(member.engine());
         lastPositions[member.id()] = EngineAccess.log(member.engine()).appendedPosition();
     }
 

@@ -94,6 +94,7 @@ final class StoreSession implements AutoCloseable, CycleArbiter.Scheduler {
         member.errors().setEnabled(false);
         try {
             while (isOpen()) {
+                host.onWork(member.id());
                 host.advance();
                 hasEnded = host.simulatedNs() >= deadlineNs;
                 if (member.isAwake()) {
@@ -135,6 +136,9 @@ final class StoreSession implements AutoCloseable, CycleArbiter.Scheduler {
         }
         if (failure != null) {
             throw new AssertionError(failure.getMessage(), failure);
+        }
+        if (isOpen()) {
+            host.onWork(member.id());
         }
         coverage.add(Coverage.Event.CALLER_THREAD_READ, localReadCount.sumThenReset());
         coverage.add(Coverage.Event.CALLER_THREAD_WRITE, EngineAccess.localWriteCount(engine) - writesBefore);

@@ -210,6 +210,11 @@ public final class SequencerAgent implements Agent {
         return requests.admitOrQueue(write);
     }
 
+    /** Returns the index of the last appended entry, published or not. */
+    public long lastAssignedIndex() {
+        return tail.lastIndex();
+    }
+
     /** Publishes what {@link #append} has appended, and commits it unless it must wait for an fsync. */
     public void commitAppended() {
         appendExpiryTicks();
