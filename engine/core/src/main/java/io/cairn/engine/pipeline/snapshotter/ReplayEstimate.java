@@ -8,7 +8,8 @@ import io.cairn.snapshot.SnapshotManifest;
 
 /**
  * Estimates how long a restart would take to replay the log. The estimate is the time that the entries originally took to apply, plus the time to
- * read the log and to read each changed page once. Half of the page read time is assumed to overlap with applying.
+ * read the log and to read each changed page once. Half of the page read time is assumed to overlap with applying. A restart runs in a new JVM,
+ * whose first seconds are slower.
  *
  * <p>Runs on the Snapshotter, unless a method allows any thread.
  */
@@ -25,6 +26,9 @@ final class ReplayEstimate {
     private static final long PAGES_PER_TOUCHED_CUSTOM_PAGE = 10;
     /** A batch is assumed to dirty one page per this many bytes of log. */
     private static final long LOG_BYTES_PER_PAGE = 512;
+    /** While its compilers are busy, a new JVM takes this much longer than a warm one, up to a total delay. */
+    private static final double NEW_JVM_DELAY_SHARE = 0.6;
+    private static final long NEW_JVM_DELAY_MAX_NS = 6_000_000_000L;
 
     private final NodeStorage storage;
     private final PipelinePositions positions;
@@ -141,6 +145,7 @@ final class ReplayEstimate {
         final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - mark.livePages));
         final boolean fitsCache = !storage.state().tables().arena().memory().exceedsCache();
         final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE, mark.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
-        return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
+        final long warmNs = logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
+        return warmNs + Math.min((long)(warmNs * NEW_JVM_DELAY_SHARE), NEW_JVM_DELAY_MAX_NS);
     }
 }
