@@ -132,6 +132,11 @@ public final class EngineAccess {
         return engine.pipeline().localWriteCount();
     }
 
+    /** Returns the index of the last entry that a hand-driven engine has appended, published or not. */
+    public static long lastAssignedIndex(final StorageEngine engine) {
+        return engine.pipeline().lastAssignedIndex();
+    }
+
     /**
      * Returns a reader of the live state.
      *
