@@ -8,6 +8,7 @@ import io.cairn.fsm.codec.CreateTableDecoder;
 import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
+import io.cairn.fsm.codec.EstimateSizeDecoder;
 import io.cairn.fsm.codec.GetDecoder;
 import io.cairn.fsm.codec.GetManyDecoder;
 import io.cairn.fsm.codec.IncrementDecoder;
@@ -17,6 +18,7 @@ import io.cairn.fsm.codec.PutDecoder;
 import io.cairn.fsm.codec.PutIfAbsentDecoder;
 import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.codec.ScanDirection;
+import io.cairn.fsm.codec.ScanKeysDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
 import org.agrona.DirectBuffer;
 
@@ -98,7 +100,7 @@ public final class CommandReader {
         return value;
     }
 
-    /** Returns the expected value of a compare-and-set, or the upper bound of a range delete. */
+    /** Returns the expected value of a compare-and-set, or the upper bound of a range. */
     public Bytes second() {
         return second;
     }
@@ -170,7 +172,9 @@ public final class CommandReader {
                 return blockLength < DeleteRangeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : deleteRange(buffer, block);
             case BatchDecoder.TEMPLATE_ID:
                 return batch(buffer, valueBytesMax);
-            case ScanDecoder.TEMPLATE_ID:
+            case EstimateSizeDecoder.TEMPLATE_ID:
+                return blockLength < EstimateSizeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : estimateSize(buffer, block);
+            case ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID:
                 return blockLength < ScanDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : scan(buffer, block);
             case CreateTableDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, TableByNameDecoder.TEMPLATE_ID:
                 return name();
@@ -272,6 +276,11 @@ public final class CommandReader {
     private int count(final DirectBuffer buffer, final int block) {
         tableId = buffer.getInt(block + CountDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         return ApplyStatus.OK;
+    }
+
+    private int estimateSize(final DirectBuffer buffer, final int block) {
+        tableId = buffer.getInt(block + EstimateSizeDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
+        return reader.next(key) && reader.next(second) ? Math.min(checkBound(key), checkBound(second)) : ApplyStatus.MALFORMED;
     }
 
     private int name() {

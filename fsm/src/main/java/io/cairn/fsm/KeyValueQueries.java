@@ -1,17 +1,21 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.RangeSize;
 import io.cairn.fsm.codec.CountDecoder;
+import io.cairn.fsm.codec.EstimateSizeDecoder;
 import io.cairn.fsm.codec.GetDecoder;
 import io.cairn.fsm.codec.GetManyDecoder;
 import io.cairn.fsm.codec.LeaseKeysDecoder;
 import io.cairn.fsm.codec.ListLeasesDecoder;
 import io.cairn.fsm.codec.ListTablesDecoder;
 import io.cairn.fsm.codec.ScanDecoder;
+import io.cairn.fsm.codec.ScanKeysDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageArena;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
@@ -36,8 +40,11 @@ final class KeyValueQueries {
             case GetDecoder.TEMPLATE_ID:
                 get(logTimeMs, reply);
                 break;
-            case ScanDecoder.TEMPLATE_ID:
-                scan(logTimeMs, reply);
+            case EstimateSizeDecoder.TEMPLATE_ID:
+                estimateSize(reply);
+                break;
+            case ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID:
+                scan(logTimeMs, templateId == ScanDecoder.TEMPLATE_ID, reply);
                 break;
             case GetManyDecoder.TEMPLATE_ID:
                 getMany(logTimeMs, reply);
@@ -103,7 +110,20 @@ final class KeyValueQueries {
         }
     }
 
-    private void scan(final long logTimeMs, final Reply reply) {
+    private void estimateSize(final Reply reply) {
+        final ReadTable table = tables.readTable(reader.tableId());
+        if (table == null) {
+            reply.only(ApplyStatus.UNKNOWN_TABLE);
+            return;
+        }
+        final RangeSize size = table.cursor().estimateSize(
+            new UnsafeBuffer(reader.key().toArray()), new UnsafeBuffer(reader.second().toArray()), value -> StoredValue.headerLength(value, 0));
+        if (!reply.appendLong(size.rows()) || !reply.appendLong(size.bytes())) {
+            reply.only(ApplyStatus.REPLY_TOO_LONG);
+        }
+    }
+
+    private void scan(final long logTimeMs, final boolean withValues, final Reply reply) {
         final ReadTable table = tables.readTable(reader.tableId());
         if (table == null) {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
@@ -116,11 +136,12 @@ final class KeyValueQueries {
         boolean isTruncated = false;
         cursor.begin(table.cursor(), range, logTimeMs);
         while (!isTruncated && cursor.next()) {
-            final long rowEnd = (long) length + KeyValueReplies.ROW_HEADER + cursor.keyLength() + cursor.valueLength();
+            final int valueLength = withValues ? cursor.valueLength() : 0;
+            final long rowEnd = (long) length + KeyValueReplies.ROW_HEADER + cursor.keyLength() + valueLength;
             if (rowEnd > bytesMax) {
                 isTruncated = true;
             } else {
-                appendRow(reply.buffer(), reply.offset() + length);
+                appendRow(reply.buffer(), reply.offset() + length, valueLength);
                 length = (int) rowEnd;
                 rows++;
             }
@@ -128,9 +149,8 @@ final class KeyValueQueries {
         finishRows(reply, rows, length, isTruncated, isTruncated || cursor.hasMore());
     }
 
-    private void appendRow(final MutableDirectBuffer buffer, final int offset) {
+    private void appendRow(final MutableDirectBuffer buffer, final int offset, final int valueLength) {
         final int keyLength = cursor.keyLength();
-        final int valueLength = cursor.valueLength();
         buffer.putInt(offset, keyLength, LITTLE_ENDIAN);
         buffer.putInt(offset + Integer.BYTES, valueLength, LITTLE_ENDIAN);
         buffer.putLong(offset + Integer.BYTES + Integer.BYTES, cursor.expiryMs(), LITTLE_ENDIAN);

@@ -87,6 +87,11 @@ public final class KeyValueReplies {
         return buffer.getLong(offset, LITTLE_ENDIAN);
     }
 
+    /** Returns the bytes of a size estimate. {@link #number()} returns its rows. */
+    public long estimatedBytes() {
+        return buffer.getLong(offset + Long.BYTES, LITTLE_ENDIAN);
+    }
+
     /** Returns the number of keys that a range delete removed. */
     public long removed() {
         return buffer.getLong(offset, LITTLE_ENDIAN);

@@ -1,8 +1,11 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.census.RangeSize;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.function.ToIntFunction;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
@@ -46,6 +49,17 @@ public final class BTreeCursor {
         }
         index--;
         return index >= 0 || previousLeaf();
+    }
+
+    /**
+     * Estimates the size of a range from fewer than 100 pages. The cursor does not move. An empty bound leaves that end open.
+     *
+     * @param headerLength gives the number of a value's leading bytes that do not count.
+     * @hidden
+     */
+    public RangeSize estimateSize(final DirectBuffer from, final DirectBuffer to, final ToIntFunction<DirectBuffer> headerLength) {
+        root.checkReadable();
+        return new SizeEstimator(arena, from, to, headerLength).estimate(root.pageId);
     }
 
     /** Moves to the first entry. Returns false if the tree is empty. */

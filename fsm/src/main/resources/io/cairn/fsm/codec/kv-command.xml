@@ -151,4 +151,19 @@
   <sbe:message name="Count" id="37" description="Number of keys of a table that have not expired">
     <field name="tableId" id="1" type="int32"/>
   </sbe:message>
+  <sbe:message name="EstimateSize" id="38" description="Rows and bytes of a range, from a sample of its pages; an empty bound admits all">
+    <field name="tableId" id="1" type="int32"/>
+    <data name="fromKey" id="2" type="varDataEncoding"/>
+    <data name="toKey" id="3" type="varDataEncoding"/>
+  </sbe:message>
+  <sbe:message name="ScanKeys" id="39" description="A Scan whose rows have empty values; the fields are those of Scan">
+    <field name="tableId" id="1" type="int32"/>
+    <field name="direction" id="2" type="ScanDirection"/>
+    <field name="rowsMax" id="3" type="int32"/>
+    <field name="bytesMax" id="4" type="int32"/>
+    <data name="prefix" id="5" type="varDataEncoding"/>
+    <data name="fromKey" id="6" type="varDataEncoding"/>
+    <data name="toKey" id="7" type="varDataEncoding"/>
+    <data name="startAfter" id="8" type="varDataEncoding"/>
+  </sbe:message>
 </sbe:messageSchema>
