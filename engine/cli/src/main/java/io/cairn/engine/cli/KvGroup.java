@@ -2,6 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.config.ValueType;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
@@ -18,6 +19,7 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /** Implements the {@code cairn kv} commands, which read and write the keys of a cluster or a local data directory. */
@@ -248,13 +250,30 @@ final class KvGroup {
     }
 
     @Command(name = "tables", description = "Prints the names of the tables, one per line.")
-    void tables() {
+    void tables(
+        @Option(names = "--sizes", description = "Add estimates of each table's rows, and of the bytes of its keys and values, separated by tabs.")
+        final boolean withSizes) {
         rejectTableOption("tables lists all tables");
         try (KvSource node = store.openSource(subcommand(), root.console()); KeyValueStore tables = node.keyValueStore()) {
             final List<String> names = tables.tableNames();
             final Json json = new Json().object().array("tables");
             names.forEach(json::add);
-            root.console().printLine(root.isJson() ? json.endArray().endObject().toString() : String.join(System.lineSeparator(), names));
+            json.endArray();
+            final List<String> lines = withSizes ? addSizes(tables, names, json) : names;
+            root.console().printLine(root.isJson() ? json.endObject().toString() : String.join(System.lineSeparator(), lines));
         }
+    }
+
+    /** Adds the estimates to the JSON object, and returns them as lines. */
+    private static List<String> addSizes(final KeyValueStore tables, final List<String> names, final Json json) {
+        final List<String> lines = new ArrayList<>();
+        json.object("sizes");
+        for (final String name : names) {
+            final KeyValueTable.SizeEstimate size = tables.table(name).estimateSize();
+            json.object(name).put("rows", size.rows()).put("bytes", size.bytes()).endObject();
+            lines.add(name + '\t' + size.rows() + '\t' + size.bytes());
+        }
+        json.endObject();
+        return lines;
     }
 }

@@ -34,6 +34,8 @@ final class KvTablesTest {
 
         assertEquals("a\t1\nb\t2\n", CliRun.success(kv("scan --table logins")).out);
         assertEquals(List.of("default", "logins"), CliRun.success(kv("tables")).out.lines().toList());
+        assertEquals(List.of("default\t0\t0", "logins\t2\t4"), CliRun.success(kv("tables --sizes")).out.lines().toList());
+        assertTrue(CliRun.success(kv("tables --sizes --json")).out.replaceAll("\\s", "").contains("\"logins\":{\"rows\":2,\"bytes\":4}"));
         assertEquals("cairn: no such table: login; 'cairn kv tables' lists them", CliRun.refusal(1, kv("get a --table login")));
         assertTrue(CliRun.refusal(2, kv("put a 1 --ttl 30000000")).contains("with its unit"));
         assertTrue(CliRun.refusal(2, kv("batch --table logins")).contains("takes no --table"));

@@ -36,15 +36,15 @@ final class CodecRecord {
 
     /** Creates or opens the table. Writes nothing if its codecs are recorded. */
     KeyValueTable openTable() {
-        if (KeyValueStore.CODECS_TABLE.equals(name)) {
-            throw new IllegalArgumentException("table '" + name + "' holds the codecs of the other tables; choose another name");
+        if (KeyValueStore.CODECS_TABLE.equals(name) || KeyValueStore.INDEXES_TABLE.equals(name)) {
+            throw new IllegalArgumentException("table '" + name + "' holds the codecs or indexes of the other tables; choose another name");
         }
-        final KeyValueTable existing = find(name);
+        final KeyValueTable existing = find(store, name);
         final KeyValueTable table = existing == null ? store.createTable(name) : existing;
         final byte[] key = name.getBytes(UTF_8);
         final byte[] wanted = String.join(" ", VERSION, Integer.toString(table.id()), keyCodecName, valueCodecName).getBytes(UTF_8);
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            final KeyValueTable records = find(KeyValueStore.CODECS_TABLE);
+            final KeyValueTable records = find(store, KeyValueStore.CODECS_TABLE);
             final byte[] stored = records == null ? null : records.get(key);
             if (stored != null && isRecordOf(table, stored)) {
                 return table;
@@ -54,7 +54,7 @@ final class CodecRecord {
                     return table;
                 }
             } catch (final KeyValueException ex) {
-                final boolean isReadable = existing != null && NO_WRITES.contains(ex.status());
+                final boolean isReadable = existing != null && refusesWrites(ex);
                 if (!isReadable && ex.status() != ApplyStatus.TABLES_FULL) {
                     throw ex;
                 }
@@ -64,7 +64,12 @@ final class CodecRecord {
         throw new KeyValueException(ApplyStatus.NOT_MATCHED, "table '" + name + "': other clients keep changing its codecs; open it again");
     }
 
-    private KeyValueTable find(final String tableName) {
+    static boolean refusesWrites(final KeyValueException ex) {
+        return NO_WRITES.contains(ex.status());
+    }
+
+    /** Returns null if the table does not exist. */
+    static KeyValueTable find(final KeyValueStore store, final String tableName) {
         try {
             return store.table(tableName);
         } catch (final KeyValueException ex) {

@@ -17,7 +17,7 @@ final class DecodeFailures {
         return newException("table '" + table + "': the value of the key " + formatKey(key), codec, cause);
     }
 
-    private static String formatKey(final Object key) {
+    static String formatKey(final Object key) {
         final String text = key instanceof byte[] bytes ? "0x" + HexFormat.of().formatHex(bytes) : "'" + key + "'";
         return text.length() <= KEY_TEXT_LENGTH_MAX ? text : text.substring(0, KEY_TEXT_LENGTH_MAX) + "...";
     }

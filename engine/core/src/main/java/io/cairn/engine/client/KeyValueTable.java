@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -64,6 +65,14 @@ public interface KeyValueTable {
     record RangeRemoval(long removed, boolean hasMore) {
     }
 
+    /**
+     * The estimated size of a table or range.
+     *
+     * @param bytes the total length of the keys and values, before compression and without the overhead of pages.
+     */
+    record SizeEstimate(long rows, long bytes) {
+    }
+
     /** Returns the table's name. */
     String name();
 
@@ -75,6 +84,35 @@ public interface KeyValueTable {
     /** Returns the exact number of keys, excluding expired ones. */
     default long count() {
         return call(KeyValueTable::countAsync);
+    }
+
+    /** Estimates the size of the whole table, like {@link #estimateSize(KeyRange)}. */
+    default SizeEstimate estimateSize() {
+        return estimateSize(KeyRange.all());
+    }
+
+    /**
+     * Estimates the size of a range from a sample of at most 100 pages. Expired keys count until they are evicted. If a few pages hold most of the
+     * rows or bytes, the sample may miss them, or give them too much weight.
+     *
+     * @throws KeyValueException with {@code UNSUPPORTED} if the member that answers runs a release without estimates.
+     */
+    default SizeEstimate estimateSize(final KeyRange range) {
+        return underlying("estimate its size").estimateSize(range);
+    }
+
+    /** Returns the store through which this table was opened. */
+    default KeyValueStore store() {
+        return this instanceof KeyValueStore store ? store : underlying("name its store").store();
+    }
+
+    /** A store, or an application's wrapper, passes its underlying table to {@link #call}. */
+    private KeyValueTable underlying(final String purpose) {
+        final KeyValueTable table = call(CompletableFuture::completedFuture);
+        if (table == this) {
+            throw new UnsupportedOperationException("this table cannot " + purpose);
+        }
+        return table;
     }
 
     /** Asynchronous form of {@link #count}. */
@@ -99,6 +137,19 @@ public interface KeyValueTable {
      */
     default long put(final byte[] key, final byte[] value, final Duration timeToLive) {
         return call(table -> table.putAsync(key, value, timeToLive));
+    }
+
+    /**
+     * Writes any number of rows in their order, each with its expiry, in as few batches as the store's limits allow. It is not atomic: after a
+     * failure the earlier batches stay, and the call can be repeated.
+     */
+    default void putAll(final Iterable<Row> rows) {
+        new PlainWrites(this).putAll(rows.iterator(), Duration.ZERO);
+    }
+
+    /** Like {@link #putAll(Iterable)}, without expiry. */
+    default void putAll(final Map<byte[], byte[]> rows) {
+        putAll(() -> rows.entrySet().stream().map(row -> new Row(row.getKey(), row.getValue())).iterator());
     }
 
     /**
@@ -231,6 +282,16 @@ public interface KeyValueTable {
     /** Atomically reads as many rows of a range as fit in one reply. The page has at least one row unless the range is empty. */
     default Page page(final KeyRange range) {
         return call(table -> table.pageAsync(range));
+    }
+
+    /** Like {@link #page}, but the rows have empty values. Large values are then neither read nor sent. */
+    default Page pageKeys(final KeyRange range) {
+        final KeyValueTable table = call(CompletableFuture::completedFuture);
+        if (table != this && this instanceof KeyValueStore) {
+            return table.pageKeys(range);
+        }
+        final Page page = page(range);
+        return new Page(page.rows().stream().map(row -> new Row(row.key(), new byte[0], row.expiryMs())).toList(), page.hasMore());
     }
 
     /** Asynchronous form of {@link #put(byte[], byte[])}. */

@@ -43,6 +43,11 @@ public interface Transaction {
         throw new UnsupportedOperationException("this transaction cannot read expiries");
     }
 
+    /** Returns a value for each key, in the same order, and null for an absent key. It needs fewer queries than a {@link #get} of each. */
+    default List<byte[]> multiGet(final List<byte[]> keys) {
+        return keys.stream().map(this::get).toList();
+    }
+
     /** Returns the rows of a range. The transaction conflicts with any change to the part that was read, including the insertion of a key. */
     List<Entry> scan(KeyRange range);
 
@@ -63,6 +68,21 @@ public interface Transaction {
         throw new UnsupportedOperationException("this transaction cannot keep expiries");
     }
 
+    /**
+     * Sets a key that expires together with a key of any table, as this transaction sees that key now. This counts as a read of that key, like
+     * {@link #getRow}. If it is absent, the new key gets no expiry.
+     *
+     * @param source the table of {@code sourceKey}, within this transaction.
+     */
+    default void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
+        throw new UnsupportedOperationException("this transaction cannot copy expiries");
+    }
+
     /** Deletes a key, which may be absent. */
     void delete(byte[] key);
+
+    /** Returns the log index at which this attempt's writes were committed, or −1 if they were not. It is the one method to call after the body. */
+    default long commitIndex() {
+        return -1;
+    }
 }

@@ -9,14 +9,20 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * A view of an embedded or remote {@link KeyValueTable} whose keys and values are objects. It has the same guarantees, errors and thread safety as
  * that table. Open one with {@link KeyValueStore#table(String, KeyCodec, Codec)}; the constructor does not check the codecs. For futures and
  * batches, use {@link #raw()} with the codecs.
+ *
+ * <p>If the table has {@linkplain Index indexes}, each write is a transaction that also changes them. Inside another transaction, use {@link #in}.
+ * Writes through {@link #raw()}, or through a table from the constructor, bypass the indexes.
  *
  * <p>If a stored key or value cannot be decoded, an {@link IllegalArgumentException} names the table and the key. An exception of another type from a
  * codec without a name is thrown as it is, with that one as a suppressed exception.
@@ -68,24 +74,50 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         return raw.count();
     }
 
+    /** Estimates the size of the whole table, without its indexes. See {@link KeyValueTable#estimateSize(KeyRange)}. */
+    public KeyValueTable.SizeEstimate estimateSize() {
+        return raw.estimateSize();
+    }
+
+    /** Estimates the size of a range, like {@link KeyValueTable#estimateSize(KeyRange)}. */
+    public KeyValueTable.SizeEstimate estimateSize(final KeyRange range) {
+        return raw.estimateSize(requireMatchingKeys(range));
+    }
+
     /** Sets the value of a key, and returns the log index of the command. */
     public long put(final K key, final V value) {
-        return raw.put(keys.encode(key), encode(value));
+        return put(key, value, Duration.ZERO);
     }
 
     /** Sets the value of a key with a time to live, and returns the log index of the command. */
     public long put(final K key, final V value, final Duration timeToLive) {
-        return raw.put(keys.encode(key), encode(value), timeToLive);
+        return writes().put(keys.encode(key), encode(value), timeToLive);
+    }
+
+    /** Writes a map of any size in batches. It is not atomic: after a failure the earlier batches stay, and the call can be repeated. */
+    public void putAll(final Map<? extends K, ? extends V> rows) {
+        putAll(rows.entrySet());
+    }
+
+    /** Like {@link #putAll(Map)}, for rows in any order. The last row of a key wins. */
+    public void putAll(final Iterable<? extends Map.Entry<? extends K, ? extends V>> rows) {
+        putAll(rows, Duration.ZERO);
+    }
+
+    /** Like {@link #putAll(Iterable)}, with a time to live that starts when a row's batch is written. */
+    public void putAll(final Iterable<? extends Map.Entry<? extends K, ? extends V>> rows, final Duration timeToLive) {
+        writes().putAll(StreamSupport.stream(rows.spliterator(), false)
+            .map(row -> new KeyValueTable.Row(keys.encode(row.getKey()), encode(row.getValue()))).iterator(), timeToLive);
     }
 
     /** Sets a key if it is absent. Returns true if the key was set. */
     public boolean putIfAbsent(final K key, final V value) {
-        return raw.putIfAbsent(keys.encode(key), encode(value));
+        return compareAndSet(key, null, value);
     }
 
     /** Sets a key with a time to live if it is absent. Returns true if the key was set. */
     public boolean putIfAbsent(final K key, final V value, final Duration timeToLive) {
-        return raw.putIfAbsent(keys.encode(key), encode(value), timeToLive);
+        return compareAndSet(key, null, value, timeToLive);
     }
 
     /**
@@ -99,7 +131,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
     /** Like {@link #compareAndSet(Object, Object, Object)}, with a time to live. */
     public boolean compareAndSet(final K key, final V expected, final V value, final Duration timeToLive) {
-        return raw.compareAndSet(keys.encode(key), expected == null ? null : encode(expected), encode(value), timeToLive);
+        return writes().compareAndSet(keys.encode(key), expected == null ? null : encode(expected), encode(value), timeToLive);
     }
 
     /**
@@ -112,12 +144,42 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
             throw new UnsupportedOperationException(
                 "table '" + raw.name() + "' cannot increment, because its values are not Codec.DECIMAL; use a transaction");
         }
-        return raw.increment(keys.encode(key), delta);
+        return writes().increment(keys.encode(key), delta);
     }
 
     /** Returns the value of a key, or null if the key is absent. */
     public V get(final K key) {
         return decode(key, raw.get(keys.encode(key)));
+    }
+
+    /** Returns true if the key exists. Its value is not decoded. */
+    public boolean containsKey(final K key) {
+        return raw.get(keys.encode(key)) != null;
+    }
+
+    /** Returns the row with the lowest key, or null if the table is empty. */
+    public Map.Entry<K, V> first() {
+        return firstOf(KeyRange.all());
+    }
+
+    /** Returns the row with the highest key, or null if the table is empty. */
+    public Map.Entry<K, V> last() {
+        return firstOf(KeyRange.all().reversed());
+    }
+
+    /** Returns the row with the highest key that is at most the given one, or null if there is none. */
+    public Map.Entry<K, V> floor(final K key) {
+        return firstOf(KeyRange.all().below(keys.encode(key), true).reversed());
+    }
+
+    /** Returns the row with the lowest key that is at least the given one, or null if there is none. */
+    public Map.Entry<K, V> ceiling(final K key) {
+        return firstOf(KeyRange.all().above(keys.encode(key), true));
+    }
+
+    Map.Entry<K, V> firstOf(final KeyRange range) {
+        final List<KeyValueTable.Row> rows = raw.page(range.atMost(1)).rows();
+        return rows.isEmpty() ? null : entry(rows.get(0).key(), rows.get(0).value());
     }
 
     /** Returns the value and expiry of a key, or null if the key is absent. */
@@ -135,11 +197,14 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
     /** Deletes a key. Returns true if the key existed. */
     public boolean delete(final K key) {
-        return raw.delete(keys.encode(key));
+        return writes().delete(keys.encode(key));
     }
 
     /**
      * Deletes the keys of a range atomically, and returns their number. A limit selects the lowest keys.
+     *
+     * <p>With indexes, it is atomic only up to one batch: 1,000 rows and 1 MiB, or less if their entries do not fit a {@link WriteBatch}. A larger
+     * range is deleted batch by batch from its lowest key, each with its entries. After a failure the rest remains, and the call can be repeated.
      *
      * @throws IllegalArgumentException if the range is reversed and has a limit.
      */
@@ -147,16 +212,82 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         if (requireMatchingKeys(range).isReversed() && range.limit() != KeyRange.UNLIMITED) {
             throw new IllegalArgumentException("a range delete with a limit begins at the lowest key; scan and delete in a transaction instead");
         }
-        return raw.deleteRange(range.lowerBound(), range.end(), range.limit()).removed();
+        return writes().deleteRange(range);
     }
 
     /**
      * Reads all rows of a range into memory, like {@link KeyValueTable#scan(KeyRange)}.
      *
-     * @param range a range from {@link KeyRange#all}, {@link KeyCodec#between}, {@link KeyCodec#withPrefix} or {@link KeyCodec#startingWith}.
+     * @param range {@link KeyRange#all}, or a range from the codec of the keys or of their leading parts, such as {@link KeyCodec#between}.
+     * @throws IllegalArgumentException if a codec with another encoding made the range. All methods that take a range check this.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
         return raw.scan(requireMatchingKeys(range)).stream().map(row -> entry(row.key(), row.value())).toList();
+    }
+
+    /** Reads the keys of a range into memory, without their values. */
+    public List<K> scanKeys(final KeyRange range) {
+        return streamKeys(range).toList();
+    }
+
+    /**
+     * Reads a range of any size on demand. The stream needs no closing. As in {@link #scan}, each page is consistent, and a later page may see later
+     * writes; {@link #iterate} reads one state.
+     */
+    public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
+        return PagedIterator.ofRows(requireMatchingKeys(range), raw::page).stream().map(row -> entry(row.key(), row.value()));
+    }
+
+    /** Like {@link #stream}, for the keys without their values. */
+    public Stream<K> streamKeys(final KeyRange range) {
+        return PagedIterator.ofRows(requireMatchingKeys(range), raw::pageKeys).stream().map(row -> decodeKey(row.key()));
+    }
+
+    /**
+     * Returns a live view of this table as a map, in the order of the key codec, without null keys or values. Operations on one key are atomic, also
+     * between processes; the function of {@code compute} or {@code merge} may run more than once. A write removes the key's time to live. Two values
+     * match if they are equal or have the same encoding. Iterators read like {@link #stream}, and need no closing. The size of a sub-map takes a scan
+     * of its keys.
+     */
+    public ConcurrentNavigableMap<K, V> asMap() {
+        return new TableMap<>(this);
+    }
+
+    /**
+     * Returns one of the indexes that this table was opened with.
+     *
+     * @throws IllegalArgumentException if it was opened without that index.
+     */
+    public <I> TableIndex<K, V, I> by(final Index<V, I> index) {
+        final IndexCatalog<V> catalog = catalog();
+        final Index<V, ?> declared = catalog == null ? null : catalog.declared().get(index.name());
+        if (declared == null || declared.isUnique() != index.isUnique() || !declared.keys().name().equals(index.keys().name())) {
+            throw new IllegalArgumentException(
+                "table '" + raw.name() + "' was opened without this index '" + index.name() + "'; pass it to table(name, keys, values, indexes)");
+        }
+        return new TableIndex<>(this, catalog, index, null);
+    }
+
+    /** Returns the names of the indexes that the store now records for this table, whether or not it was opened with them. */
+    public List<String> indexNames() {
+        final IndexCatalog<V> recorded = IndexCatalog.find(this);
+        return recorded == null ? List.of() : recorded.read().indexes().stream().map(IndexRecord.Recorded::name).toList();
+    }
+
+    /** Drops an index with all its entries, whether or not this table was opened with it. Returns true if it existed. */
+    public boolean dropIndex(final String name) {
+        final IndexCatalog<V> recorded = IndexCatalog.find(this);
+        return recorded != null && recorded.change(record -> record.without(name)).find(name) != null;
+    }
+
+    /** Returns null unless the table had indexes when it was opened. A codec that was taken from another table brings none along. */
+    private IndexCatalog<V> catalog() {
+        return values instanceof IndexedValues<V> indexed && indexed.catalog().table() == raw ? indexed.catalog() : null;
+    }
+
+    RowWrites writes() {
+        final IndexCatalog<V> catalog = catalog();
+        return catalog == null ? new PlainWrites(raw) : new IndexedWrites<>(catalog);
     }
 
     /** Returns an iterator over a range of any size in one consistent state, like {@link KeyValueTable#iterate}. The caller must close it. */
@@ -178,7 +309,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
     /** Returns this table within a transaction. The result is valid only while the transaction's body runs. */
     public InTransaction<K, V> in(final Transaction transaction) {
-        return new InTransaction<>(this, transaction.table(raw));
+        return new InTransaction<>(this, writes().in(transaction));
     }
 
     /** Returns a consumer for {@code KeyValueChanges} that passes the changes of this table to the listener, and ignores those of other tables. */
@@ -230,11 +361,11 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         return RangeEncoding.requireMatch(range, keys, "table", raw.name());
     }
 
-    private byte[] encode(final V value) {
+    byte[] encode(final V value) {
         return values.encode(Objects.requireNonNull(value, "value is null; use delete to remove a key"));
     }
 
-    private K decodeKey(final byte[] bytes) {
+    K decodeKey(final byte[] bytes) {
         try {
             return keys.decode(bytes);
         } catch (final RuntimeException ex) {
@@ -250,7 +381,16 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         }
     }
 
-    private Map.Entry<K, V> entry(final byte[] keyBytes, final byte[] value) {
+    /** Decodes a value, which may be null. The key is decoded only to name it in a failure. */
+    V decodeValue(final byte[] keyBytes, final byte[] value) {
+        try {
+            return value == null ? null : values.decode(value);
+        } catch (final RuntimeException ex) {
+            throw DecodeFailures.ofValue(raw.name(), decodeKey(keyBytes), values, ex);
+        }
+    }
+
+    Map.Entry<K, V> entry(final byte[] keyBytes, final byte[] value) {
         final K key = decodeKey(keyBytes);
         return new AbstractMap.SimpleImmutableEntry<>(key, decode(key, value));
     }
@@ -310,6 +450,11 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         /** Returns the value of a key, or null if the key is absent. */
         public V get(final K key) {
             return table.decode(key, raw.get(table.keys.encode(key)));
+        }
+
+        /** Returns true if the key exists. */
+        public boolean containsKey(final K key) {
+            return raw.get(table.keys.encode(key)) != null;
         }
 
         /** Returns the value and expiry of a key, or null if the key is absent. See {@link Transaction#getRow}. */

@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
@@ -12,6 +13,7 @@ import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ScanRange;
+import org.agrona.ExpandableArrayBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -33,6 +35,7 @@ final class EmbeddedTable implements KeyValueTable {
     /** An iterator copies a range of up to this many bytes instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
 
+    private final KeyValueStore store;
     private final StoreGroup group;
     private final StoreCalls calls;
     private final String name;
@@ -41,7 +44,8 @@ final class EmbeddedTable implements KeyValueTable {
     /** The blocking view of this table, whose methods return futures that are already complete. */
     private final EmbeddedTable blockingView;
 
-    EmbeddedTable(final StoreGroup group, final StoreCalls calls, final String name, final int id) {
+    EmbeddedTable(final KeyValueStore store, final StoreGroup group, final StoreCalls calls, final String name, final int id) {
+        this.store = store;
         this.group = group;
         this.calls = calls;
         this.name = name;
@@ -51,6 +55,7 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     private EmbeddedTable(final EmbeddedTable table) {
+        store = table.store;
         group = table.group;
         calls = table.calls;
         name = table.name;
@@ -91,6 +96,11 @@ final class EmbeddedTable implements KeyValueTable {
     @Override
     public int id() {
         return id;
+    }
+
+    @Override
+    public KeyValueStore store() {
+        return store;
     }
 
     @Override
@@ -221,7 +231,7 @@ final class EmbeddedTable implements KeyValueTable {
         return Arrays.asList(rows.stream().map(row -> row == null ? null : row.value()).toArray(byte[][]::new));
     }
 
-    /** Returns true if the member rejected the multi-key query, which older releases do not support. */
+    /** Returns true if the member rejected a query that older releases do not support. */
     private static boolean isUnsupportedQuery(final Throwable failure) {
         final Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof KeyValueException refused && refused.status() == ApplyStatus.MALFORMED;
@@ -276,12 +286,40 @@ final class EmbeddedTable implements KeyValueTable {
     }
 
     @Override
+    public SizeEstimate estimateSize(final KeyRange range) {
+        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+        final int length = RangeQueries.encodeEstimate(query, id, range);
+        final Call.Decoder<SizeEstimate> decoder = (status, index, answer) -> RangeQueries.decodeEstimate(answer, range);
+        return await(blockingView.query(out -> out.client().query(query, 0, length), decoder.unsupportedAs(ApplyStatus.MALFORMED)));
+    }
+
+    @Override
+    public Page pageKeys(final KeyRange range) {
+        final LocalReads reads = blockingView.localReads();
+        final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, Integer.MAX_VALUE, false);
+        if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
+            return local.page();
+        }
+        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+        final int length = RangeQueries.encodeScanKeys(query, id, range);
+        try {
+            return await(blockingView.query(out -> out.client().query(query, 0, length), (status, index, answer) -> page(answer)));
+        } catch (final KeyValueException ex) {
+            // A custom machine that serves scans, such as that on RocksDB, refuses with a status of its own.
+            if (!isUnsupportedQuery(ex) && ex.status() > ApplyStatus.USER_ERROR_FIRST) {
+                throw ex;
+            }
+            return KeyValueTable.super.pageKeys(range);
+        }
+    }
+
+    @Override
     public CompletableFuture<Page> pageAsync(final KeyRange range) {
         return page(Objects.requireNonNull(range, "range"), new ReadSpan());
     }
 
     private CompletableFuture<Page> page(final KeyRange range, final ReadSpan span) {
-        final LocalReads.IndexedPage local = readLocally(span, reads -> reads.page(id, range, Integer.MAX_VALUE));
+        final LocalReads.IndexedPage local = readLocally(span, reads -> reads.page(id, range, Integer.MAX_VALUE, true));
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return calls.result(isBlocking, local.page());
         }
@@ -314,7 +352,8 @@ final class EmbeddedTable implements KeyValueTable {
     EmbeddedTable findTable(final String tableName) {
         final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);
         return await(blockingView.query(out -> out.client().tableByName(out.wrap(KEY, bytes)),
-            (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null : new EmbeddedTable(group, calls, tableName, answer.tableId())));
+            (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null :
+                new EmbeddedTable(store, group, calls, tableName, answer.tableId())));
     }
 
     StoreGroup group() {
@@ -338,7 +377,7 @@ final class EmbeddedTable implements KeyValueTable {
     public RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
         final LocalReads reads = blockingView.localReads();
-        final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX);
+        final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX, true);
         if (local != null && !local.page().hasMore()) {
             return new VersionRows(local.index(), local.page().rows(), range);
         }

@@ -156,12 +156,12 @@ public final class LocalReads {
     }
 
     /** Reads as many rows of the range as fit in {@code bytesMax}, possibly none, from one version. Returns null if the read is declined. */
-    IndexedPage page(final int tableId, final KeyRange range, final int bytesMax) {
+    IndexedPage page(final int tableId, final KeyRange range, final int bytesMax, final boolean withValues) {
         final int longestBound = Math.max(Math.max(range.prefix().length, range.after().length), Math.max(range.from().length, range.to().length));
         final KeyBounds bounds = KeyBounds.of(range);
         return read(tableId, bounds::contains, (state, tree, buffered, version, timeMs) -> {
             requireStack();
-            final PageBuilder page = new PageBuilder(range, buffered, Math.min(bytesMax, pageBytesMax));
+            final PageBuilder page = new PageBuilder(range, buffered, Math.min(bytesMax, pageBytesMax), withValues);
             try {
                 return scan(tree, version, timeMs, bounds, range.isReversed(), page) ? new IndexedPage(state.indexOf(version), page.build()) : null;
             } catch (final DamagedPageException damaged) {
@@ -219,7 +219,7 @@ public final class LocalReads {
                     if (!(isReversed ? bounds.contains(key) : bounds.isBelowHigh(key))) {
                         return true;
                     }
-                    final byte[] value = value(tree, version, entry, timeMs, expiryMs);
+                    final byte[] value = value(tree, version, entry, timeMs, expiryMs, page.hasValues());
                     if (value == DECLINED || value != null && !page.add(key, value, expiryMs[0])) {
                         return value != DECLINED;
                     }
@@ -242,7 +242,7 @@ public final class LocalReads {
         final int[] abandoned = memory.abandonedGuards();
         final int guard = tree.arena().enter();
         try {
-            return value(tree, version, tree.find(version, key), timeMs, expiryOut);
+            return value(tree, version, tree.find(version, key), timeMs, expiryOut, true);
         } catch (final DamagedPageException damaged) {
             return DECLINED;
         } finally {
@@ -265,9 +265,11 @@ public final class LocalReads {
      * Decodes a {@link StoredValue}.
      *
      * @param expiryOut receives the expiry time; may be null.
+     * @param isCopied false to return an empty array in place of the value.
      * @return the value, null if it is absent or expired, or {@link #DECLINED} on a conflict.
      */
-    private static byte[] value(final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut) {
+    private static byte[] value(
+        final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
         if (entry < 0) {
             return entry == OptimisticTree.ABSENT ? null : DECLINED;
         }
@@ -281,6 +283,9 @@ public final class LocalReads {
         }
         if (expiryOut != null) {
             expiryOut[0] = expiryMs;
+        }
+        if (!isCopied) {
+            return PageBuilder.NO_VALUE;
         }
         final byte[] value = tree.value(version, entry, form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER);
         return value == null ? DECLINED : value;

@@ -100,13 +100,18 @@ final class MultiGet {
             if (!canPin) {
                 return rereadLive();
             }
-            int next = groupStart;
-            while (next < keys.size()) {
-                final int until = endOfQuery(next);
-                next = storeRows(pinned.rows(table.id(), keys.subList(next, until)), next, until);
-            }
-            return next;
+            return readPinned(pinned).size();
         }
+    }
+
+    /** Reads the current group and all later keys from a pinned version, blocking. Returns all rows. */
+    List<Row> readPinned(final PinnedReads pinned) {
+        int next = groupStart;
+        while (next < keys.size()) {
+            final int until = endOfQuery(next);
+            next = storeRows(pinned.rows(table.id(), keys.subList(next, until)), next, until);
+        }
+        return Arrays.asList(rows);
     }
 
     /** Splits the group into parts that each fit in one reply, and sends them all at once so that a write is unlikely to fall between them. */

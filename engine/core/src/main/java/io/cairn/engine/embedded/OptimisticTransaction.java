@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
@@ -11,6 +12,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -40,6 +42,7 @@ final class OptimisticTransaction {
     private OutsideWrites outsideWrites;
     private boolean hasInconsistentReads;
     private boolean isEnded;
+    private long commitIndex = -1;
 
     /** @param pinned the version to read, which is closed when the body ends; null to read the live state. */
     OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned) {
@@ -135,6 +138,28 @@ final class OptimisticTransaction {
 
     Row row(final EmbeddedTable table, final byte[] key) {
         return pinned == null ? table.readRow(key, readSpan) : pinned.row(table.id(), key);
+    }
+
+    /** Returns a row or null for each key. Returns no elements if the member runs a release without the multi-key query. */
+    List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
+        try {
+            return pinned == null ? table.readRows(keys, readSpan) : new MultiGet(table, keys).readPinned(pinned);
+        } catch (final KeyValueException ex) {
+            if (ex.status() != ApplyStatus.MALFORMED) {
+                throw ex;
+            }
+            return List.of();
+        }
+    }
+
+    /** Notes the outcome of this attempt's batch, and returns true if it was applied. */
+    boolean onWritten(final BatchResult result) {
+        commitIndex = result.isApplied() ? result.index() : -1;
+        return result.isApplied();
+    }
+
+    long commitIndex() {
+        return commitIndex;
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {

@@ -13,7 +13,10 @@ import java.util.NavigableMap;
 
 /** Builds one page of a scan by merging the tree's rows with the puts in the write buffer, up to the row and byte limits. Not thread-safe. */
 final class PageBuilder {
+    static final byte[] NO_VALUE = new byte[0];
+
     private final NavigableMap<byte[], byte[]> buffered;
+    private final boolean hasValues;
     private final boolean isReversed;
     private final int rowsMax;
     private final int bytesMax;
@@ -23,13 +26,19 @@ final class PageBuilder {
     private boolean hasMore;
 
     /** @param buffered the puts in the range that are newer than the tree; the builder removes them from this map. */
-    PageBuilder(final KeyRange range, final NavigableMap<byte[], byte[]> buffered, final int bytesMax) {
+    PageBuilder(final KeyRange range, final NavigableMap<byte[], byte[]> buffered, final int bytesMax, final boolean hasValues) {
+        this.hasValues = hasValues;
         this.buffered = buffered;
         this.bytesMax = bytesMax;
         isReversed = range.isReversed();
         rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
         rows = new ArrayList<>(Math.min(rowsMax, 64));
         nextBuffered = pollBuffered();
+    }
+
+    /** Returns false for a page of keys, whose rows have empty values. */
+    boolean hasValues() {
+        return hasValues;
     }
 
     /** Adds the tree's next row, after any buffered puts that precede it. Returns false once the page is full. */
@@ -57,7 +66,7 @@ final class PageBuilder {
     private boolean appendBuffered() {
         final Map.Entry<byte[], byte[]> put = nextBuffered;
         nextBuffered = pollBuffered();
-        return append(put.getKey(), put.getValue(), Long.MAX_VALUE);
+        return append(put.getKey(), hasValues ? put.getValue() : NO_VALUE, Long.MAX_VALUE);
     }
 
     private Map.Entry<byte[], byte[]> pollBuffered() {

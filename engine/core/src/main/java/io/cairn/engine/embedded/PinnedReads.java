@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.KeyValueTable.SizeEstimate;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.export.Exporter;
 import io.cairn.engine.versions.Version;
@@ -126,6 +127,14 @@ final class PinnedReads implements AutoCloseable {
 
     Page page(final int tableId, final KeyRange range) {
         return EmbeddedTable.page(decodeReply(executeQuery(VersionRows.encodeScan(query, tableId, range))));
+    }
+
+    Page pageKeys(final int tableId, final KeyRange range) {
+        return EmbeddedTable.page(decodeReply(executeQuery(RangeQueries.encodeScanKeys(query, tableId, range))));
+    }
+
+    SizeEstimate estimateSize(final int tableId, final KeyRange range) {
+        return RangeQueries.decodeEstimate(decodeReply(executeQuery(RangeQueries.encodeEstimate(query, tableId, range))), range);
     }
 
     /** Returns the error with which the version was lost, for example because its member failed; null if it is still available. */

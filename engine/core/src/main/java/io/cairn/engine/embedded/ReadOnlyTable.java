@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
@@ -85,6 +86,21 @@ class ReadOnlyTable implements KeyValueTable {
     @Override
     public final CompletableFuture<Long> countAsync() {
         return read(reads -> reads.count(id));
+    }
+
+    @Override
+    public final SizeEstimate estimateSize(final KeyRange range) {
+        return await(read(reads -> reads.estimateSize(id, range)));
+    }
+
+    @Override
+    public final Page pageKeys(final KeyRange range) {
+        return await(read(reads -> reads.pageKeys(id, range)));
+    }
+
+    @Override
+    public final KeyValueStore store() {
+        return this instanceof KeyValueStore store ? store : new ReadOnlyStore(versions, null);
     }
 
     @Override

@@ -110,7 +110,7 @@ final class TransactionRunner {
             return false;
         }
         try {
-            return batch == null ? attempt.hasConsistentReads() || validateReadsInLog(attempt) : store.write(batch).isApplied();
+            return batch == null ? attempt.hasConsistentReads() || validateReadsInLog(attempt) : attempt.onWritten(store.write(batch));
         } catch (final KeyValueException ex) {
             final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
             throw new KeyValueException(status,
@@ -190,7 +190,7 @@ final class TransactionRunner {
             onConflict(attempt);
         } else if (locker.tryAcquire(written)) {
             try {
-                if (store.write(batch).isApplied()) {
+                if (attempt.onWritten(store.write(batch))) {
                     return NextStep.DONE;
                 }
             } catch (final KeyValueException ex) {

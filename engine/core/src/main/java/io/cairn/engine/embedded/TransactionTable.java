@@ -60,6 +60,17 @@ final class TransactionTable implements Transaction {
     }
 
     @Override
+    public List<byte[]> multiGet(final List<byte[]> keys) {
+        final List<byte[]> unread =
+            keys.stream().map(key -> copy(key, "key")).filter(key -> !reads.containsKey(key) && !writes.containsKey(key)).toList();
+        final List<Row> rows = unread.size() > 1 ? transaction.rows(table, unread) : List.of();
+        for (int i = 0; i < rows.size(); i++) {
+            reads.put(unread.get(i), rows.get(i));
+        }
+        return Transaction.super.multiGet(keys);
+    }
+
+    @Override
     public Row getRow(final byte[] key) {
         final byte[] own = copy(key, "key");
         final Write current = visibleRow(own);
@@ -140,10 +151,23 @@ final class TransactionTable implements Transaction {
 
     @Override
     public void putKeepingExpiry(final byte[] key, final byte[] value) {
+        putWithExpiryOf(key, value, this, key);
+    }
+
+    @Override
+    public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
         final byte[] ownKey = copy(key, "key");
         final byte[] ownValue = copy(value, "value");
-        final Write current = visibleRow(ownKey);
+        if (!(source instanceof TransactionTable sourceTable) || sourceTable.transaction != transaction) {
+            throw new IllegalArgumentException("the source of the expiry belongs to another transaction; get it with table(...) of this one");
+        }
+        final Write current = sourceTable.visibleRow(copy(sourceKey, "sourceKey"));
         writes.put(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
+    }
+
+    @Override
+    public long commitIndex() {
+        return transaction.commitIndex();
     }
 
     @Override

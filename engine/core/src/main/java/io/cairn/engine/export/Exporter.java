@@ -36,6 +36,8 @@ public final class Exporter {
     public static ExportSummary write(final Version version, final OutputStream out, final Runnable onRow) throws IOException {
         final Map<String, Integer> tables = VersionScan.tables(version);
         final List<String> names = new ArrayList<>(tables.keySet());
+        // Indexes refer to table ids, which an import changes. They are built again when a table is opened with them.
+        names.remove(KeyValueStore.INDEXES_TABLE);
         names.sort(Comparator.comparing(name -> !KeyValueStore.CODECS_TABLE.equals(name)));
         final Map<Long, Boolean> leases = new HashMap<>();
         final ExportWriter writer = new ExportWriter(out, version.index());
@@ -55,7 +57,7 @@ public final class Exporter {
             throw ex.getCause();
         }
         writer.finish();
-        return new ExportSummary(tables.size(), writer.rows(), version.index());
+        return new ExportSummary(names.size(), writer.rows(), version.index());
     }
 
     private static boolean belongsToDroppedTable(final Row row, final Map<String, Integer> tables) {

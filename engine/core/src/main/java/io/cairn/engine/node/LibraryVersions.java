@@ -1,7 +1,7 @@
 package io.cairn.engine.node;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.snapshot.format.Lz4Classes;
+import io.cairn.snapshot.SnapshotContext;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class LibraryVersions {
 
     /** Throws if snapshots could be neither written nor read. Without this check, a store would accept writes and stop at its first snapshot. */
     public static void checkCompression() {
-        final String problem = Lz4Classes.problem();
+        final String problem = SnapshotContext.compressionProblem();
         if (problem != null) {
             throw new EngineException(problem);
         }

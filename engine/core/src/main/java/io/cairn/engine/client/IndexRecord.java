@@ -1,0 +1,109 @@
+package io.cairn.engine.client;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+/**
+ * The recorded indexes of one table, and the layout of their entries (docs/formats/indexes.md).
+ *
+ * @param nextNumber the number of the next index to add. No number is used twice, so that no build can be taken for a later one.
+ */
+record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded> indexes) {
+    private static final String VERSION = "1";
+
+    /** One index, whose entries have keys that start with the table's id and the index's number. */
+    record Recorded(int tableId, int number, String name, boolean isUnique, String codecName, boolean isComplete) {
+        /** Returns the key that holds the progress of the build. It is the prefix of all entries, and sorts before them. */
+        byte[] progressKey() {
+            return ByteBuffer.allocate(2 * Integer.BYTES).putInt(tableId).putInt(number).array();
+        }
+
+        /** Returns the key of a row's entry. The row's key is ignored if the index is unique. */
+        byte[] entryKey(final byte[] indexKey, final byte[] rowKey) {
+            final ByteArrayOutputStream out = new ByteArrayOutputStream();
+            out.writeBytes(progressKey());
+            KeyParts.writeBytes(indexKey, out);
+            if (!isUnique) {
+                out.writeBytes(rowKey);
+            }
+            return out.toByteArray();
+        }
+
+        /** Converts a range of index keys to the range of their entries, with the same direction and limit. */
+        KeyRange entries(final KeyRange range) {
+            final byte[] from = range.lowerBound();
+            final byte[] to = range.end();
+            if (to.length > 0 && Arrays.compareUnsigned(from, to) >= 0) {
+                return KeyRange.all().atMost(0);
+            }
+            // Escaping keeps the order, and no entry of a key sorts before the key with an empty row key.
+            final KeyRange entries = KeyRange.all().above(entryKey(from, new byte[0]), true)
+                .below(to.length == 0 ? KeyRange.prefixEnd(progressKey()) : entryKey(to, new byte[0]), false).withLimit(range.limit());
+            return range.isReversed() ? entries.reversed() : entries;
+        }
+
+        boolean isDefinedAs(final Index<?, ?> index) {
+            return isUnique == index.isUnique() && codecName.equals(index.keys().name());
+        }
+
+        private String line() {
+            return String.join(" ", Integer.toString(number), name, isUnique ? "unique" : "plain", codecName, isComplete ? "complete" : "building");
+        }
+    }
+
+    /** Returns the key of a table's record, which is the prefix of all its other keys. */
+    static byte[] key(final int tableId) {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(tableId).array();
+    }
+
+    /** @param stored null if the table has no record. */
+    static IndexRecord parse(final int tableId, final String tableName, final byte[] stored) {
+        if (stored == null) {
+            return new IndexRecord(tableId, tableName, 1, List.of());
+        }
+        final List<String[]> lines = Stream.of(new String(stored, US_ASCII).split("\n")).map(line -> line.split(" ")).toList();
+        if (!isKnownFormat(lines)) {
+            throw new IllegalStateException("table '" + tableName + "': its indexes are recorded in an unknown format; use a newer program");
+        }
+        return new IndexRecord(tableId, lines.get(0)[1], Integer.parseInt(lines.get(0)[2]), lines.stream().skip(1).map(
+            field -> new Recorded(tableId, Integer.parseInt(field[0]), field[1], "unique".equals(field[2]), field[3], "complete".equals(field[4])))
+            .toList());
+    }
+
+    private static boolean isKnownFormat(final List<String[]> lines) {
+        return !lines.isEmpty() && lines.get(0).length == 3 && VERSION.equals(lines.get(0)[0]) &&
+            lines.stream().skip(1).allMatch(fields -> fields.length == 5);
+    }
+
+    byte[] encode() {
+        return Stream.concat(Stream.of(VERSION + " " + tableName + " " + nextNumber), indexes.stream().map(Recorded::line))
+            .collect(Collectors.joining("\n")).getBytes(US_ASCII);
+    }
+
+    /** Returns null if no index has that name. */
+    Recorded find(final String name) {
+        return indexes.stream().filter(index -> index.name().equals(name)).findFirst().orElse(null);
+    }
+
+    /** Returns a copy with an empty, incomplete index. */
+    IndexRecord with(final Index<?, ?> index) {
+        final Recorded added = new Recorded(tableId, nextNumber, index.name(), index.isUnique(), index.keys().name(), false);
+        return new IndexRecord(tableId, tableName, nextNumber + 1, Stream.concat(indexes.stream(), Stream.of(added)).toList());
+    }
+
+    IndexRecord without(final String name) {
+        return new IndexRecord(tableId, tableName, nextNumber, indexes.stream().filter(index -> !index.name().equals(name)).toList());
+    }
+
+    /** Returns a copy in which an index is complete, if it is still there. */
+    IndexRecord completing(final Recorded built) {
+        return new IndexRecord(tableId, tableName, nextNumber, indexes.stream().map(index -> index.equals(built) ?
+            new Recorded(tableId, index.number(), index.name(), index.isUnique(), index.codecName(), true) : index).toList());
+    }
+}

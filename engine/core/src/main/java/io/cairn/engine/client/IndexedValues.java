@@ -1,0 +1,89 @@
+package io.cairn.engine.client;
+
+import io.cairn.engine.client.IndexRecord.Recorded;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The value codec of a {@link TypedTable} with indexes. That record cannot gain a component, so its codec carries them. */
+record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Codec<V> {
+    /** Implements {@link KeyValueStore#table(String, KeyCodec, Codec, List)}. */
+    static <K, V> TypedTable<K, V> open(
+        final KeyValueStore store, final String name, final KeyCodec<K> keys, final Codec<V> given, final List<? extends Index<V, ?>> indexes) {
+        final Map<String, Index<V, ?>> declared = new LinkedHashMap<>();
+        for (final Index<V, ?> index : indexes) {
+            if (declared.put(index.name(), index) != null) {
+                throw new IllegalArgumentException("table '" + name + "' is given two indexes named '" + index.name() + "'; rename one");
+            }
+        }
+        final Codec<V> values = given instanceof IndexedValues<V> indexed ? indexed.codec : given;
+        final TypedTable<K, V> plain = new TypedTable<>(new CodecRecord(store, name, keys, values).openTable(), keys, values);
+        final KeyValueTable found = CodecRecord.find(store, KeyValueStore.INDEXES_TABLE);
+        if (found == null && declared.isEmpty()) {
+            return plain;
+        }
+        final IndexCatalog<V> catalog =
+            new IndexCatalog<>(store, plain, found == null ? store.createTable(KeyValueStore.INDEXES_TABLE) : found, declared);
+        if (declared.isEmpty() && catalog.read().indexes().isEmpty()) {
+            return plain;
+        }
+        try {
+            addAndBuild(catalog);
+        } catch (final KeyValueException ex) {
+            // The rows stay readable on a store that takes no writes, if lookups and writes cannot miss an index that is not recorded.
+            final IndexRecord record = CodecRecord.refusesWrites(ex) ? catalog.read() : null;
+            if (record == null || !declared.keySet().stream().allMatch(index -> record.find(index) != null)) {
+                throw ex;
+            }
+        }
+        return new TypedTable<>(plain.raw(), keys, new IndexedValues<>(values, catalog));
+    }
+
+    private static <V> void addAndBuild(final IndexCatalog<V> catalog) {
+        final IndexRecord before = catalog.change(record -> {
+            IndexRecord extended = record;
+            for (final Index<V, ?> index : catalog.declared().values()) {
+                if (record.find(index.name()) == null) {
+                    extended = extended.with(index);
+                } else {
+                    catalog.require(record, index.name());
+                }
+            }
+            return extended;
+        });
+        final List<String> added = catalog.declared().keySet().stream().filter(name -> before.find(name) == null).toList();
+        if (!added.isEmpty()) {
+            catalog.removeOrphans();
+        }
+        try {
+            for (final Index<V, ?> index : catalog.declared().values()) {
+                final Recorded recorded = before.find(index.name());
+                if (!index.isDeferred() && (recorded == null || !recorded.isComplete())) {
+                    new IndexMaintenance<>(catalog, index.name()).build();
+                }
+            }
+        } catch (final KeyValueException resumable) {
+            throw resumable;
+        } catch (final RuntimeException ex) {
+            // The rows do not fit a new index. Withdraw what this call added, or the program's previous version could no longer write.
+            added.forEach(name -> catalog.change(record -> record.without(name)));
+            throw ex;
+        }
+    }
+
+    @Override
+    public byte[] encode(final V value) {
+        return codec.encode(value);
+    }
+
+    @Override
+    public V decode(final byte[] bytes) {
+        return codec.decode(bytes);
+    }
+
+    @Override
+    public String name() {
+        return codec.name();
+    }
+}

@@ -1,0 +1,141 @@
+package io.cairn.engine.client;
+
+import java.util.AbstractSet;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Spliterator;
+
+/** The keys of a {@link TableMap}. */
+final class TableKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
+    private final TableMap<K, ?> map;
+
+    TableKeySet(final TableMap<K, ?> map) {
+        this.map = map;
+    }
+
+    private static <K> K keyOf(final Map.Entry<K, ?> entry) {
+        return entry == null ? null : entry.getKey();
+    }
+
+    @Override
+    public Iterator<K> iterator() {
+        return new TableMapViews.ViewIterator<>(map.keyIterator(), key -> key, map::delete);
+    }
+
+    @Override
+    public Iterator<K> descendingIterator() {
+        return descendingSet().iterator();
+    }
+
+    @Override
+    public Spliterator<K> spliterator() {
+        return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
+    }
+
+    @Override
+    public int size() {
+        return map.size();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return map.isEmpty();
+    }
+
+    @Override
+    public boolean contains(final Object key) {
+        return map.containsKey(key);
+    }
+
+    @Override
+    public boolean remove(final Object key) {
+        return map.delete(key);
+    }
+
+    @Override
+    public void clear() {
+        map.clear();
+    }
+
+    @Override
+    public Comparator<? super K> comparator() {
+        return map.comparator();
+    }
+
+    @Override
+    public K first() {
+        return map.firstKey();
+    }
+
+    @Override
+    public K last() {
+        return map.lastKey();
+    }
+
+    @Override
+    public K lower(final K key) {
+        return map.lowerKey(key);
+    }
+
+    @Override
+    public K floor(final K key) {
+        return map.floorKey(key);
+    }
+
+    @Override
+    public K ceiling(final K key) {
+        return map.ceilingKey(key);
+    }
+
+    @Override
+    public K higher(final K key) {
+        return map.higherKey(key);
+    }
+
+    @Override
+    public K pollFirst() {
+        return keyOf(map.pollFirstEntry());
+    }
+
+    @Override
+    public K pollLast() {
+        return keyOf(map.pollLastEntry());
+    }
+
+    @Override
+    public NavigableSet<K> descendingSet() {
+        return map.descendingKeySet();
+    }
+
+    @Override
+    public NavigableSet<K> subSet(final K from, final boolean isFromInclusive, final K to, final boolean isToInclusive) {
+        return map.subMap(from, isFromInclusive, to, isToInclusive).keySet();
+    }
+
+    @Override
+    public NavigableSet<K> headSet(final K to, final boolean isInclusive) {
+        return map.headMap(to, isInclusive).keySet();
+    }
+
+    @Override
+    public NavigableSet<K> tailSet(final K from, final boolean isInclusive) {
+        return map.tailMap(from, isInclusive).keySet();
+    }
+
+    @Override
+    public NavigableSet<K> subSet(final K from, final K to) {
+        return map.subMap(from, to).keySet();
+    }
+
+    @Override
+    public NavigableSet<K> headSet(final K to) {
+        return map.headMap(to).keySet();
+    }
+
+    @Override
+    public NavigableSet<K> tailSet(final K from) {
+        return map.tailMap(from).keySet();
+    }
+}

@@ -1,0 +1,421 @@
+package io.cairn.engine.client;
+
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.fsm.Limits;
+
+import java.time.Duration;
+import java.util.AbstractMap;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * Implements {@link TypedTable#asMap()}, and its views of a part of the keys. Immutable. Every update of a key reads it and then writes it on the
+ * condition that its bytes are unchanged. That is repeated only if another writer has succeeded meanwhile, as in the JDK's concurrent maps.
+ */
+final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNavigableMap<K, V> {
+    private final TypedTable<K, V> table;
+    /** The bounds in the table's order, whatever this view's direction; null for none. */
+    private final Bound low;
+    private final Bound high;
+    private final boolean isDescending;
+
+    private record Bound(byte[] key, boolean isInclusive) {
+    }
+
+    private record KeyOrder<K>(KeyCodec<K> codec) implements Comparator<K> {
+        @Override
+        public int compare(final K left, final K right) {
+            return Arrays.compareUnsigned(codec.encode(left), codec.encode(right));
+        }
+    }
+
+    TableMap(final TypedTable<K, V> table) {
+        this(table, null, null, false);
+    }
+
+    private TableMap(final TypedTable<K, V> table, final Bound low, final Bound high, final boolean isDescending) {
+        this.table = table;
+        this.low = low;
+        this.high = high;
+        this.isDescending = isDescending;
+    }
+
+    /** A key of another type fails in the codec, with the {@link ClassCastException} that {@link Map} allows. */
+    @SuppressWarnings("unchecked")
+    private byte[] encodeKey(final Object key) {
+        return table.keys().encode((K)key);
+    }
+
+    /** Returns true if a key is within this view. With {@code isClosed}, an exclusive bound counts as within. */
+    private boolean isWithin(final byte[] key, final boolean isClosed) {
+        final int aboveLow = low == null ? 1 : Arrays.compareUnsigned(key, low.key());
+        final int belowHigh = high == null ? 1 : Arrays.compareUnsigned(high.key(), key);
+        return (aboveLow > 0 || aboveLow == 0 && (isClosed || low.isInclusive())) &&
+            (belowHigh > 0 || belowHigh == 0 && (isClosed || high.isInclusive()));
+    }
+
+    private boolean canHold(final byte[] key) {
+        return key.length > 0 && key.length <= Limits.KEY_BYTES_MAX && isWithin(key, false);
+    }
+
+    private byte[] encodeNewKey(final K key) {
+        final byte[] bytes = encodeKey(key);
+        if (!canHold(bytes)) {
+            throw new IllegalArgumentException("table '" + table.raw().name() + "': " + (isWithin(bytes, false) ?
+                "a key has 1 to " + Limits.KEY_BYTES_MAX + " bytes, not " + bytes.length : "the key " + key + " is outside this view's range"));
+        }
+        return bytes;
+    }
+
+    private KeyRange range() {
+        final KeyRange all = isDescending ? KeyRange.all().reversed() : KeyRange.all();
+        final KeyRange above = low == null ? all : all.above(low.key(), low.isInclusive());
+        return high == null ? above : above.below(high.key(), high.isInclusive());
+    }
+
+    private byte[] read(final byte[] key) {
+        return canHold(key) ? table.raw().get(key) : null;
+    }
+
+    /** Replaces the bytes of a key, where null means absent, and returns the previous ones. A change that returns its argument writes nothing. */
+    private byte[] update(final byte[] key, final UnaryOperator<byte[]> change) {
+        while (true) {
+            final byte[] stored = read(key);
+            final byte[] wanted = change.apply(stored);
+            if (wanted == stored || (wanted == null ? table.writes().compareAndDelete(key, stored) :
+                table.writes().compareAndSet(key, stored, wanted, Duration.ZERO))) {
+                return stored;
+            }
+        }
+    }
+
+    /** Also compares the encodings, because arrays and many other values have no {@code equals} that holds for a decoded copy. */
+    @SuppressWarnings("unchecked")
+    private boolean isSame(final V stored, final Object value) {
+        return stored != null && value != null &&
+            (stored.equals(value) || stored.getClass() == value.getClass() && Arrays.equals(table.encode(stored), table.encode((V)value)));
+    }
+
+    @Override
+    public V get(final Object key) {
+        final byte[] bytes = encodeKey(key);
+        return table.decodeValue(bytes, read(bytes));
+    }
+
+    @Override
+    public boolean containsKey(final Object key) {
+        return read(encodeKey(key)) != null;
+    }
+
+    boolean contains(final Object key, final Object value) {
+        return isSame(get(key), value);
+    }
+
+    @Override
+    public boolean containsValue(final Object value) {
+        Objects.requireNonNull(value, "value");
+        return table.stream(range()).anyMatch(entry -> isSame(entry.getValue(), value));
+    }
+
+    @Override
+    public int size() {
+        final long count = low == null && high == null ? table.count() : PagedIterator.ofRows(range(), table.raw()::pageKeys).stream().count();
+        return (int)Math.min(count, Integer.MAX_VALUE);
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return table.raw().pageKeys(range().atMost(1)).rows().isEmpty();
+    }
+
+    @Override
+    public V put(final K key, final V value) {
+        final byte[] bytes = encodeNewKey(key);
+        final byte[] wanted = table.encode(value);
+        return table.decodeValue(bytes, update(bytes, stored -> wanted));
+    }
+
+    /** Like {@link #put}, without reading the previous value. */
+    void set(final K key, final V value) {
+        table.put(key, value);
+    }
+
+    @Override
+    public void putAll(final Map<? extends K, ? extends V> rows) {
+        table.writes().putAll(
+            rows.entrySet().stream().map(row -> new Row(encodeNewKey(row.getKey()), table.encode(row.getValue()))).iterator(), Duration.ZERO);
+    }
+
+    @Override
+    public V putIfAbsent(final K key, final V value) {
+        final byte[] bytes = encodeNewKey(key);
+        final byte[] wanted = table.encode(value);
+        return table.decodeValue(bytes, update(bytes, stored -> stored == null ? wanted : stored));
+    }
+
+    @Override
+    public V replace(final K key, final V value) {
+        final byte[] bytes = encodeKey(key);
+        final byte[] wanted = table.encode(value);
+        return table.decodeValue(bytes, update(bytes, stored -> stored == null ? null : wanted));
+    }
+
+    @Override
+    public boolean replace(final K key, final V expected, final V value) {
+        return swapIfSame(encodeKey(key), Objects.requireNonNull(expected, "expected"), table.encode(value));
+    }
+
+    @Override
+    public V remove(final Object key) {
+        final byte[] bytes = encodeKey(key);
+        return table.decodeValue(bytes, update(bytes, stored -> null));
+    }
+
+    @Override
+    public boolean remove(final Object key, final Object expected) {
+        return swapIfSame(encodeKey(key), expected, null);
+    }
+
+    /** Like {@link #remove(Object)}, without reading the value. Returns true if the key existed. */
+    boolean delete(final Object key) {
+        final byte[] bytes = encodeKey(key);
+        return canHold(bytes) && table.writes().delete(bytes);
+    }
+
+    private boolean swapIfSame(final byte[] key, final Object expected, final byte[] wanted) {
+        final Predicate<byte[]> isExpected = stored -> isSame(table.decodeValue(key, stored), expected);
+        return isExpected.test(update(key, stored -> isExpected.test(stored) ? wanted : stored));
+    }
+
+    @Override
+    public V compute(final K key, final BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
+        final byte[] bytes = encodeKey(key);
+        final Map.Entry<K, V> result = new SimpleEntry<>(key, null);
+        update(bytes, stored -> {
+            // Decode a copy: Codec.BYTES hands out its argument, which the function may change, and the write must still expect the old bytes.
+            result.setValue(function.apply(key, table.decodeValue(bytes, stored == null ? null : stored.clone())));
+            if (result.getValue() == null) {
+                return null;
+            }
+            encodeNewKey(key);
+            return table.encode(result.getValue());
+        });
+        return result.getValue();
+    }
+
+    @Override
+    public V computeIfPresent(final K key, final BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
+        return compute(key, (same, value) -> value == null ? null : function.apply(key, value));
+    }
+
+    @Override
+    public V merge(final K key, final V value, final BiFunction<? super V, ? super V, ? extends V> function) {
+        Objects.requireNonNull(value, "value");
+        Objects.requireNonNull(function, "function");
+        return compute(key, (same, old) -> old == null ? value : function.apply(old, value));
+    }
+
+    @Override
+    public void replaceAll(final BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
+        keyIterator().forEachRemaining(key -> computeIfPresent(key, (same, value) -> Objects.requireNonNull(function.apply(key, value), "value")));
+    }
+
+    @Override
+    public void clear() {
+        table.deleteRange(range());
+    }
+
+    Iterator<K> keyIterator() {
+        return table.streamKeys(range()).iterator();
+    }
+
+    Iterator<Map.Entry<K, V>> entryIterator() {
+        return table.stream(range()).iterator();
+    }
+
+    @Override
+    public Set<Map.Entry<K, V>> entrySet() {
+        return new TableMapViews.Entries<>(this);
+    }
+
+    @Override
+    public Collection<V> values() {
+        return new TableMapViews.Values<>(this);
+    }
+
+    @Override
+    public NavigableSet<K> keySet() {
+        return new TableKeySet<>(this);
+    }
+
+    @Override
+    public NavigableSet<K> navigableKeySet() {
+        return keySet();
+    }
+
+    @Override
+    public NavigableSet<K> descendingKeySet() {
+        return descendingMap().keySet();
+    }
+
+    @Override
+    public Comparator<? super K> comparator() {
+        final Comparator<K> ascending = new KeyOrder<>(table.keys());
+        return isDescending ? ascending.reversed() : ascending;
+    }
+
+    /** Returns the part of this view that follows a key, in this view's direction. */
+    private KeyRange following(final K key, final boolean isInclusive) {
+        return isDescending ? range().below(encodeKey(key), isInclusive) : range().above(encodeKey(key), isInclusive);
+    }
+
+    private K firstKeyOf(final KeyRange range) {
+        return table.streamKeys(range.atMost(1)).findFirst().orElse(null);
+    }
+
+    @Override
+    public Map.Entry<K, V> firstEntry() {
+        return table.firstOf(range());
+    }
+
+    @Override
+    public Map.Entry<K, V> lastEntry() {
+        return descendingMap().firstEntry();
+    }
+
+    @Override
+    public K firstKey() {
+        return table.streamKeys(range().atMost(1)).findFirst().orElseThrow();
+    }
+
+    @Override
+    public K lastKey() {
+        return descendingMap().firstKey();
+    }
+
+    @Override
+    public Map.Entry<K, V> ceilingEntry(final K key) {
+        return table.firstOf(following(key, true));
+    }
+
+    @Override
+    public K ceilingKey(final K key) {
+        return firstKeyOf(following(key, true));
+    }
+
+    @Override
+    public Map.Entry<K, V> higherEntry(final K key) {
+        return table.firstOf(following(key, false));
+    }
+
+    @Override
+    public K higherKey(final K key) {
+        return firstKeyOf(following(key, false));
+    }
+
+    @Override
+    public Map.Entry<K, V> floorEntry(final K key) {
+        return descendingMap().ceilingEntry(key);
+    }
+
+    @Override
+    public K floorKey(final K key) {
+        return descendingMap().ceilingKey(key);
+    }
+
+    @Override
+    public Map.Entry<K, V> lowerEntry(final K key) {
+        return descendingMap().higherEntry(key);
+    }
+
+    @Override
+    public K lowerKey(final K key) {
+        return descendingMap().higherKey(key);
+    }
+
+    @Override
+    public Map.Entry<K, V> pollFirstEntry() {
+        while (true) {
+            final Row row = table.raw().page(range().atMost(1)).rows().stream().findFirst().orElse(null);
+            if (row == null) {
+                return null;
+            }
+            // Decode first, so that a row that cannot be returned is not lost.
+            final Map.Entry<K, V> entry = table.entry(row.key(), row.value());
+            if (table.writes().compareAndDelete(row.key(), row.value())) {
+                return entry;
+            }
+        }
+    }
+
+    @Override
+    public Map.Entry<K, V> pollLastEntry() {
+        return descendingMap().pollFirstEntry();
+    }
+
+    @Override
+    public TableMap<K, V> descendingMap() {
+        return new TableMap<>(table, low, high, !isDescending);
+    }
+
+    private Bound bound(final K key, final boolean isInclusive) {
+        final byte[] bytes = encodeKey(key);
+        if (!isWithin(bytes, !isInclusive)) {
+            throw new IllegalArgumentException("table '" + table.raw().name() + "': the key " + key + " is outside this view's range");
+        }
+        return new Bound(bytes, isInclusive);
+    }
+
+    /** Returns the view between two bounds in this view's direction. A null bound stays as it is. */
+    private TableMap<K, V> view(final Bound from, final Bound to) {
+        final Bound newLow = isDescending ? to : from;
+        final Bound newHigh = isDescending ? from : to;
+        return new TableMap<>(table, newLow == null ? low : newLow, newHigh == null ? high : newHigh, isDescending);
+    }
+
+    @Override
+    public TableMap<K, V> subMap(final K from, final boolean isFromInclusive, final K to, final boolean isToInclusive) {
+        if (comparator().compare(from, to) > 0) {
+            throw new IllegalArgumentException("table '" + table.raw().name() + "': the key " + from + " comes after " + to);
+        }
+        return view(bound(from, isFromInclusive), bound(to, isToInclusive));
+    }
+
+    @Override
+    public TableMap<K, V> headMap(final K to, final boolean isInclusive) {
+        return view(null, bound(to, isInclusive));
+    }
+
+    @Override
+    public TableMap<K, V> tailMap(final K from, final boolean isInclusive) {
+        return view(bound(from, isInclusive), null);
+    }
+
+    @Override
+    public TableMap<K, V> subMap(final K from, final K to) {
+        return subMap(from, true, to, false);
+    }
+
+    @Override
+    public TableMap<K, V> headMap(final K to) {
+        return headMap(to, false);
+    }
+
+    @Override
+    public TableMap<K, V> tailMap(final K from) {
+        return tailMap(from, true);
+    }
+}

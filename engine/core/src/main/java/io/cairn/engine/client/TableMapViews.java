@@ -1,0 +1,169 @@
+package io.cairn.engine.client;
+
+import java.util.AbstractCollection;
+import java.util.AbstractMap;
+import java.util.AbstractSet;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Spliterator;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** The entries and the values of a {@link TableMap}. */
+final class TableMapViews {
+    private TableMapViews() {
+    }
+
+    /** Converts the elements of another iterator, and removes them from the map. Not thread-safe. */
+    static final class ViewIterator<S, T> implements Iterator<T> {
+        private final Iterator<S> source;
+        private final Function<S, T> convert;
+        private final Consumer<S> remover;
+        /** Null before the first element and after a removal. */
+        private S last;
+
+        ViewIterator(final Iterator<S> source, final Function<S, T> convert, final Consumer<S> remover) {
+            this.source = source;
+            this.convert = convert;
+            this.remover = remover;
+        }
+
+        @Override
+        public boolean hasNext() {
+            return source.hasNext();
+        }
+
+        @Override
+        public T next() {
+            last = source.next();
+            return convert.apply(last);
+        }
+
+        @Override
+        public void remove() {
+            if (last == null) {
+                throw new IllegalStateException("remove needs a call of next before it");
+            }
+            remover.accept(last);
+            last = null;
+        }
+    }
+
+    /** An entry whose {@code setValue} writes to the table. */
+    private static final class WritingEntry<K, V> extends AbstractMap.SimpleEntry<K, V> {
+        private static final long serialVersionUID = 1L;
+
+        private final transient TableMap<K, V> map;
+
+        WritingEntry(final TableMap<K, V> map, final Map.Entry<K, V> entry) {
+            super(entry);
+            this.map = map;
+        }
+
+        @Override
+        public V setValue(final V value) {
+            map.set(getKey(), value);
+            return super.setValue(value);
+        }
+    }
+
+    static final class Entries<K, V> extends AbstractSet<Map.Entry<K, V>> {
+        private final TableMap<K, V> map;
+
+        Entries(final TableMap<K, V> map) {
+            this.map = map;
+        }
+
+        @Override
+        public Iterator<Map.Entry<K, V>> iterator() {
+            return new ViewIterator<>(map.entryIterator(), entry -> new WritingEntry<>(map, entry), entry -> map.delete(entry.getKey()));
+        }
+
+        @Override
+        public Spliterator<Map.Entry<K, V>> spliterator() {
+            return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
+        }
+
+        @Override
+        public boolean contains(final Object other) {
+            return other instanceof Map.Entry<?, ?> entry && map.contains(entry.getKey(), entry.getValue());
+        }
+
+        @Override
+        public boolean remove(final Object other) {
+            return other instanceof Map.Entry<?, ?> entry && map.remove(entry.getKey(), entry.getValue());
+        }
+
+        /** Keeps a key whose value has changed since the filter saw it. */
+        @Override
+        public boolean removeIf(final Predicate<? super Map.Entry<K, V>> filter) {
+            Objects.requireNonNull(filter, "filter");
+            boolean isChanged = false;
+            for (final Map.Entry<K, V> entry : this) {
+                isChanged |= filter.test(entry) && remove(entry);
+            }
+            return isChanged;
+        }
+
+        @Override
+        public int size() {
+            return map.size();
+        }
+
+        @Override
+        public boolean isEmpty() {
+            return map.isEmpty();
+        }
+
+        @Override
+        public void clear() {
+            map.clear();
+        }
+    }
+
+    static final class Values<K, V> extends AbstractCollection<V> {
+        private final TableMap<K, V> map;
+
+        Values(final TableMap<K, V> map) {
+            this.map = map;
+        }
+
+        @Override
+        public Iterator<V> iterator() {
+            return new ViewIterator<>(map.entryIterator(), Map.Entry::getValue, entry -> map.delete(entry.getKey()));
+        }
+
+        @Override
+        public Spliterator<V> spliterator() {
+            return PagedIterator.spliteratorOf(iterator(), 0);
+        }
+
+        @Override
+        public boolean contains(final Object value) {
+            return map.containsValue(value);
+        }
+
+        @Override
+        public boolean removeIf(final Predicate<? super V> filter) {
+            Objects.requireNonNull(filter, "filter");
+            return map.entrySet().removeIf(entry -> filter.test(entry.getValue()));
+        }
+
+        @Override
+        public int size() {
+            return map.size();
+        }
+
+        @Override
+        public boolean isEmpty() {
+            return map.isEmpty();
+        }
+
+        @Override
+        public void clear() {
+            map.clear();
+        }
+    }
+}
