@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.Lz4Classes;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.StorageIo;
@@ -428,5 +429,10 @@ public final class SnapshotContext {
             return Math.max(forceBytes, budget == null ? UNCONTENDED_SYNC_BYTES : UNTHROTTLED_SYNC_BYTES);
         }
         return budget == null ? forceBytes : Math.min(forceBytes, budget.sliceBytes());
+    }
+
+    /** Returns one line with cause and remedy if the classes that compress pages are missing, or null. */
+    public static String compressionProblem() {
+        return Lz4Classes.problem();
     }
 }

@@ -43,13 +43,21 @@ public interface BulkLoader extends AutoCloseable {
     /** Adds a row that expires at a log time, like {@link WriteBatch#putUntil}. */
     void putUntil(KeyValueTable table, byte[] key, byte[] value, long expiryMs);
 
-    /** Adds a row of a typed table. */
+    /**
+     * Adds a row of a typed table.
+     *
+     * @throws IllegalArgumentException if the table has indexes, which a load would bypass.
+     */
     default <K, V> void put(final TypedTable<K, V> table, final K key, final V value) {
         put(table, key, value, Duration.ZERO);
     }
 
     /** Adds a row of a typed table with a time to live, which begins when the row is written. */
     default <K, V> void put(final TypedTable<K, V> table, final K key, final V value, final Duration timeToLive) {
+        if (table.writes() instanceof IndexedWrites) {
+            throw new IllegalArgumentException("table '" + table.raw().name() + "' has indexes, which a bulk load would bypass; use putAll, " +
+                "or drop them, load, and open the table with them again");
+        }
         put(table.raw(), table.keys().encode(key), table.values().encode(Objects.requireNonNull(value, "value")), timeToLive);
     }
 

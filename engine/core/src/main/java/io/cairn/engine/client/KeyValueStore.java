@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -28,6 +30,8 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     String DEFAULT_TABLE = "default";
     /** The table in which {@link #table(String, KeyCodec, Codec)} records the names of codecs, by table name (docs/formats/codecs.md). */
     String CODECS_TABLE = "cairn.codecs";
+    /** The table that holds the secondary indexes of all typed tables (docs/formats/indexes.md). */
+    String INDEXES_TABLE = "cairn.indexes";
 
     @Override
     default String name() {
@@ -57,7 +61,20 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * @throws IllegalArgumentException if a codec has no name, or the table has other codecs.
      */
     default <K, V> TypedTable<K, V> table(final String name, final KeyCodec<K> keys, final Codec<V> values) {
-        return new TypedTable<>(new CodecRecord(this, name, keys, values).openTable(), keys, values);
+        return table(name, keys, values, List.of());
+    }
+
+    /**
+     * Like {@link #table(String, KeyCodec, Codec)}, with secondary indexes that all writes of the result maintain. A new index is recorded, and built
+     * from the existing rows before this returns, unless it is {@linkplain Index#deferred deferred}. If a recorded index is not among the given
+     * ones, the result refuses writes with an {@link IllegalStateException}.
+     *
+     * @throws IllegalArgumentException also if an index is recorded with another definition.
+     * @throws DuplicateKeyException if the rows do not fit a unique index. The indexes that this call added are then dropped again.
+     */
+    default <K, V> TypedTable<K, V> table(
+        final String name, final KeyCodec<K> keys, final Codec<V> values, final List<? extends Index<V, ?>> indexes) {
+        return IndexedValues.open(this, name, keys, values, indexes);
     }
 
     /**
@@ -70,7 +87,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     }
 
     /**
-     * Drops a named table and all its keys. The default table cannot be dropped.
+     * Drops a named table, with all its keys and indexes. The default table cannot be dropped.
      *
      * @return true if the table existed.
      */
@@ -128,6 +145,15 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      */
     default <T> T transaction(final Function<Transaction, T> body) {
         throw new UnsupportedOperationException("this store has no transactions");
+    }
+
+    /** Runs a {@linkplain #transaction transaction} that has no result. */
+    default void runTransaction(final Consumer<Transaction> body) {
+        Objects.requireNonNull(body, "body");
+        transaction(transaction -> {
+            body.accept(transaction);
+            return null;
+        });
     }
 
     /**

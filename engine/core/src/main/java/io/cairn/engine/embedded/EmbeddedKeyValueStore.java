@@ -24,6 +24,7 @@ import org.agrona.DirectBuffer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     EmbeddedKeyValueStore(final StoreGroup group) {
         this.group = group;
         calls = group.newStoreCalls();
-        defaultTable = new EmbeddedTable(group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
+        defaultTable = new EmbeddedTable(this, group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
     }
 
     /**
@@ -92,7 +93,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
                     throw new KeyValueException(
                         ApplyStatus.UNKNOWN_TABLE, "there is no table '" + name + "'; create it with createTable");
                 }
-                return new EmbeddedTable(group, calls, name, answer.tableId());
+                return new EmbeddedTable(this, group, calls, name, answer.tableId());
             });
     }
 
@@ -144,12 +145,19 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
         return calls.command(
             isAwaited,
             to -> to.createTable(nameBytes),
-            (status, index, answer) -> new EmbeddedTable(group, calls, name, answer.tableId()));
+            (status, index, answer) -> new EmbeddedTable(this, group, calls, name, answer.tableId()));
     }
 
     @Override
     public boolean dropTable(final String name) {
-        return await(dropTable(true, name));
+        final EmbeddedTable indexes = defaultTable.findTable(INDEXES_TABLE);
+        final EmbeddedTable table = indexes == null || INDEXES_TABLE.equals(name) ? null : defaultTable.findTable(name);
+        final boolean existed = await(dropTable(true, name));
+        if (existed && table != null) {
+            // The keys of a table's indexes start with its id (docs/formats/indexes.md).
+            indexes.deleteRange(ByteBuffer.allocate(4).putInt(table.id()).array(), ByteBuffer.allocate(4).putInt(table.id() + 1).array());
+        }
+        return existed;
     }
 
     @Override
