@@ -51,14 +51,12 @@ final class LocalCommands {
     private void submitAsync(final Call<?> call) {
         LocalWrite write = null;
         try {
-            final long number;
             try (WriteSlots.Slot slot = slots.take()) {
-                number = slot.asyncCount++;
                 ((Call.Command)call.request).encode(slot.encoder);
                 write = newAsyncWrite(call, slot.encoder);
             }
             call.isSent = true;
-            writer.writeAsync(write, number);
+            writer.writeAsync(write);
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             if (!call.isDone && (write == null || !write.isAccepted())) {
                 call.fail(ex);

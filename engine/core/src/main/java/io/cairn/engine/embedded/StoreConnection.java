@@ -58,8 +58,6 @@ final class StoreConnection {
     private final Backoff yieldBackoff = new Backoff();
     private volatile boolean isRetryScheduled;
     private volatile boolean isClosing;
-    /** Varies the argument of the stack probe. Updated without synchronization, because lost updates are harmless. */
-    private long submittedCount;
 
     /**
      * @param isInvoker true if the engine has no threads, so that waiting callers must drive it and complete futures.
@@ -93,7 +91,7 @@ final class StoreConnection {
 
     /** Probes the stack, so that an overflow happens here and not in the middle of a round that other callers depend on. */
     void requireStack() {
-        StackGuard.requireForBatch(submittedCount++);
+        StackGuard.requireForBatch();
     }
 
     /**

@@ -23,7 +23,6 @@ final class WriteSlots {
     final class Slot implements AutoCloseable {
         final CommandEncoder encoder = new CommandEncoder(commandBytesMax, sharedArray);
         final LocalWrite write = new LocalWrite(encoder.buffer());
-        long asyncCount;
         private final AtomicBoolean isInUse = new AtomicBoolean(true);
         private final int position;
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline;
 
+import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.ThreadEnd;
 import org.agrona.concurrent.Agent;
@@ -23,13 +24,16 @@ final class AgentThread implements Runnable {
     private final IdleStrategy idleStrategy;
     private final EngineFailure failure;
     private final int priority;
+    /** The clients to wake after each duty cycle; null if the agent writes no replies. */
+    private final ClientRegistry clients;
     /** Null until {@link #start}. */
     private volatile Thread thread;
     /** Set by {@link #stop}, and never cleared. */
     private volatile boolean isStopping;
 
     /** @param priority a {@link Thread} priority. It has an effect only if the JVM passes priorities to the OS (docs/decisions/pipeline.md). */
-    AgentThread(final Agent agent, final IdleStrategy idleStrategy, final EngineFailure failure, final int priority) {
+    AgentThread(final Agent agent, final IdleStrategy idleStrategy, final EngineFailure failure, final int priority, final ClientRegistry clients) {
+        this.clients = clients;
         this.agent = agent;
         this.idleStrategy = idleStrategy;
         this.failure = failure;
@@ -52,7 +56,11 @@ final class AgentThread implements Runnable {
             while (!isStopping) {
                 // Clear any interrupt from outside. It would turn parking into spinning, and fail any attempt to open or map a file.
                 Thread.interrupted();
-                idleStrategy.idle(agent.doWork());
+                final int work = agent.doWork();
+                if (clients != null) {
+                    clients.signalReplies();
+                }
+                idleStrategy.idle(work);
             }
         } catch (final AgentTerminationException ex) {
             // The agent has terminated itself. If an error was the cause, it has already been reported.
@@ -66,7 +74,13 @@ final class AgentThread implements Runnable {
     private void closeAgent() {
         try {
             failure.awaitHeap();
-            agent.onClose();
+            try {
+                agent.onClose();
+            } finally {
+                if (clients != null) {
+                    clients.signalEnd();
+                }
+            }
         } catch (final Throwable ex) {
             failure.report(ex);
         }

@@ -50,7 +50,7 @@ public final class LocalWriter implements StoreWriter {
 
     @Override
     public void write(final LocalWrite write) {
-        final boolean mayRunEngine = probe(write.useCount());
+        final boolean mayRunEngine = probe();
         while (window.isFullOfAbandoned() && isOpen.getAsBoolean()) {
             if (scheduler.givesUp()) {
                 return;
@@ -81,18 +81,18 @@ public final class LocalWriter implements StoreWriter {
     }
 
     @Override
-    public void writeAsync(final LocalWrite write, final long call) {
-        final boolean mayRunEngine = probe(call);
+    public void writeAsync(final LocalWrite write) {
+        final boolean mayRunEngine = probe();
         window.acquire(write);
         submit(write, null, mayRunEngine);
         arbiter.afterCaller(true);
     }
 
     /** Returns true if this thread may take the lock. Throws {@link StackOverflowError} if it could not even queue a write. */
-    private static boolean probe(final long call) {
-        final boolean mayRunEngine = CycleArbiter.mayRunEngine(call);
+    private static boolean probe() {
+        final boolean mayRunEngine = CycleArbiter.mayRunEngine();
         if (!mayRunEngine) {
-            StackGuard.requireForBatch(call);
+            StackGuard.requireForBatch();
         }
         return mayRunEngine;
     }

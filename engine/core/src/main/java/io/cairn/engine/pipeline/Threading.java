@@ -128,10 +128,9 @@ final class Threading {
             case SINGLE, SHARED -> addReplyingThread(failStop(cycle, AgentKind.SEQUENCER), path, gauging);
             case CALLERS -> addReplyingThread(arbiter.engineAgent(invokerAgent(cycle), sequencerIdle), path, gauging);
             default -> {
-                addReplyingThread(failStop(applier, AgentKind.APPLIER), path, new WakeupIdleStrategy(
-                    applierWakeup,
-                    configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class),
-                    new IdlePark(settings, path, reports.counts())).parkingOnLightLoad(loadGauge));
+                final IdleKind kind = configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class);
+                addReplyingThread(failStop(applier, AgentKind.APPLIER), path,
+                    new WakeupIdleStrategy(applierWakeup, kind, new IdlePark(settings, path, reports.counts())).parkingOnLightLoad(loadGauge));
                 addReplyingThread(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
             }
         }
@@ -164,11 +163,11 @@ final class Threading {
     }
 
     private void addReplyingThread(final Agent agent, final CommandPath path, final IdleStrategy idleStrategy) {
-        addThread(Thread.NORM_PRIORITY, new SignallingAgent(agent, path.clients()), idleStrategy);
+        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), Thread.NORM_PRIORITY, path.clients()));
     }
 
     private void addThread(final int priority, final Agent agent, final IdleStrategy idleStrategy) {
-        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), priority));
+        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), priority, null));
     }
 
     private FailStopAgent failStop(final Agent agent, final AgentKind role) {

@@ -60,8 +60,6 @@ public final class CycleArbiter {
     private volatile boolean isParkedLong;
     /** True while the engine's thread may spin and yield before it parks. Owner: that thread. */
     private boolean isPolling;
-    /** Varies the argument of the stack probe. Lost updates are harmless. */
-    private long probeCount;
 
     /** What a caller waits for. Whoever completes it sets the result and then unparks the waiter, if there is one. */
     public interface Request {
@@ -143,20 +141,16 @@ public final class CycleArbiter {
         if (runner != null || failure.isFailed()) {
             return false;
         }
-        final boolean mayRun = mayRunEngine(probeCount++);
+        final boolean mayRun = mayRunEngine();
         if (!mayRun) {
             wakeup.signal();
         }
         return mayRun;
     }
 
-    /**
-     * Returns true if the current thread may take the cycle or the writer's lock.
-     *
-     * @param call any number that varies between calls.
-     */
-    public static boolean mayRunEngine(final long call) {
-        return !VirtualThreads.isCurrent() && StackGuard.hasRoomForCycle(call);
+    /** Returns true if the current thread may take the cycle or the writer's lock. */
+    public static boolean mayRunEngine() {
+        return !VirtualThreads.isCurrent() && StackGuard.hasRoomForCycle();
     }
 
     /**

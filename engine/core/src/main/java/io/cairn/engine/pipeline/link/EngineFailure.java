@@ -1,7 +1,5 @@
 package io.cairn.engine.pipeline.link;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -11,8 +9,7 @@ import java.util.function.Consumer;
  * wait for the close: {@code System.exit} waits for the shutdown hooks. The reporting thread waits for the handler, but only for a second.
  */
 public final class EngineFailure {
-    private static final long HANDLER_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final long HANDLER_POLL_NS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long HANDLER_WAIT_MS = 1_000;
 
     private final HeapWait heapWait = new HeapWait();
     private final Consumer<Throwable> handler;
@@ -34,26 +31,24 @@ public final class EngineFailure {
             return false;
         }
         awaitHeap();
-        if (!mayStartThread || !tryStartHandler()) {
+        if (!mayStartThread || !tryRunHandlerThread()) {
             runHandler();
-            return true;
-        }
-        final long startNs = System.nanoTime();
-        while (handlerThread.isAlive() && System.nanoTime() - startNs < HANDLER_WAIT_NS) {
-            LockSupport.parkNanos(HANDLER_POLL_NS);
         }
         return true;
     }
 
-    private boolean tryStartHandler() {
+    private boolean tryRunHandlerThread() {
         try {
             handlerThread = new Thread(this::runHandler, "cairn-failure");
             handlerThread.setDaemon(false);
             handlerThread.start();
-            return true;
-        } catch (final VirtualMachineError | LinkageError ex) {
+            handlerThread.join(HANDLER_WAIT_MS);
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+        } catch (final VirtualMachineError | LinkageError noThread) {
             return false;
         }
+        return true;
     }
 
     private void runHandler() {

@@ -49,7 +49,6 @@ public final class LocalWrite implements CycleArbiter.Request {
     private final UnsafeBuffer buffer;
     private final ClientChannel readerChannel;
     private int crc;
-    private long useCount;
 
     /** Creates a reusable blocking write, whose commands are encoded in this buffer from offset 0. */
     public LocalWrite(final UnsafeBuffer buffer) {
@@ -76,7 +75,6 @@ public final class LocalWrite implements CycleArbiter.Request {
         crc = Crc32c.compute(buffer, 0, commandLength);
         isAccepted = false;
         state = AWAITED;
-        useCount++;
         return this;
     }
 
@@ -106,11 +104,6 @@ public final class LocalWrite implements CycleArbiter.Request {
 
     public WriterLock.Waiter lockWaiter() {
         return lockWaiter;
-    }
-
-    /** Returns the number of commands that this object has carried. */
-    public long useCount() {
-        return useCount;
     }
 
     @Override

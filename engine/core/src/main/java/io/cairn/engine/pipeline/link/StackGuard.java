@@ -2,6 +2,8 @@ package io.cairn.engine.pipeline.link;
 
 import io.cairn.fsm.jit.StackProbe;
 
+import java.util.concurrent.ThreadLocalRandom;
+
 /**
  * Checks that an application thread has enough stack left to run engine code. A stack overflow in the middle of an update to the log, the state or a
  * shared ring would stop the node. So the thread first probes the depth that it will need, at a point where an overflow is harmless.
@@ -13,14 +15,10 @@ public final class StackGuard {
     private StackGuard() {
     }
 
-    /**
-     * Returns true if the stack has room for a duty cycle. Otherwise another thread should run the cycle.
-     *
-     * @param call any number that varies between calls.
-     */
-    public static boolean hasRoomForCycle(final long call) {
+    /** Returns true if the stack has room for a duty cycle. Otherwise another thread should run the cycle. */
+    static boolean hasRoomForCycle() {
         try {
-            StackProbe.require(CYCLE_FRAMES, call);
+            StackProbe.require(CYCLE_FRAMES, ThreadLocalRandom.current().nextInt());
             return true;
         } catch (final StackOverflowError expected) {
             return false;
@@ -37,7 +35,7 @@ public final class StackGuard {
     }
 
     /** Like {@link #requireForRequest}, for a thread that also sends the requests and decodes the replies of other threads. */
-    public static void requireForBatch(final long call) {
-        StackProbe.require(2 * REQUEST_FRAMES, call);
+    public static void requireForBatch() {
+        StackProbe.require(2 * REQUEST_FRAMES, ThreadLocalRandom.current().nextInt());
     }
 }

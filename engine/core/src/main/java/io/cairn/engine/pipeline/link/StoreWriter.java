@@ -11,10 +11,6 @@ public interface StoreWriter {
      */
     void write(LocalWrite write);
 
-    /**
-     * Appends or queues an asynchronous write, once the {@link WriteWindow} has room. The engine's thread commits and applies it.
-     *
-     * @param call any number that varies between calls.
-     */
-    void writeAsync(LocalWrite write, long call);
+    /** Appends or queues an asynchronous write, once the {@link WriteWindow} has room. The engine's thread commits and applies it. */
+    void writeAsync(LocalWrite write);
 }
