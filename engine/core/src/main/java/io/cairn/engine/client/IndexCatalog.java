@@ -46,7 +46,9 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
     }
 
     private IndexRecord parse(final byte[] stored) {
-        return IndexRecord.parse(table().id(), table().name(), stored);
+        final IndexRecord record = IndexRecord.parse(table().id(), table().name(), stored);
+        // An export of an older release includes the indexes. After its import, their table ids may be those of other tables.
+        return record.tableName().equals(table().name()) ? record : new IndexRecord(table().id(), table().name(), record.nextNumber(), List.of());
     }
 
     /** Returns the definition of a recorded index. Throws if the table was opened without it, because a write would then leave it behind. */

@@ -41,6 +41,10 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
     }
 
     private static <V> void addAndBuild(final IndexCatalog<V> catalog) {
+        final IndexRecord first = catalog.read();
+        if (catalog.declared().keySet().stream().anyMatch(name -> first.find(name) == null)) {
+            catalog.removeOrphans();
+        }
         final IndexRecord before = catalog.change(record -> {
             IndexRecord extended = record;
             for (final Index<V, ?> index : catalog.declared().values()) {
@@ -53,9 +57,6 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
             return extended;
         });
         final List<String> added = catalog.declared().keySet().stream().filter(name -> before.find(name) == null).toList();
-        if (!added.isEmpty()) {
-            catalog.removeOrphans();
-        }
         try {
             for (final Index<V, ?> index : catalog.declared().values()) {
                 final Recorded recorded = before.find(index.name());

@@ -163,9 +163,28 @@ final class IndexTest {
         assertEquals(0, cairn.table(KeyValueStore.INDEXES_TABLE).count());
         IndexModel.open(cairn).put(1L, ADA);
         cairn.await(cairn.dropTableAsync("users"));
+        cairn.close();
+        open();
+        assertEquals(List.of(), plain().indexNames());
         plain().put(2L, BOB);
         IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), IndexModel.open(cairn));
         assertEquals(3, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+    }
+
+    /** An older release exports the indexes like any table, and the import gives their table's id to another. */
+    @Test
+    void shouldNotAttachImportedIndexesToAnotherTable() {
+        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        users.put(1L, ADA);
+        try (Cairn copy = Cairn.temporary()) {
+            final TypedTable<Long, User> others = copy.table("others", LONG, USERS);
+            assertEquals(users.raw().id(), others.raw().id());
+            others.put(2L, BOB);
+            copy.createTable(KeyValueStore.INDEXES_TABLE).putAll(cairn.table(KeyValueStore.INDEXES_TABLE).scan(KeyRange.all()));
+            assertEquals(List.of(), others.indexNames());
+            IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), copy.table("others", LONG, USERS, List.of(EMAIL, AGE)));
+            assertEquals(3, copy.table(KeyValueStore.INDEXES_TABLE).count());
+        }
     }
 
     @Test
@@ -177,6 +196,7 @@ final class IndexTest {
         cairn.close();
         try (KeyValueStore readOnly = Cairn.openReadOnly(context()); Cairn copy = Cairn.temporary()) {
             IndexModel.assertMatches(model, IndexModel.open(readOnly));
+            copy.createTable("shifts-the-ids");
             copy.importFrom(new ByteArrayInputStream(export.toByteArray()), false);
             IndexModel.assertMatches(model, IndexModel.open(copy));
         }
