@@ -6,7 +6,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.function.ToIntFunction;
 
 /**
@@ -18,6 +17,8 @@ final class SizeEstimator {
     private static final int PAGES_MAX = 96;
     /** How much more often a page is drawn if no branch has counted its rows, because the estimate of the rows then depends on it too. */
     private static final int UNCOUNTED_PREFERENCE = 4;
+    /** The fractions of its multiples spread evenly, and have no period. */
+    private static final double GOLDEN_RATIO = 1.618_033_988_749_895;
 
     private final PageArena arena;
     /** The bounds; null for none. */
@@ -25,7 +26,6 @@ final class SizeEstimator {
     private final KeyBuffer to;
     private final ToIntFunction<DirectBuffer> headerLength;
     private final UnsafeBuffer value = new UnsafeBuffer(0, 0);
-    private final SplittableRandom random = new SplittableRandom(0);
     private double rows;
     private double bytes;
     private int pagesRead;
@@ -84,7 +84,7 @@ final class SizeEstimator {
         return new RangeSize(Math.round(rows), Math.round(bytes), pagesRead);
     }
 
-    /** Draws up to {@code count} pages that stand for all. The place within each part is random, so that periodic data causes no bias. */
+    /** Draws up to {@code count} pages that stand for all. The place differs from part to part, so that periodic data causes no bias. */
     private List<Candidate> sample(final List<Candidate> pages, final int count) {
         if (pages.size() <= count) {
             return pages;
@@ -94,7 +94,7 @@ final class SizeEstimator {
         int at = 0;
         double end = pages.get(0).share();
         for (int i = 0; i < count; i++) {
-            final double place = (i + random.nextDouble()) * part;
+            final double place = (i + (i + 1) * GOLDEN_RATIO % 1) * part;
             while (end <= place && at + 1 < pages.size()) {
                 end += pages.get(++at).share();
             }
