@@ -1,13 +1,18 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.client.IndexRecord.Recorded;
+import io.cairn.fsm.ApplyStatus;
 
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The value codec of a {@link TypedTable} with indexes. That record cannot gain a component, so its codec carries them. */
 record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Codec<V> {
+    /** The statuses with which a build would fail again. After any other, such as an outage, the next open continues it. */
+    private static final Set<Integer> LASTING_REFUSALS = Set.of(ReplyStatus.TOO_LARGE, ApplyStatus.KEY_TOO_LONG, ReplyStatus.UNSUPPORTED);
+
     /** Implements {@link KeyValueStore#table(String, KeyCodec, Codec, List)}. */
     static <K, V> TypedTable<K, V> open(
         final KeyValueStore store, final String name, final KeyCodec<K> keys, final Codec<V> given, final List<? extends Index<V, ?>> indexes) {
@@ -64,12 +69,20 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
                     new IndexMaintenance<>(catalog, index.name()).build();
                 }
             }
-        } catch (final KeyValueException resumable) {
-            throw resumable;
         } catch (final RuntimeException ex) {
-            // The rows do not fit a new index. Withdraw what this call added, or the program's previous version could no longer write.
-            added.forEach(name -> catalog.change(record -> record.without(name)));
+            if (!(ex instanceof KeyValueException refusal) || LASTING_REFUSALS.contains(refusal.status())) {
+                withdraw(catalog, added, ex);
+            }
             throw ex;
+        }
+    }
+
+    /** Drops new indexes that the rows do not fit. If they stayed, the program's previous version could no longer write. */
+    private static void withdraw(final IndexCatalog<?> catalog, final List<String> added, final RuntimeException reason) {
+        try {
+            added.forEach(name -> catalog.change(record -> record.without(name)));
+        } catch (final KeyValueException ex) {
+            reason.addSuppressed(ex);
         }
     }
 

@@ -4,6 +4,7 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.IndexModel.User;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -115,6 +116,14 @@ final class IndexTest {
         users.put(2L, BOB);
         users.by(EMAIL).build();
         IndexModel.assertMatches(new TreeMap<>(Map.of(1L, ADA, 2L, BOB)), users);
+    }
+
+    @Test
+    void shouldWithdrawAnIndexWhoseKeyIsTooLong() {
+        plain().put(1L, new User("a".repeat(Limits.KEY_BYTES_MAX), 1));
+        assertThrows(KeyValueException.class, () -> IndexModel.open(cairn));
+        plain().put(1L, ADA);
+        IndexModel.assertMatches(new TreeMap<>(Map.of(1L, ADA)), IndexModel.open(cairn));
     }
 
     @Test
