@@ -35,6 +35,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             long confirm(final LogPoint position) {
                 // The reader may have buffered entries that were not committed then, and have been replaced since.
                 log.close();
+                node.checkRunning();
                 return node.awaitCurrent(false, CONFIRM_NS, pause);
             }
 

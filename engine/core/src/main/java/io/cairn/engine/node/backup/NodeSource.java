@@ -120,6 +120,11 @@ public final class NodeSource {
         return pipeline.takeSnapshot();
     }
 
+    /** Throws if the engine is closed or has failed. Another process may be writing to its directory by now. */
+    void checkRunning() {
+        pipeline.checkRunning();
+    }
+
     /** Opens a reader of this node's log, which the caller must close. */
     public SegmentLogSource openLog() {
         return new SegmentLogSource(settings.storageIo(), NodeStorage.walDirectory(settings));
