@@ -3,6 +3,7 @@ package io.cairn.engine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
@@ -19,6 +20,7 @@ import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.backup.NodeSource;
 import io.cairn.engine.node.backup.RestoreWriter;
 import io.cairn.engine.node.backup.SegmentLogSource;
+import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeSettings;
@@ -44,6 +46,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Creates and restores backups of one node or cluster. A backup directory holds full and incremental snapshots, and the log entries after them. When
@@ -391,6 +394,26 @@ public final class Backup {
      */
     public Restored restoreUntil(final EngineContext context, final String name, final Instant time) {
         return restorePlanned(context, catalog -> catalog.planUntil(name, catalog.indexAt(time)));
+    }
+
+    /**
+     * Reads the backup in place as of a log index, for example to recover a deleted table without a restore. Works like
+     * {@link Cairn#openReadOnly(EngineContext)}, which reads the backup's newest state. The caller must close the store.
+     *
+     * @param settings those to read with, such as {@code state.cache.size}; the data directory is ignored. Cannot be reused.
+     * @throws EngineException if the index is outside {@link #ranges()}.
+     */
+    public KeyValueStore openUntil(final EngineContext settings, final long index) {
+        return openUntil(settings, catalog -> catalog.planUntil(null, index).index());
+    }
+
+    /** Like {@link #openUntil(EngineContext, long)}, with the entries logged at or before a point in time. */
+    public KeyValueStore openUntil(final EngineContext settings, final Instant time) {
+        return openUntil(settings, catalog -> catalog.indexAt(time));
+    }
+
+    private KeyValueStore openUntil(final EngineContext settings, final ToLongFunction<BackupCatalog> until) {
+        return Cairn.openReadOnly(settings.dataDirectory(directory).storageIo(storageIo), false, ApiEvents::onReadOnlyWarning, until);
     }
 
     private Restored restorePlanned(final EngineContext context, final Function<BackupCatalog, BackupCatalog.Plan> planner) {

@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
@@ -94,6 +95,9 @@ final class KvNode implements KvTarget {
             throw new CliFailure(dir + ": cannot be read; check its permissions");
         }
         RestoreMarker.check(new MappedStorageIo(), dir);
+        if (BackupDirectory.isBackup(new MappedStorageIo(), dir)) {
+            throw BackupDirectory.writeError(dir);
+        }
         final List<String> present = List.of(names);
         // If a previously used directory has lost its log, let the engine open it, because the engine's error names the log's former location.
         final boolean isUsed = present.contains(MachineIdentity.FILE_NAME);

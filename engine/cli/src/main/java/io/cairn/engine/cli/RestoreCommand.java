@@ -16,7 +16,6 @@ import picocli.CommandLine.Spec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.ZonedDateTime;
 import java.util.List;
 
 /** Implements {@code cairn restore}, which creates a new data directory from a backup. */
@@ -59,7 +58,7 @@ final class RestoreCommand implements Runnable {
             throw new ParameterException(
                 spec.commandLine(), isListing ? "--list restores nothing; use it alone" : "Missing required option: '--to=DIR'");
         }
-        final RestorePoint point = until == null ? null : parseRestorePoint();
+        final RestorePoint point = RestorePoint.ofOption(spec.commandLine(), until);
         if (!Files.isDirectory(backup)) {
             throw new CliFailure(backup + ": no such directory; name one that cairn backup wrote");
         }
@@ -69,14 +68,6 @@ final class RestoreCommand implements Runnable {
             return;
         }
         print(KvNode.conclude(() -> restore(source, configuration.context(dataDir), point)));
-    }
-
-    private RestorePoint parseRestorePoint() {
-        try {
-            return RestorePoint.parse(until, ZonedDateTime.now());
-        } catch (final IllegalArgumentException ex) {
-            throw new ParameterException(spec.commandLine(), "--until '" + until + "': " + ex.getMessage());
-        }
     }
 
     private Backup.Restored restore(final Backup source, final EngineContext context, final RestorePoint point) {

@@ -1,5 +1,9 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.node.backup.BackupCatalog;
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -110,5 +114,19 @@ record RestorePoint(long index, Instant time) {
         return ZoneId.getAvailableZoneIds().stream().filter(id -> id.contains("/") && id.equalsIgnoreCase(text)).findFirst().map(ZoneId::of)
             .orElseThrow(() -> new IllegalArgumentException(
                 "the time zone '" + text + "' is unknown or ambiguous; use UTC, an offset such as +01:00, or a name such as Europe/Rome"));
+    }
+
+    /** Parses the value of {@code --until}, and returns null if the option was not given. */
+    static RestorePoint ofOption(final CommandLine command, final String text) {
+        try {
+            return text == null ? null : parse(text, ZonedDateTime.now());
+        } catch (final IllegalArgumentException ex) {
+            throw new ParameterException(command, "--until '" + text + "': " + ex.getMessage());
+        }
+    }
+
+    /** Returns the index of this point, and throws if the backup does not cover it. */
+    long indexIn(final BackupCatalog backup) {
+        return time == null ? backup.planUntil(null, index).index() : backup.indexAt(time);
     }
 }

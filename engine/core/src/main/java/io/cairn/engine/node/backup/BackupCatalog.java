@@ -71,6 +71,11 @@ public final class BackupCatalog {
         return new BackupInfo(historyId, inheritedIndex, end.index(), end.term(), 0, 0);
     }
 
+    /** Returns log time minus wall-clock time, as of the last backup. */
+    public long clockOffsetMs() {
+        return hasHistory() ? info().clockOffsetMs() : 0;
+    }
+
     /** Returns the last log entry that can be restored from this backup. */
     LogPoint end() {
         return log.lastContiguous(LogPoint.of(snapshot(null)), Long.MAX_VALUE);

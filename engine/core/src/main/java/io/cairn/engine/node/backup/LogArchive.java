@@ -166,6 +166,17 @@ final class LogArchive {
             .filter(file -> continues(file, point)).findFirst().orElse(null);
     }
 
+    /** Returns the entry before the run of consecutive entries that leads to {@code index}, judging by the files' headers alone. */
+    long startOfRun(final long index) {
+        long start = index;
+        for (final List<LogFile> same : files.descendingMap().values()) {
+            for (final LogFile file : same) {
+                start = file.last().index() >= start ? Math.min(start, file.previous().index()) : start;
+            }
+        }
+        return start;
+    }
+
     /** Opens the file that has the entry after {@code point}. */
     LogFile.Reader openAfter(final LogPoint point) {
         return read(() -> {
