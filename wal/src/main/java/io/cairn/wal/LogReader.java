@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.EntryReader;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
@@ -18,7 +19,7 @@ import java.util.List;
  *
  * @hidden
  */
-public final class LogReader implements AutoCloseable {
+public final class LogReader implements EntryReader {
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;

@@ -16,6 +16,7 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.node.LibraryVersions;
+import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.NodeSettings;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * An embedded engine and its key-value store in one object. Thread-safe.
@@ -89,12 +91,14 @@ public final class Cairn implements KeyValueStore {
      *
      * <p>The log after the last snapshot is replayed into memory. The pages that it changes may fill three quarters of {@code state.cache.size}.
      *
+     * <p>The directory may also be a backup, of a node or a cluster; {@link Backup#openUntil} reads it at an earlier point.
+     *
      * @throws EngineException if there is no such store, or the log changes more than that.
      * @throws io.cairn.wal.io.StorageException of kind {@code LOCKED} if a writer has the directory open.
      * @throws io.cairn.wal.WalException if the log is damaged so that a writable open would refuse it; see {@link #salvage}.
      */
     public static KeyValueStore openReadOnly(final EngineContext context) {
-        return openReadOnly(context, false, ApiEvents::onReadOnlyWarning);
+        return openReadOnly(context, false, ApiEvents::onReadOnlyWarning, null);
     }
 
     /**
@@ -103,16 +107,17 @@ public final class Cairn implements KeyValueStore {
      * @param onWarning receives one line for each piece of damage; that of the log names the entries that may be missing.
      */
     public static KeyValueStore salvage(final EngineContext context, final Consumer<String> onWarning) {
-        return openReadOnly(context, true, Objects.requireNonNull(onWarning, "onWarning"));
+        return openReadOnly(context, true, Objects.requireNonNull(onWarning, "onWarning"), null);
     }
 
-    private static KeyValueStore openReadOnly(final EngineContext context, final boolean isSalvaging, final Consumer<String> onWarning) {
+    static KeyValueStore openReadOnly(
+        final EngineContext context, final boolean isSalvaging, final Consumer<String> onWarning, final ToLongFunction<BackupCatalog> until) {
         LibraryVersions.check(false);
         LibraryVersions.checkCompression();
         JvmFlags.check();
         final NodeSettings settings = context.conclude();
         final StoppedNode node =
-            StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock(), isSalvaging);
+            StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock(), isSalvaging, until);
         node.onWarning(onWarning);
         settings.configuration().inputWarnings().forEach(ApiEvents::onReadOnlyWarning);
         return EmbeddedKeyValueStore.readOnly(node, node);

@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.WalException;
@@ -30,19 +31,21 @@ final class KvReadOnly implements KvSource {
     }
 
     /** Returns null if the directory should be opened for writing instead, which can replay a longer log, and explains every other problem. */
-    static KvReadOnly tryOpen(final Path dir, final ConfigurationOptions options, final boolean isSalvaging, final Console console) {
+    static KvReadOnly tryOpen(
+        final Path dir, final ConfigurationOptions options, final boolean isSalvaging, final RestorePoint until, final Console console) {
         final EffectiveConfiguration configuration = KvNode.conclude(options::conclude);
         if (!Files.isDirectory(dir) || !Files.isReadable(dir)) {
             return null;
         }
         final StoppedNode node;
         try {
-            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging);
+            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging,
+                until == null ? null : until::indexIn);
         } catch (final EngineException | WalException | SnapshotException | StorageException ex) {
             if (!isSalvaging && ex instanceof WalException refusal && DAMAGE.contains(refusal.kind())) {
                 throw new CliFailure(ex.getMessage() + "; if only a segment is damaged, --salvage reads the entries before it", ex);
             }
-            if (!isSalvaging && Files.isWritable(dir)) {
+            if (!isSalvaging && until == null && Files.isWritable(dir) && !BackupDirectory.isBackup(new MappedStorageIo(), dir)) {
                 return null;
             }
             throw ex;

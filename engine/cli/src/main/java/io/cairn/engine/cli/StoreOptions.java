@@ -14,7 +14,7 @@ import java.nio.file.Path;
 final class StoreOptions {
     static final String SALVAGE = "Reads a data directory's damaged log up to the damage, and names the entries that may be missing.";
 
-    @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory.")
+    @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory, or a backup to read.")
     private Path dataDir;
 
     @Option(names = "--cluster", scope = ScopeType.INHERIT, paramLabel = "HOST:PORT,...",
@@ -39,6 +39,10 @@ final class StoreOptions {
     @Option(names = "--salvage", scope = ScopeType.INHERIT, description = SALVAGE)
     private boolean salvage;
 
+    @Option(names = "--until", scope = ScopeType.INHERIT, paramLabel = "INDEX|TIME",
+        description = "Reads the backup that --data-dir names at an earlier point, as in cairn restore.")
+    private String until;
+
     @Mixin
     private ConfigurationOptions configuration;
 
@@ -59,7 +63,8 @@ final class StoreOptions {
         if (cluster == null) {
             checkLocal(command);
         }
-        final KvSource readOnly = cluster == null ? KvReadOnly.tryOpen(dataDir, configuration, salvage, console) : null;
+        final RestorePoint point = RestorePoint.ofOption(command, until);
+        final KvSource readOnly = cluster == null ? KvReadOnly.tryOpen(dataDir, configuration, salvage, point, console) : null;
         return readOnly != null ? readOnly : open(command, console, KvNode.Purpose.READ, false);
     }
 
@@ -69,6 +74,9 @@ final class StoreOptions {
      * @param isNamed true if the command uses a named session.
      */
     KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
+        if (until != null) {
+            throw new ParameterException(command, "--until is for export, kv get, kv scan and kv tables with a backup as the --data-dir");
+        }
         if (salvage) {
             throw new ParameterException(command, "--salvage is for export, kv get, kv scan and kv tables with the --data-dir of a stopped node");
         }

@@ -5,8 +5,10 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.CacheSize;
 import io.cairn.engine.storage.ClockFile;
@@ -15,9 +17,11 @@ import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.engine.storage.StoredMachine;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.io.StorageIo;
@@ -30,10 +34,13 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /**
  * The final state of a stopped single node: its newest intact snapshot, with the log after it replayed into memory. It holds shared locks on the data
  * directory and the log, and changes no file. After a damaged page, reads continue on a state that is rebuilt from an older snapshot. Thread-safe.
+ *
+ * <p>A backup is read in the same way, up to any of its restore points, and without locks.
  *
  * <p>Each version is read at the log time with which the node would start at that moment, so keys go on expiring.
  */
@@ -63,12 +70,32 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
      */
     public static StoppedNode open(
         final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock, final boolean isSalvaging) {
+        return open(dir, configuration, io, clock, isSalvaging, null);
+    }
+
+    /** @param until chooses the last entry to include from a backup; null for all. */
+    public static StoppedNode open(
+        final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock, final boolean isSalvaging,
+        final ToLongFunction<BackupCatalog> until) {
         final StoppedNode node = new StoppedNode(clock);
         // An interrupt would close the file channels.
         final boolean isInterrupted = Thread.interrupted();
         try {
-            node.lock(dir, configuration, io);
-            node.replay(dir, configuration, io, isSalvaging);
+            final LogReplayContext context = new LogReplayContext()
+                .dataDirectory(dir).configuration(configuration).storageIo(io).from(LogReplayContext.FROM_LATEST).salvage(isSalvaging);
+            if (BackupDirectory.isBackup(io, dir)) {
+                checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
+                final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
+                node.replay(dir, configuration, until == null ? context : context.to(until.applyAsLong(catalog)), "restore the backup");
+                node.clockOffsetMs = catalog.clockOffsetMs();
+            } else if (until != null) {
+                throw new EngineException(dir + ": only a backup can be read at an earlier point; take one with 'cairn backup --log', and name it");
+            } else {
+                node.lock(dir, configuration, io);
+                node.replay(dir, configuration, context, "open the store for writing and take a snapshot");
+                final long offsetMs = new ClockFile(io, dir).read();
+                node.clockOffsetMs = offsetMs == ClockFile.UNKNOWN ? 0 : offsetMs;
+            }
             return node;
         } catch (final RuntimeException | Error ex) {
             CloseHelper.quietCloseAll(node.open);
@@ -93,25 +120,24 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
             throw new EngineException(dir + ": belongs to a cluster member, whose log does not tell what is committed; read from the cluster, or " +
                 "restore a backup");
         }
-        final String name = MachineIdentity.nameOf(io, dir);
+        checkMachine(dir, MachineIdentity.nameOf(io, dir));
+    }
+
+    private static void checkMachine(final Path dir, final String name) {
         if (name != null && !NodeSettings.KEY_VALUE_NAME.equals(name)) {
             throw new EngineException(dir + ": belongs to the state machine '" + name + "', which cannot be opened read-only; use LogReplay");
         }
     }
 
-    private void replay(final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final boolean isSalvaging) {
-        replay = LogReplay.open(new LogReplayContext()
-            .dataDirectory(dir).configuration(configuration).storageIo(io).from(LogReplayContext.FROM_LATEST).salvage(isSalvaging));
+    private void replay(final Path dir, final EffectiveConfiguration configuration, final LogReplayContext context, final String remedy) {
+        replay = LogReplay.open(context);
         open.push(replay);
         while (replay.next()) {
             if (replay.isCacheFull()) {
                 throw new EngineException(dir + ": the log after the last snapshot changes more pages than fit into three quarters of a cache of " +
-                    (CacheSize.automaticBytes(configuration) >> 20) +
-                    " MiB; raise state.cache.size, or open the store for writing and take a snapshot");
+                    (CacheSize.automaticBytes(configuration) >> 20) + " MiB; raise state.cache.size, or " + remedy);
             }
         }
-        final long offsetMs = new ClockFile(io, dir).read();
-        clockOffsetMs = offsetMs == ClockFile.UNKNOWN ? 0 : offsetMs;
     }
 
     /** Passes the {@linkplain LogReplay#warnings() warnings} to a listener: those so far at once, and later ones on the thread of a read. */

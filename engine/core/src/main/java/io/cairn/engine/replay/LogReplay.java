@@ -3,7 +3,9 @@ package io.cairn.engine.replay;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.node.backup.BackupLog;
 import io.cairn.engine.pipeline.applier.EntryApplication;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.CacheSize;
 import io.cairn.engine.storage.MachineIdentity;
@@ -27,6 +29,7 @@ import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.EntryReader;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.CloseHelper;
 import org.agrona.collections.MutableLong;
@@ -48,6 +51,8 @@ import java.util.function.Supplier;
  * does: it refuses the same logs and gives the same {@link #warnings()}. When it meets a damaged page, it rebuilds the state from an older snapshot,
  * in a new state machine.
  *
+ * <p>The directory may also be a backup, even one that is being written. The replay then ends where a restore would, and refuses what it refuses.
+ *
  * <p>A single node commits every entry in its log. A cluster member does not store its commit index, so only the entries covered by a snapshot are
  * known to be committed ({@link #committedIndex()}). In rare cases, later entries are replaced when the member restarts.
  *
@@ -63,14 +68,15 @@ public final class LogReplay implements AutoCloseable {
     private final Reply reply = new Reply();
     private final StorageIo storageIo;
     private final Path dataDirectory;
-    private final long to;
     private final boolean isSalvaging;
+    private final boolean isBackup;
+    private long to;
     private String machineName;
     private Supplier<StateMachine> supplier;
     private Path walDirectory;
     private int pageSize;
     private long newestSnapshotIndex;
-    private LogReader reader;
+    private EntryReader reader;
     private SnapshotArchive archive;
     private ReplayStart origin;
     private SnapshotManifest start;
@@ -94,6 +100,7 @@ public final class LogReplay implements AutoCloseable {
         dataDirectory = context.dataDirectory();
         to = context.to();
         isSalvaging = context.isSalvaging();
+        isBackup = BackupDirectory.isBackup(storageIo, dataDirectory);
     }
 
     /** Opens the directory and loads the starting state. The replay is positioned before the first entry to apply. */
@@ -113,11 +120,11 @@ public final class LogReplay implements AutoCloseable {
         final EffectiveConfiguration configuration = context.configuration();
         final Path named = configuration.directory(ConfigKeys.WAL_DIR, dataDirectory.resolve(NodeStorage.WAL_DIRECTORY));
         walDirectory = storageIo.exists(named) ? named : dataDirectory;
-        reader = new LogReader(storageIo, walDirectory).salvage(isSalvaging);
+        reader = isBackup ? openBackup() : new LogReader(storageIo, walDirectory).salvage(isSalvaging);
         open.push(reader);
         open.push(this::closeState);
         archive = new SnapshotArchive(new SnapshotContext()
-            .dir(configuration.directory(ConfigKeys.SNAPSHOT_DIR, dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY)))
+            .dir(isBackup ? dataDirectory : configuration.directory(ConfigKeys.SNAPSHOT_DIR, dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY)))
             .storageIo(storageIo)
             .conclude());
         supplier = supplierFor(context);
@@ -130,6 +137,13 @@ public final class LogReplay implements AutoCloseable {
             // Each failed attempt rejects a snapshot, so the loop ends.
         }
         isIncomplete = false;
+    }
+
+    private EntryReader openBackup() {
+        final BackupLog log = new BackupLog(storageIo, dataDirectory, to);
+        walDirectory = dataDirectory;
+        to = log.lastIndex();
+        return log;
     }
 
     /** Replaces the state with that of a snapshot, or with an empty one if it is null, and positions the log after it. */
@@ -194,7 +208,7 @@ public final class LogReplay implements AutoCloseable {
             throw new EngineException("no directory " + dataDirectory + "; name a data directory");
         }
         RestoreMarker.check(storageIo, dataDirectory);
-        final String holder = storageIo.lockHolder(dataDirectory);
+        final String holder = isBackup ? null : storageIo.lockHolder(dataDirectory);
         if (holder != null) {
             throw new EngineException(
                 "the directory " + dataDirectory + " is in use by process " + holder + ": stop that process, or replay a copy of a stopped one's");
