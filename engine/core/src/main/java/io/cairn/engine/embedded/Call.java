@@ -77,7 +77,8 @@ final class Call<T> implements CycleArbiter.Request {
     }
 
     final Kind kind;
-    final Request request;
+    /** Null once the call is abandoned, because it holds the caller's arrays and the call may stay queued for long. */
+    Request request;
     /** A copy of an asynchronous call's encoded request, used for retries; null until the first encoding. */
     byte[] encoded;
     int attempts;
@@ -145,6 +146,7 @@ final class Call<T> implements CycleArbiter.Request {
         while (isEncoding) {
             Thread.yield();
         }
+        request = null;
     }
 
     /** Decodes the reply. Catches errors such as {@link OutOfMemoryError}, because this may run on an engine thread, which must survive them. */
