@@ -159,6 +159,11 @@ use_class_archive() {
     local archive=$1/classes-$java_version.jsa key made= options
     options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JVM_OPTS:-} ${_JAVA_OPTIONS:-}"
     [[ ! $options =~ Archive|Xshare|AOT ]] || return 0
+    if [ "$java_version" -ge 25 ] && [ -n "${aot_cache:-}" ] && [ -s "$1/$aot_cache" ]; then
+        # Java ignores a cache that does not suit the JDK or the jars. Its warning must not go to standard output.
+        flags+=("-XX:AOTCache=$1/$aot_cache" '-Xlog:aot*=off' '-Xlog:aot*=warning:stderr')
+        return 0
+    fi
     [ ! -r "$archive.key" ] || made=$(<"$archive.key")
     [ -n "$made${archive_main:-}" ] || return 0
     key="$java_build $(list_jars)"

@@ -155,6 +155,27 @@ class LauncherBuildTest {
     }
 
     @Test
+    void shouldStartOnlyANodeOnJdk25FromAnAheadOfTimeCache() throws IOException, InterruptedException {
+        executable("jdk/bin/java", """
+            #!/usr/bin/env bash
+            use=none
+            while [ "$1" != -cp ]; do
+                [[ $1 != -XX:AOTCache=* ]] || use=$(cat "${1#*=}")
+                shift
+            done
+            echo "$use" >>"$(dirname "$0")/../../uses"
+            echo "$2"
+            """);
+        start("engine/bin/cairn", "node");
+        Files.writeString(root.resolve("engine/target/node.aot"), "cache");
+        start("engine/bin/cairn", "node");
+        Files.writeString(root.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
+        start("engine/bin/cairn", "stat");
+        start("engine/bin/cairn", "node");
+        assertEquals(List.of("none", "none", "none", "cache"), Files.readAllLines(root.resolve("uses")));
+    }
+
+    @Test
     void shouldUseWhatMavenBuilt() throws IOException, InterruptedException {
         assertEquals(0, new ProcessBuilder(root.resolve("tools/mvn").toString(), "install").start().waitFor());
         assertEquals("", start("engine/bin/cairn"));
