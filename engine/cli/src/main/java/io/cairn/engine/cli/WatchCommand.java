@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.storage.History;
 import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,7 +68,7 @@ final class WatchCommand implements Runnable {
         description = "Stop after this many changes, at the end of a log entry: a batch is printed in full (default: never).")
     private long limit = Long.MAX_VALUE;
 
-    @Option(names = "--all-events", description = "Also print keys that expire, and the time to live of a put.")
+    @Option(names = "--all-events", description = "Also print keys that expire, and the time to live or lease of a put.")
     private boolean allEvents;
 
     @Option(names = "--history", paramLabel = "ID", description = "Fail unless the cluster has this history; a restore starts a new one.")
@@ -151,6 +152,7 @@ final class WatchCommand implements Runnable {
         final boolean isTable = change.kind() == KeyValueChange.Kind.CREATE_TABLE || change.kind() == KeyValueChange.Kind.DROP_TABLE;
         final boolean hasValue = !isTable && change.kind() != KeyValueChange.Kind.DELETE && change.kind() != KeyValueChange.Kind.EXPIRE;
         final boolean hasTtl = allEvents && change.expiryMs() != Long.MAX_VALUE;
+        final String lease = hasTtl && LeaseRules.isId(change.expiryMs()) ? Long.toHexString(change.expiryMs()) : null;
         final boolean hasLimit = change.kind() == KeyValueChange.Kind.DELETE_RANGE && change.number() > 0;
         final String name = isTable ? new String(change.key(), StandardCharsets.US_ASCII) : nameOf(change.tableId(), store);
         tableNames.put(change.tableId(), name);
@@ -165,7 +167,9 @@ final class WatchCommand implements Runnable {
             } else if (hasValue) {
                 KvCommands.putBytes(json, "value", change.value());
             }
-            if (hasTtl) {
+            if (lease != null) {
+                json.put("lease", lease);
+            } else if (hasTtl) {
                 json.put("ttlMs", change.number()).put("expiryMs", change.expiryMs());
             } else if (hasLimit) {
                 json.put("limit", change.number());
@@ -175,7 +179,7 @@ final class WatchCommand implements Runnable {
             final String value = isNumber ? Long.toString(change.number()) : Escapes.toEscapedString(change.value());
             root.console().out().println(change.index() + "\t" + kind + "\t" + name +
                 (isTable ? "" : "\t" + Escapes.toEscapedString(change.key())) + (hasValue ? "\t" + value : "") +
-                (hasTtl || hasLimit ? "\t" + change.number() : ""));
+                (lease != null ? "\tlease=" + lease : hasTtl || hasLimit ? "\t" + change.number() : ""));
         }
         printedCount++;
     }

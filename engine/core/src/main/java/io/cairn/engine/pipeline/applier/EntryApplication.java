@@ -9,6 +9,7 @@ import io.cairn.engine.storage.MachineVersions;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ChangeDetails;
+import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
@@ -178,6 +179,11 @@ public final class EntryApplication {
     /** Returns the effects of the last entry that cannot be derived from its command. */
     public ChangeDetails details() {
         return entry.details();
+    }
+
+    /** Returns the number of leases, which is 0 for a custom state machine. */
+    public long leaseCount() {
+        return machine instanceof KeyValueStateMachine keyValue ? keyValue.leaseCount() : 0;
     }
 
     /** Returns the number of retried commands that were deduplicated. */

@@ -88,6 +88,8 @@ public final class PipelineCounts {
     public final Position allocatedPages = new Position(0);
     /** Open client sessions. Writer: Applier. */
     public final Position sessions = new Position(0);
+    /** The leases of the key-value machine. Writer: Applier. */
+    public final Position leases = new Position(0);
 
     /** Log time minus wall-clock time, or {@link ClockFile#UNKNOWN} until log time is established. Writer: Sequencer. */
     public final Position clockOffsetMs = new Position(ClockFile.UNKNOWN);

@@ -1,0 +1,175 @@
+package io.cairn.engine.lease;
+
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.lease.LeaseCommands;
+import io.cairn.fsm.lease.LeaseListing;
+import io.cairn.fsm.lease.LeaseRules;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+
+/**
+ * Grants leases and renews them in the background. One instance serves any number of leases with two threads. Thread-safe.
+ *
+ * <pre>{@code
+ * try (Leases leases = Leases.of(client); Lease lease = leases.grant(Duration.ofSeconds(10)); FencedLock lock = lease.lock("billing")) {
+ *     boolean wasHeld = store.write(lock.fence(new WriteBatch()).put(key, value)).isApplied();
+ * }
+ * }</pre>
+ *
+ * <p>Calls fail like those of a store, with {@link KeyValueException}. A cluster answers {@code UNSUPPORTED} until every member knows leases.
+ */
+public final class Leases implements AutoCloseable {
+    /** The table that holds the queues of all locks and elections. */
+    public static final String LOCKS_TABLE = "cairn.locks";
+
+    private static final long REMOVAL_POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long REMOVAL_WAIT_NS = TimeUnit.SECONDS.toNanos(60);
+
+    private final Backend backend;
+    private final LeaseListing listing;
+    private final LeaseThreads threads = new LeaseThreads();
+    private final SecureRandom random = new SecureRandom();
+    private final Set<Lease> open = ConcurrentHashMap.newKeySet();
+
+    /**
+     * A lease as the store sees it.
+     *
+     * @param remaining the time until it expires unless it is renewed; zero if it has ended and its keys are being removed.
+     */
+    public record Status(long id, Duration timeToLive, Duration remaining) {
+    }
+
+    private Leases(final Backend backend) {
+        this.backend = backend;
+        listing = new LeaseListing(query -> backend.query(query).body());
+    }
+
+    /** Uses the leases of a cluster. Close the result before the client. */
+    public static Leases of(final CairnClient client) {
+        return new Leases(Backend.of(client));
+    }
+
+    /** Uses the leases of a single node. A cluster's member can renew only while it leads, so use a client there. Close the result first. */
+    public static Leases of(final StorageEngine engine) {
+        return new Leases(Backend.of(engine));
+    }
+
+    /**
+     * Creates a lease, which is renewed until it is closed or lost.
+     *
+     * @param timeToLive how long the lease outlasts its last renewal, from 2 seconds to 365 days. Time without a leader does not count.
+     */
+    public Lease grant(final Duration timeToLive) {
+        final long ttlMs = TimeUnit.MILLISECONDS.convert(timeToLive);
+        if (ttlMs < LeaseRules.TTL_MIN_MS || ttlMs > LeaseRules.TTL_MAX_MS) {
+            throw new IllegalArgumentException("the time to live of a lease is from 2 seconds to 365 days, not " + ttlMs + " ms");
+        }
+        final long id = LeaseRules.idOf(random.nextLong());
+        final long sentNs = System.nanoTime();
+        if (backend.command(LeaseCommands.grant(id, ttlMs)).status() != ApplyStatus.OK) {
+            throw new KeyValueException(ApplyStatus.NOT_MATCHED, "the random lease id is in use; grant again");
+        }
+        final Lease lease = new Lease(this, id, ttlMs, sentNs);
+        open.add(lease);
+        lease.start();
+        return lease;
+    }
+
+    /** Returns the leases of all clients, in the order of their ids. They are read in pages, which are not one consistent state. */
+    public List<Status> list() {
+        return listing.all().stream().map(Leases::toStatus).toList();
+    }
+
+    /** Returns the status of any client's lease, or null if it has ended and its keys are gone. */
+    public Status status(final long leaseId) {
+        final LeaseListing.Entry found = listing.find(checkId(leaseId));
+        return found == null ? null : toStatus(found);
+    }
+
+    private static Status toStatus(final LeaseListing.Entry entry) {
+        return new Status(entry.id(), Duration.ofMillis(entry.ttlMs()), Duration.ofMillis(entry.remainingMs()));
+    }
+
+    /** Passes each key of a lease and the id of its table to the consumer, in the order in which they were written. */
+    public void forEachKey(final long leaseId, final ObjIntConsumer<byte[]> consumer) {
+        listing.forEachKey(checkId(leaseId), consumer);
+    }
+
+    /** Returns the id of the lease that a row belongs to, or 0 if there is none. Such a row has that id as its {@code expiryMs}. */
+    public static long leaseOf(final KeyValueTable.Row row) {
+        return LeaseRules.isId(row.expiryMs()) ? row.expiryMs() : 0;
+    }
+
+    /**
+     * Ends any client's lease, and waits until its keys are gone. Its holder learns that only with its next renewal.
+     *
+     * @return false if it had already ended.
+     */
+    public boolean revoke(final long leaseId) {
+        final boolean wasAlive = backend.command(LeaseCommands.revoke(checkId(leaseId))).status() == ApplyStatus.OK;
+        final long startNs = System.nanoTime();
+        while (status(leaseId) != null) {
+            if (System.nanoTime() - startNs > REMOVAL_WAIT_NS) {
+                throw new KeyValueException(ReplyStatus.UNKNOWN, "the lease has ended, but its keys are still being removed; revoke again to wait");
+            }
+            LockSupport.parkNanos(REMOVAL_POLL_NS);
+        }
+        return wasAlive;
+    }
+
+    /**
+     * Follows who leads an election, without taking part. Candidates call {@link Lease#campaign}. The caller must close the result.
+     *
+     * @param listener called on the observer's thread, once at the start and whenever the leader or {@link ElectionObserver#isStale} changes.
+     */
+    public ElectionObserver observe(final String election, final Consumer<ElectionObserver> listener) {
+        return new ElectionObserver(backend, election, listener);
+    }
+
+    private static long checkId(final long leaseId) {
+        if (!LeaseRules.isId(leaseId)) {
+            throw new IllegalArgumentException(Long.toHexString(leaseId) + " is no lease id, which has 16 hexadecimal digits and begins with 6");
+        }
+        return leaseId;
+    }
+
+    Backend backend() {
+        return backend;
+    }
+
+    LeaseThreads threads() {
+        return threads;
+    }
+
+    void forget(final Lease lease) {
+        open.remove(lease);
+    }
+
+    /** Revokes the leases that this object granted, and stops its threads. If the store cannot be reached, the leases are left to expire. */
+    @Override
+    public void close() {
+        final List<Lease> leases = List.copyOf(open);
+        leases.forEach(Lease::abandon);
+        threads.close();
+        try {
+            leases.forEach(lease -> revoke(lease.id()));
+        } catch (final KeyValueException unreachable) {
+            // Nobody renews them any more.
+        } finally {
+            backend.close();
+        }
+    }
+}

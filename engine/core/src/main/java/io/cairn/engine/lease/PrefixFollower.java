@@ -1,0 +1,187 @@
+package io.cairn.engine.lease;
+
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueChange;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.RowIterator;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+/**
+ * The thread of a {@link PrefixCache}: it loads one version of the keys and applies the changes after it.
+ *
+ * <p>A stream is silent both when nothing changes and when its member is cut off. So a linearizable query asks for the current log index. Once the
+ * stream has passed that index in the same history, the rows are at least as new as the moment at which the query was sent.
+ */
+final class PrefixFollower implements AutoCloseable {
+    private static final long PROBE_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+    private static final long CLOSE_WAIT_MS = 1_000;
+
+    private final Backend backend;
+    private final String tableName;
+    private final byte[] prefix;
+    /** Told after each poll or failure whether the rows have changed. */
+    private final Consumer<Boolean> onProgress;
+    private final Thread thread = Backend.daemon(this::run, "cairn-prefix-cache");
+    /** Guarded by this object's monitor. */
+    private NavigableMap<byte[], byte[]> rows;
+    /** The fields below are written by the caller of {@link #start}, and then only by the thread. */
+    private volatile long currentAtNs;
+    private volatile RuntimeException failure;
+    private int tableId;
+    private long historyId;
+    private long loadedIndex;
+    private CompletableFuture<MachineClient.Answer> probe;
+    private long probeSentNs;
+    private volatile boolean isClosed;
+
+    PrefixFollower(final Backend backend, final String tableName, final byte[] prefix, final Consumer<Boolean> onProgress) {
+        this.backend = backend;
+        this.tableName = tableName;
+        this.prefix = prefix;
+        this.onProgress = onProgress;
+    }
+
+    void start() {
+        load();
+        thread.start();
+    }
+
+    synchronized <T> T read(final Function<NavigableMap<byte[], byte[]>, T> reader) {
+        return reader.apply(rows);
+    }
+
+    long currentAtNs() {
+        return currentAtNs;
+    }
+
+    RuntimeException failure() {
+        return failure;
+    }
+
+    private void run() {
+        for (boolean isLoaded = true; !isClosed; isLoaded = false) {
+            try {
+                if (!isLoaded) {
+                    reload();
+                }
+                onProgress.accept(true);
+                follow();
+            } catch (final RuntimeException ex) {
+                failure = ex;
+                onProgress.accept(false);
+            }
+            LockSupport.parkNanos(PROBE_NS);
+        }
+    }
+
+    /** Waits for the store without blocking, so that the listener hears of staleness during an outage. */
+    private void reload() {
+        final CompletableFuture<MachineClient.Answer> reachable = backend.probe();
+        while (!reachable.isDone() && !isClosed) {
+            onProgress.accept(false);
+            LockSupport.parkNanos(POLL_TIMEOUT.toNanos());
+        }
+        backend.machine().await(reachable);
+        load();
+    }
+
+    private void load() {
+        final long startNs = System.nanoTime();
+        final KeyValueTable table = backend.store().table(tableName);
+        final long history = backend.historyId().getAsLong();
+        final NavigableMap<byte[], byte[]> loaded = new TreeMap<>(Arrays::compareUnsigned);
+        try (RowIterator iterator = table.iterate(KeyRange.prefix(prefix))) {
+            loadedIndex = iterator.index();
+            iterator.forEachRemaining(row -> loaded.put(row.key(), row.value()));
+        }
+        synchronized (this) {
+            rows = loaded;
+        }
+        tableId = table.id();
+        historyId = history;
+        probe = null;
+        probeSentNs = startNs;
+        currentAtNs = startNs;
+        failure = null;
+    }
+
+    /** Returns when the keys must be loaded again. */
+    private void follow() {
+        final List<KeyValueChange> changes = new ArrayList<>();
+        final KeyValueChanges handler = new KeyValueChanges(tableId, prefix, changes::add).withAllEvents();
+        try (ChangeStream stream = backend.changes().subscribe(loadedIndex + 1, tableId, prefix).requireHistory(historyId)) {
+            while (!isClosed && stream.poll(handler, 256, POLL_TIMEOUT) >= 0) {
+                changes.removeIf(change -> change.tableId() != tableId);
+                synchronized (this) {
+                    changes.forEach(this::apply);
+                }
+                if (changes.stream().anyMatch(change -> change.kind() == KeyValueChange.Kind.DROP_TABLE)) {
+                    onProgress.accept(true);
+                    return;
+                }
+                confirm(stream.nextIndex() - 1);
+                onProgress.accept(!changes.isEmpty());
+                changes.clear();
+            }
+        }
+    }
+
+    private void confirm(final long appliedIndex) {
+        if (probe == null && System.nanoTime() - probeSentNs >= PROBE_NS) {
+            probeSentNs = System.nanoTime();
+            probe = backend.probe();
+        } else if (probe != null && probe.isDone()) {
+            try {
+                if (backend.machine().await(probe).index() > appliedIndex || backend.historyId().getAsLong() != historyId) {
+                    return;
+                }
+                currentAtNs = probeSentNs;
+                failure = null;
+            } catch (final RuntimeException ex) {
+                failure = ex;
+            }
+            probe = null;
+        }
+    }
+
+    private void apply(final KeyValueChange change) {
+        switch (change.kind()) {
+            case PUT -> rows.put(change.key(), change.value());
+            case DELETE, EXPIRE -> rows.remove(change.key());
+            case DELETE_RANGE -> (change.value().length == 0 ? rows.tailMap(change.key()) : rows.subMap(change.key(), change.value())).clear();
+            case INCREMENT -> rows.compute(change.key(), (key, old) ->
+                Long.toString((old == null ? 0 : Long.parseLong(new String(old, US_ASCII))) + change.number()).getBytes(US_ASCII));
+            default -> rows.clear();
+        }
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        if (Thread.currentThread() != thread) {
+            thread.interrupt();
+            try {
+                thread.join(CLOSE_WAIT_MS);
+            } catch (final InterruptedException ex) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.cairn.engine.lease;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.ClusterRecovery;
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReadFrom;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.StoreRig;
+import io.cairn.engine.status.EngineCounter;
+import io.cairn.fsm.lease.LeaseCommands;
+import org.agrona.IoUtil;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+
+import static io.cairn.engine.fixture.StoreRig.bytes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+@Tag("full")
+@Timeout(120)
+final class ClusterLeasesTest {
+    private static final Duration TTL = Duration.ofSeconds(5);
+
+    @TempDir
+    private Path dir;
+
+    @Test
+    void shouldWarnDuringAnOutageAndKeepTheLease() throws InterruptedException {
+        try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store(); Leases leases = awaitLevel(rig)) {
+            final BlockingQueue<Lease.State> states = new LinkedBlockingQueue<>();
+            final Lease lease = leases.grant(TTL).onStateChange(states::add);
+            lease.put(store, bytes("s/1"), bytes("here"));
+            Members.await(() -> rig.members.counter(0, EngineCounter.LEASES) == 1);
+            try (PrefixCache cache = PrefixCache.open(rig.client, store, bytes("s/"), changed -> { })) {
+                rig.members.stop(0);
+                final KeyValueStore timed = store.withTimeout(Duration.ofMillis(50));
+                assertTimesOut(() -> timed.put(bytes("k"), bytes(1)));
+                assertTimesOut(() -> timed.await(timed.getAsync(bytes("k"))));
+                assertTimesOut(() -> timed.transaction(tx -> tx.get(bytes("k"))));
+                assertEquals(Lease.State.IN_DOUBT, states.take());
+                Members.await(() -> cache.staleness().compareTo(TTL) > 0);
+                assertTrue(cache.isStale());
+
+                rig.members.restart(0);
+                assertEquals(Lease.State.VALID, states.take());
+                assertNotNull(store.withTimeout(Duration.ofMinutes(1)).get(bytes("s/1")));
+                lease.close();
+                Members.await(() -> !cache.isStale() && cache.toMap().isEmpty());
+            }
+        }
+    }
+
+    @Test
+    void shouldEndAllLeasesInARestoreAndRaiseTokens() throws Exception {
+        try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store(); Leases leases = awaitLevel(rig)) {
+            final Lease lease = leases.grant(Duration.ofHours(1));
+            final FencedLock restored = lease.lock("job");
+            rig.engine.backup(dir.resolve("backup")).get();
+            restored.close();
+            final FencedLock later = lease.lock("job");
+            rig.members.stop(0);
+            IoUtil.delete(rig.members.directory(0).toFile(), false);
+            new Backup(dir.resolve("backup")).restore(new EngineContext().dataDirectory(rig.members.directory(0)).profile("small"));
+            ClusterRecovery.examine(new EngineContext().dataDirectory(rig.members.directory(0)).profile("small"), 0).accept();
+            rig.members.restart(0);
+            Members.await(() -> rig.client.historyId() == rig.members.engine(0).historyId() && isServing(leases));
+
+            assertNull(leases.status(lease.id()));
+            assertFalse(store.write(restored.fence(new WriteBatch())).isApplied());
+            assertFalse(store.write(later.fence(new WriteBatch())).isApplied());
+            assertTrue(leases.grant(TTL).lock("job").token() > later.token());
+        }
+    }
+
+    @Test
+    void shouldSendWatchersNoCommandOfALease() {
+        try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store(); Leases leases = awaitLevel(rig)) {
+            final Lease lease = leases.grant(TTL);
+            leases.backend().command(LeaseCommands.renew(lease.id()));
+            final long index = store.put(bytes("k"), bytes(1));
+            final List<Long> indices = new ArrayList<>();
+            try (ChangeStream stream = rig.client.subscribe(index - 2)) {
+                while (stream.nextIndex() <= index) {
+                    stream.poll((at, term, timeMs, command, offset, length) -> indices.add(at), 10, Duration.ofSeconds(1));
+                }
+            }
+            assertEquals(List.of(index), indices);
+            try (CairnClient local = CairnClient.connect(rig.members.context().readFrom(ReadFrom.LOCAL))) {
+                assertThrows(IllegalArgumentException.class, () -> PrefixCache.open(local, store, bytes(""), changed -> { }));
+            }
+        }
+    }
+
+    private static Leases awaitLevel(final StoreRig rig) {
+        final Leases leases = Leases.of(rig.client);
+        Members.await(() -> isServing(leases));
+        return leases;
+    }
+
+    private static boolean isServing(final Leases leases) {
+        try {
+            leases.grant(TTL).close();
+            return true;
+        } catch (final KeyValueException ex) {
+            assertTrue(ex.status() == ReplyStatus.UNSUPPORTED || Backend.isOutage(ex), ex.getMessage());
+            return false;
+        }
+    }
+
+    private static void assertTimesOut(final Runnable call) {
+        final KeyValueException failure = assertThrows(KeyValueException.class, call::run);
+        assertEquals("UNKNOWN: no reply within the timeout of 50 ms; a write may still take effect", failure.getMessage());
+    }
+}
