@@ -242,6 +242,12 @@ public final class Cairn implements KeyValueStore {
         return store.importFrom(in, merge);
     }
 
+    /** {@inheritDoc} Closing the view leaves the engine open. */
+    @Override
+    public KeyValueStore withTimeout(final Duration timeout) {
+        return store.withTimeout(timeout);
+    }
+
     @Override
     public long sync() {
         return store.sync();

@@ -328,6 +328,10 @@ public final class CairnClient implements AutoCloseable {
         return agent.version(VersionRequest.SNAPSHOTS, leastIndex, timeoutNs, this::doWork);
     }
 
+    boolean isInvoker() {
+        return isInvoker;
+    }
+
     ReadFrom readFrom() {
         return settings.readFrom();
     }

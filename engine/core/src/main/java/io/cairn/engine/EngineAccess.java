@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.embedded.ClientLink;
@@ -44,6 +45,11 @@ public final class EngineAccess {
     /** Asks a member to pin a state that includes the entry at {@code leastIndex}. The caller must close the result. */
     public static Version version(final CairnClient client, final long leastIndex) {
         return client.pinVersion(leastIndex);
+    }
+
+    /** Returns true if a client runs on its own thread and its reads are linearizable, as leases and caches need. */
+    public static boolean hasThreadAndCurrentReads(final CairnClient client) {
+        return !client.isInvoker() && client.readFrom() != ReadFrom.LOCAL;
     }
 
     /** Returns a context for a simulated machine with two cores and no memory limit, independent of this process's limits. */

@@ -20,9 +20,9 @@ import java.util.List;
 public final class CairnCommand {
     /** The subcommands, in the order of the help text. */
     private static final List<Class<?>> SUBCOMMANDS = List.of(
-        KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, ProfileGroup.class, WalGroup.class, SnapshotGroup.class,
-        CompactCommand.class, BackupCommand.class, RestoreCommand.class, CheckpointCommand.class, ExportCommand.class, ImportCommand.class,
-        StatCommand.class, DoctorCommand.class);
+        KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, LockCommand.class, ProfileGroup.class, WalGroup.class,
+        SnapshotGroup.class, CompactCommand.class, BackupCommand.class, RestoreCommand.class, CheckpointCommand.class, ExportCommand.class,
+        ImportCommand.class, StatCommand.class, DoctorCommand.class);
 
     private final Console console;
 

@@ -249,6 +249,14 @@ final class KvGroup {
         }
     }
 
+    @Command(name = "leases", description = "Prints the leases with their remaining time and number of keys, or the tables and keys of one.")
+    void leases(@Parameters(paramLabel = "ID", arity = "0..1", converter = KvLeases.Id.class) final Long leaseId) {
+        rejectTableOption("leases covers all tables");
+        try (KvSource node = store.openSource(subcommand(), root.console())) {
+            KvLeases.print(node, leaseId, root.console(), root.isJson());
+        }
+    }
+
     @Command(name = "tables", description = "Prints the names of the tables, one per line.")
     void tables(
         @Option(names = "--sizes", description = "Add estimates of each table's rows, and of the bytes of its keys and values, separated by tabs.")

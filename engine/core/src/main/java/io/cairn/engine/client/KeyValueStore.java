@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -195,6 +196,16 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      */
     default ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
         throw new UnsupportedOperationException("this store cannot import");
+    }
+
+    /**
+     * Returns a view of this store whose requests fail with {@link ReplyStatus#UNKNOWN} after a timeout, also those of its tables, futures and
+     * transactions. A write that timed out may still take effect. The limit is for each request, of which a scan or transaction makes several; it
+     * does not cover reading a pinned version, as iterators do. The view's calls pass through the engine's threads, which costs some latency.
+     * Closing either the view or this store closes both.
+     */
+    default KeyValueStore withTimeout(final Duration timeout) {
+        throw new UnsupportedOperationException("this store has no timeouts");
     }
 
     /** Waits for requests in flight and closes this store; the engine stays open. */

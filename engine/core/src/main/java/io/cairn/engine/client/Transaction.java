@@ -78,6 +78,19 @@ public interface Transaction {
         throw new UnsupportedOperationException("this transaction cannot copy expiries");
     }
 
+    /**
+     * Makes the transaction commit only if a lease is alive. Otherwise it throws {@link LeaseLostException}, and is not run again. Even a transaction
+     * without writes is then logged, within the limits of one that writes.
+     */
+    default void requireLease(final long leaseId) {
+        throw new UnsupportedOperationException("this transaction cannot require leases");
+    }
+
+    /** Sets a key that is removed when a lease ends. This implies {@link #requireLease}. */
+    default void putLeased(final byte[] key, final byte[] value, final long leaseId) {
+        throw new UnsupportedOperationException("this transaction cannot require leases");
+    }
+
     /** Deletes a key, which may be absent. */
     void delete(byte[] key);
 

@@ -81,6 +81,8 @@ final class Call<T> implements CycleArbiter.Request {
     Request request;
     /** A copy of an asynchronous call's encoded request, used for retries; null until the first encoding. */
     byte[] encoded;
+    /** Null if the call has no timeout. Only the caller uses it. */
+    CallDeadline deadline;
     int attempts;
     /** The window's count of unexecuted commands when this call was sent. If the count has grown by the reply, a query may have missed a command. */
     int notExecutedCountAtSend;
@@ -117,6 +119,10 @@ final class Call<T> implements CycleArbiter.Request {
     @Override
     public void waiter(final Thread thread) {
         waiter = thread;
+    }
+
+    boolean isOverdue() {
+        return deadline != null && deadline.leftNs() <= 0;
     }
 
     boolean isBlocking() {

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -58,8 +59,12 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     EmbeddedKeyValueStore(final StoreGroup group) {
+        this(group, group.newStoreCalls());
+    }
+
+    private EmbeddedKeyValueStore(final StoreGroup group, final StoreCalls calls) {
         this.group = group;
-        calls = group.newStoreCalls();
+        this.calls = calls;
         defaultTable = new EmbeddedTable(this, group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
     }
 
@@ -324,6 +329,14 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     @Override
     public ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
         return Importer.run(this, in, merge);
+    }
+
+    @Override
+    public KeyValueStore withTimeout(final Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("a timeout must be positive: " + timeout);
+        }
+        return new EmbeddedKeyValueStore(group, new StoreCalls(calls, TimeUnit.NANOSECONDS.convert(timeout)));
     }
 
     @Override

@@ -6,15 +6,19 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.lease.LeaseRules;
 
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -36,6 +40,8 @@ final class OptimisticTransaction {
     private final ReadSpan readSpan = new ReadSpan();
     private final Map<Integer, TransactionTable> tables = new TreeMap<>();
     private final Map<String, EmbeddedTable> tablesByName = new HashMap<>();
+    /** The leases that must be alive. Their conditions follow those of the reads, in this order. */
+    private final Set<Long> leaseIds = new LinkedHashSet<>();
     /** The enclosing attempt on this thread, or null. */
     private final OptimisticTransaction outer = CURRENT.get();
     /** Null until the body writes past its transaction. */
@@ -130,6 +136,14 @@ final class OptimisticTransaction {
         return own != null && own.id() == wrapper.id() ? own : null;
     }
 
+    void requireLease(final long leaseId) {
+        checkActive();
+        if (!LeaseRules.isId(leaseId)) {
+            throw new IllegalArgumentException(leaseId + " is no lease id; use Lease.id()");
+        }
+        leaseIds.add(leaseId);
+    }
+
     void checkActive() {
         if (isEnded) {
             throw new IllegalStateException("the transaction is over: use it only inside its body");
@@ -154,6 +168,10 @@ final class OptimisticTransaction {
 
     /** Notes the outcome of this attempt's batch, and returns true if it was applied. */
     boolean onWritten(final BatchResult result) {
+        final int failedLease = result.isApplied() ? -1 : result.failedCondition() - sumOverTables(TransactionTable::conditionCount);
+        if (failedLease >= 0) {
+            throw new LeaseLostException(List.copyOf(leaseIds).get(failedLease));
+        }
         commitIndex = result.isApplied() ? result.index() : -1;
         return result.isApplied();
     }
@@ -196,17 +214,18 @@ final class OptimisticTransaction {
         return tables.values().stream().allMatch(table -> table.readsAreCurrent(again) && again.isOneVersion());
     }
 
-    /** Returns the conditional batch to commit, or null if the body wrote nothing. */
+    /** Returns the conditional batch to commit, or null if the body wrote nothing and required no lease. */
     WriteBatch toBatch() {
         final int writes = sumOverTables(TransactionTable::writeCount);
-        if (writes == 0) {
+        if (writes == 0 && leaseIds.isEmpty()) {
             return null;
         }
         final WriteBatch batch = toConditions();
-        if (batch == null || writes > Limits.BATCH_OPERATIONS_MAX) {
+        if (batch == null || batch.conditions() + leaseIds.size() > Limits.BATCH_OPERATIONS_MAX || writes > Limits.BATCH_OPERATIONS_MAX) {
             throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction that writes has at most " + Limits.BATCH_OPERATIONS_MAX +
                 " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
         }
+        leaseIds.forEach(batch::ifLeaseAlive);
         tables.values().forEach(table -> table.addWrites(batch));
         return batch;
     }

@@ -33,11 +33,13 @@ final class StoreCalls {
     private final LocalCommands localCommands;
     private final LocalReads localReads;
     private final boolean isInvoker;
-    private final AtomicInteger asyncCommands = new AtomicInteger();
-    private final AtomicInteger incompleteFutures = new AtomicInteger();
-    private final AtomicInteger openCalls = new AtomicInteger();
-    private final AtomicBoolean usesSession = new AtomicBoolean();
-    private final AtomicBoolean isClosed = new AtomicBoolean();
+    /** 0 for none. */
+    private final long timeoutNs;
+    private final AtomicInteger asyncCommands;
+    private final AtomicInteger incompleteFutures;
+    private final AtomicInteger openCalls;
+    private final AtomicBoolean usesSession;
+    private final AtomicBoolean isClosed;
 
     StoreCalls(
         final StoreGroup group, final StoreConnection commands, final LocalCommands localCommands, final LocalReads localReads,
@@ -47,6 +49,27 @@ final class StoreCalls {
         this.commands = commands;
         this.localReads = localReads;
         this.isInvoker = isInvoker;
+        timeoutNs = 0;
+        asyncCommands = new AtomicInteger();
+        incompleteFutures = new AtomicInteger();
+        openCalls = new AtomicInteger();
+        usesSession = new AtomicBoolean();
+        isClosed = new AtomicBoolean();
+    }
+
+    /** Creates a view of a store's calls with a timeout. All use the connection, since a caller that reads or writes the disk could not leave. */
+    StoreCalls(final StoreCalls store, final long timeoutNs) {
+        this.timeoutNs = timeoutNs;
+        localCommands = null;
+        localReads = null;
+        group = store.group;
+        commands = store.commands;
+        isInvoker = store.isInvoker;
+        asyncCommands = store.asyncCommands;
+        incompleteFutures = store.incompleteFutures;
+        openCalls = store.openCalls;
+        usesSession = store.usesSession;
+        isClosed = store.isClosed;
     }
 
     /** Pins a state that includes the entry at {@code leastIndex}. */
@@ -133,11 +156,13 @@ final class StoreCalls {
             return submitAsync(connection, kind, request, decoder);
         }
         final Call<T> call = new Call<>(kind, request, decoder, null);
+        call.deadline = CallDeadline.after(timeoutNs);
         if (!tryBeginCall(kind)) {
             return closedFuture();
         }
         try {
-            return route(connection, call) ? call.toFuture() : CompletableFuture.failedFuture(unknownOutcome());
+            return route(connection, call) ? call.toFuture() :
+                CompletableFuture.failedFuture(call.isOverdue() ? call.deadline.failure() : unknownOutcome());
         } finally {
             openCalls.getAndDecrement();
         }
@@ -174,6 +199,10 @@ final class StoreCalls {
         group.callbacks().throttle();
         final CallResult<T> result = new CallResult<>();
         final Call<T> call = new Call<>(kind, request, decoder, result);
+        call.deadline = CallDeadline.after(timeoutNs);
+        if (call.deadline != null) {
+            call.deadline.limit(result.future);
+        }
         commands.reserve();
         if (!tryBeginCall(kind)) {
             commands.release();

@@ -98,7 +98,7 @@ final class StoreConnection {
      * Submits a call and waits until it is done or, if it is asynchronous, until it is sent. The request no longer reads the caller's arrays once
      * this method has returned or thrown.
      *
-     * @return false if the thread was interrupted while it waited. The call may still take effect, and the interrupt status stays set.
+     * @return false if the thread was interrupted or the call timed out. It may still take effect, and the interrupt status stays set.
      */
     boolean submit(final Call<?> call) {
         try {
@@ -225,7 +225,7 @@ final class StoreConnection {
 
     /** Waits for a submitted call. An interrupt ends the wait only after the call has been sent, which a full window can delay. */
     private boolean await(final Call<?> call) {
-        boolean joinsGroupCommit = arbiter != null && call.kind == Call.Kind.COMMAND && call.isBlocking();
+        boolean joinsGroupCommit = arbiter != null && call.kind == Call.Kind.COMMAND && call.isBlocking() && call.deadline == null;
         boolean isInterrupted = false;
         try {
             int idleCount = 0;
@@ -233,6 +233,9 @@ final class StoreConnection {
                 isInterrupted |= Thread.interrupted();
                 if (call.isSent && (isInterrupted || !call.isBlocking())) {
                     break;
+                }
+                if (call.isOverdue()) {
+                    return false;
                 }
                 if (joinsGroupCommit && call.isSent) {
                     joinsGroupCommit = false;
@@ -257,7 +260,7 @@ final class StoreConnection {
             return drive(idleCount);
         }
         if (call.waiter != null) {
-            LockSupport.parkNanos(this, PARK_MAX_NS);
+            LockSupport.parkNanos(this, call.deadline == null ? PARK_MAX_NS : Math.min(PARK_MAX_NS, call.deadline.leftNs()));
             if (!call.isDone) {
                 combine();
             }
@@ -275,7 +278,7 @@ final class StoreConnection {
     }
 
     private boolean mayRunEngineOnCaller(final Call<?> call) {
-        return call.isBlocking() && (call.isSent || combinerState.get() == IDLE);
+        return call.isBlocking() && call.deadline == null && (call.isSent || combinerState.get() == IDLE);
     }
 
     private boolean shouldPark(final Call<?> call, final int idleCount) {

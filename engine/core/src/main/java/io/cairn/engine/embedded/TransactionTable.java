@@ -171,6 +171,17 @@ final class TransactionTable implements Transaction {
     }
 
     @Override
+    public void requireLease(final long leaseId) {
+        transaction.requireLease(leaseId);
+    }
+
+    @Override
+    public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
+        transaction.requireLease(leaseId);
+        writes.put(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
+    }
+
+    @Override
     public void delete(final byte[] key) {
         writes.put(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
     }

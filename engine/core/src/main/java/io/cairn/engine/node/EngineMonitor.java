@@ -355,6 +355,7 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.DIVERGENCES, counts.divergences.get());
         set(EngineCounter.MACHINE_VERSION, pipeline.positions().machineVersion.get());
         set(EngineCounter.SESSIONS, counts.sessions.get());
+        set(EngineCounter.LEASES, counts.leases.get());
         set(EngineCounter.REMOTE_CLIENTS, counts.remoteClients.get());
         set(EngineCounter.CLIENT_MESSAGES_DROPPED, counts.clientMessagesDropped.get());
         set(EngineCounter.CLIENT_CONNECTIONS_REFUSED, counts.clientConnectionsRefused.get());

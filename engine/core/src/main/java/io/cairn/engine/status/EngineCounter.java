@@ -161,6 +161,8 @@ public enum EngineCounter {
     STATE_ALLOCATED(1091, Kind.GAUGE, Unit.BYTES, "Bytes in all pages of the state, free ones included, in memory or on disk."),
     /** Open sessions. */
     SESSIONS(1092, Kind.GAUGE, Unit.NONE, "Open sessions."),
+    /** Leases, including ended ones whose keys are still being removed. */
+    LEASES(1240, Kind.GAUGE, Unit.NONE, "Leases; 'cairn kv leases' lists them and their keys."),
     /** Pins that keep an old version of the state alive. */
     STATE_PINS(1093, Kind.GAUGE, Unit.NONE, "Pins that keep an older version of the state alive."),
 

@@ -165,6 +165,8 @@ final class Coverage {
         SICK_LEARNER_NOT_PROMOTED,
         BLOCKED_CHANGE_ABANDONED,
         MACHINE_UPGRADED,
+        LOCK_ACQUIRED,
+        FORMER_HOLDER_REFUSED,
         LEFT_TO_A_PERSON,
         HEALED
     }

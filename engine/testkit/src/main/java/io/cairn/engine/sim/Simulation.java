@@ -101,6 +101,11 @@ final class Simulation implements FeatureScenario.Host {
             clients.forEach(SimulatedClient::resume);
             isSettled = checks.runUntilSettled();
         }
+        if (isSettled && machine.isKeyValue() && LeaseScenario.isPartOf(cluster.mix)) {
+            isSettled = new LeaseScenario(shared, cluster).check(checks);
+            clients.forEach(SimulatedClient::resume);
+            isSettled = isSettled && checks.runUntilSettled();
+        }
         if (isSettled) {
             checks.verify();
         } else {

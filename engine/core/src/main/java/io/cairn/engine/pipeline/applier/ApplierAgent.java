@@ -527,6 +527,7 @@ public final class ApplierAgent implements Agent {
         counts.livePages.set(tables.arena().livePages());
         counts.allocatedPages.set(tables.arena().pageCount());
         counts.sessions.set(sessions.count());
+        counts.leases.set(application.leaseCount());
     }
 
     private void applyEntry() {
