@@ -2,6 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.NativeMemory;

@@ -17,7 +17,19 @@ public final class BackupDirectory {
     /** Returns true if the directory holds a backup, or only snapshots, and is not the data directory of a store. */
     public static boolean isBackup(final StorageIo io, final Path dir) {
         final boolean isStore = io.exists(dir.resolve(MachineIdentity.FILE_NAME)) || io.exists(dir.resolve(History.FILE_NAME));
-        return !isStore && (io.exists(dir.resolve(INFO_FILE_NAME)) || !new SnapshotVerifier(io).names(dir).isEmpty());
+        return !isStore && (io.exists(dir.resolve(INFO_FILE_NAME)) || hasOnlySnapshots(io, dir));
+    }
+
+    private static boolean hasOnlySnapshots(final StorageIo io, final Path dir) {
+        return !io.exists(dir.resolve(NodeStorage.WAL_DIRECTORY)) && !new SnapshotVerifier(io).names(dir).isEmpty();
+    }
+
+    /** Throws if an older release has created a store in a backup, whose file {@code log} is in the way of the backup's log. */
+    public static void checkHasNoStore(final StorageIo io, final Path dir) {
+        if (io.exists(dir.resolve(INFO_FILE_NAME)) && io.exists(dir.resolve(MachineIdentity.FILE_NAME))) {
+            throw new EngineException(dir + ": a store was created in this backup; move everything elsewhere except " + INFO_FILE_NAME +
+                ", the directories whose names begin with a digit, and 'log' if it is a directory");
+        }
     }
 
     /** Throws if one of a node's directories is a backup. It must run before anything is created. */

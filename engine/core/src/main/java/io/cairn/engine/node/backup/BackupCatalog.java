@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.History;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotArchive;
@@ -30,6 +31,7 @@ public final class BackupCatalog {
     public BackupCatalog(final StorageIo io, final Path dir, final ReadPace pace) {
         this.io = io;
         this.dir = dir;
+        BackupDirectory.checkHasNoStore(io, dir);
         storedInfo = BackupInfo.read(io, dir);
         archive = new SnapshotArchive(new SnapshotContext().dir(dir).storageIo(io).conclude());
         archive.list().forEach(manifest -> snapshots.put(manifest.index(), manifest));

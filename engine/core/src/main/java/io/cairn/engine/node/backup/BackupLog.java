@@ -26,7 +26,6 @@ public final class BackupLog implements EntryReader {
     private final long firstIndex;
     /** Null before {@link #seek}. */
     private ArchiveCursor cursor;
-    private String end;
 
     /** @param toIndex the last entry to read, or {@link Long#MAX_VALUE} for the end of the backup. */
     public BackupLog(final StorageIo io, final Path dir, final long toIndex) {
@@ -75,13 +74,11 @@ public final class BackupLog implements EntryReader {
             throw new EngineException(dir + ": the backup changed while it was read; open it again");
         }
         cursor = new ArchiveCursor(catalog.log(), start, last.index());
-        end = null;
     }
 
     @Override
     public boolean next() {
         if (!cursor.next()) {
-            end = "";
             return false;
         }
         // From an older snapshot, the files can lead through entries that were never committed.
@@ -93,7 +90,7 @@ public final class BackupLog implements EntryReader {
 
     @Override
     public String end() {
-        return end;
+        return cursor != null && index() >= last.index() ? "" : null;
     }
 
     @Override

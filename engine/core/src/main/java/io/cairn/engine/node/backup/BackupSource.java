@@ -1,7 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.storage.ClockFile;
-import io.cairn.snapshot.SnapshotHolds;
+import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;

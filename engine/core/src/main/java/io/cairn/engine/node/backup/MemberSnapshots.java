@@ -2,8 +2,8 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.versions.Version;
-import io.cairn.snapshot.SnapshotHolds;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;

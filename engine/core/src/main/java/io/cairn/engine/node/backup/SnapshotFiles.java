@@ -1,8 +1,8 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.versions.Version;
-import io.cairn.snapshot.SnapshotHolds;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;

@@ -6,6 +6,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
+import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.wal.io.DirectoryLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,6 +95,12 @@ final class BackupInPlaceTest {
         rig.io.delete(last);
         assertRefused("missing or damaged", () -> Cairn.openReadOnly(rig.context(rig.io, BACKUP)));
         assertRefused("without its newest writes", () -> Cairn.openReadOnly(rig.context(rig.io, DATA.resolve("snapshots"))));
+    }
+
+    @Test
+    void shouldSayHowToRepairABackupInWhichAnOlderReleaseCreatedAStore() {
+        MachineIdentity.claim(rig.io, BACKUP, "key-value");
+        assertRefused("move everything elsewhere except", () -> rig.verified(rig.backup()::restore));
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.machine.RocksDbStateMachine;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.RestoreMarker;
@@ -140,6 +141,27 @@ final class CheckpointTest {
             }
             assertEquals(digest, rig.digestOf(disk, TARGET));
         });
+    }
+
+    @Tag("full")
+    @Test
+    void shouldLinkTheOwnFilesOfACustomMachine(@TempDir final Path dir) {
+        final byte[] key = {1};
+        try (Cairn source = openRocksDb(dir, "source")) {
+            source.put(key, new byte[] {1});
+            assertTrue(source.engine().checkpoint(dir.resolve("copy")).join().linkedBytes() > 0);
+            source.put(key, new byte[] {2});
+            source.engine().compact().join();
+        }
+        assertRefused("belongs to the state machine", () -> Cairn.open(dir.resolve("copy")));
+        try (Cairn copy = openRocksDb(dir, "copy")) {
+            assertEquals(1, copy.get(key)[0]);
+        }
+    }
+
+    private static Cairn openRocksDb(final Path dir, final String name) {
+        return Cairn.open(new EngineContext().dataDirectory(dir.resolve(name)).profile("small")
+            .stateMachine(RocksDbStateMachine.NAME, () -> new RocksDbStateMachine(dir.resolve(name + "-rocks"))));
     }
 
     @Tag("full")

@@ -5,13 +5,19 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.replay.LogReplay;
+import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
+import org.agrona.collections.MutableInteger;
+import org.agrona.collections.MutableReference;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -92,6 +98,42 @@ final class MemberBackupTest {
         takeSession(member, member::doWork);
         assertEquals(member.appliedIndex(), backup.report().index());
         assertFalse(backup.report().isCurrent());
+    }
+
+    @Test
+    void shouldFollowAFailoverAndNeverCopyWhatADeposedLeaderHasAppended() {
+        final int deposed = cluster.leader();
+        final MutableInteger asked = new MutableInteger(deposed);
+        final MutableReference<Runnable> pause = new MutableReference<>(cluster::cycle);
+        try (CommittedLog log = CommittedLog.ofCluster(
+            least -> BackupSession.open(EngineInternals.source(cluster.member(asked.get())), least, () -> pause.get().run()));
+            AsyncKeyValue client = cluster.member(deposed).newClient()) {
+            final LogFollower follower = new LogFollower(new MappedStorageIo(), dir.resolve("backup"), log, System::currentTimeMillis, 1 << 20);
+            EngineAccess.takeBackup(EngineInternals.following(backup, follower), cluster.member(deposed), true, cluster::cycle);
+            cluster.put(3);
+            follower.poll();
+            final long committed = follower.progress().index();
+
+            cluster.mute(deposed, true);
+            pause.set(cluster.member(deposed)::doWork);
+            client.put(AsyncKeyValue.DEFAULT_TABLE, new UnsafeBuffer(new byte[3]), 0, 3, new UnsafeBuffer(new byte[1]), 0, 1);
+            assertRefused("cannot confirm", follower::poll);
+            assertTrue(cluster.member(deposed).appendedIndex() > committed);
+            assertEquals(committed, follower.progress().index());
+
+            cluster.stop(deposed);
+            pause.set(cluster::cycle);
+            cluster.put(3);
+            asked.set(cluster.leader());
+            follower.poll();
+            assertFalse(follower.isSnapshotDue());
+        }
+        try (LogReplay replay = LogReplay.open(new LogReplayContext().dataDirectory(dir.resolve("backup")))) {
+            while (replay.next()) {
+                continue;
+            }
+            assertEquals(cluster.member(cluster.leader()).digest(false).value(), replay.digest());
+        }
     }
 
     @Test

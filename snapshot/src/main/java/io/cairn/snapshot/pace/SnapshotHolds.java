@@ -1,10 +1,6 @@
-package io.cairn.snapshot;
+package io.cairn.snapshot.pace;
 
-/**
- * Tells a running node which of its snapshot files a backup has open, because deleting them frees no disk space until they are closed. Thread-safe.
- *
- * @hidden
- */
+/** Tells a running node which snapshot files a backup has open, because deleting them frees no disk space until they are closed. Thread-safe. */
 @FunctionalInterface
 public interface SnapshotHolds {
     /** For a source that cannot be told: a directory that another process has open, or nobody. */
