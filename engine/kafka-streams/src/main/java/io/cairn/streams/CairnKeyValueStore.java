@@ -47,6 +47,11 @@ class CairnKeyValueStore extends PagedStore implements KeyValueStore<Bytes, byte
     }
 
     @Override
+    final Table restoredTable() {
+        return entries;
+    }
+
+    @Override
     final void migrate(final StorePages opened, final byte[] key, final byte[] value) {
         opened.put(entries, key, value);
     }

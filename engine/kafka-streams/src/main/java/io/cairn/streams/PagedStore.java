@@ -46,7 +46,7 @@ import java.util.function.Supplier;
  *
  * <p>A {@link RestoreQueue} applies large changelog batches after the restore callback has returned. Every call waits for queued batches before it
  * takes the lock, so a commit never records the offset of a record that was not applied. If a batch throws, the store fails: its next call throws,
- * and no further snapshot is taken.
+ * and no further snapshot is taken. Beyond the cache, a {@link RestoreSort} holds records and commits back until another call needs them.
  */
 abstract class PagedStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(PagedStore.class);
@@ -66,6 +66,8 @@ abstract class PagedStore implements StateStore {
     private final Layout layout;
     private final RestoreQueue restoreQueue;
     private volatile StorePages pages;
+    /** Null if the records must be applied in the order of the changelog. */
+    private volatile RestoreSort restoreSort;
     private StoreSnapshots snapshots;
     private StateStoreContext context;
     private StreamsSettings settings;
@@ -87,6 +89,11 @@ abstract class PagedStore implements StateStore {
 
     /** Applies one changelog record. The caller holds the store's lock. */
     abstract void restore(StorePages opened, ConsumerRecord<byte[], byte[]> record);
+
+    /** Returns the table into which {@link #restore} puts each record as it is, or null if it does more than that. */
+    Table restoredTable() {
+        return null;
+    }
 
     /** Stores an entry migrated from another layout. The key is in changelog format. The caller holds the store's lock. */
     abstract void migrate(StorePages opened, byte[] key, byte[] value);
@@ -136,6 +143,10 @@ abstract class PagedStore implements StateStore {
         isAttached = !KafkaRuntime.HAS_STORE_OFFSETS && changelogTopic != null && CheckpointFile.attach(context, changelogTopic, this);
         final boolean isConsistencyAsked = StreamsConfig.InternalConfig.getBoolean(
             context.appConfigs(), StreamsConfig.InternalConfig.IQ_CONSISTENCY_OFFSET_VECTOR_ENABLED, false);
+        final StorePages open = pages;
+        // With that setting a restored record advances the position, which a query must not see before the record.
+        restoreSort = restoredTable() == null || isConsistencyAsked ? null :
+            new RestoreSort(open, restoredTable(), context.stateDir().toPath(), offsets -> commit(open, offsets));
         if (root != null) {
             context.register(root, (RecordBatchingStateRestoreCallback)records -> restoreAll(records, isConsistencyAsked), () -> { });
         }
@@ -143,7 +154,8 @@ abstract class PagedStore implements StateStore {
 
     private void restoreAll(final Collection<ConsumerRecord<byte[], byte[]>> records, final boolean isConsistencyAsked) {
         final StorePages open = pages;
-        if (open == null || records.size() < QUEUED_RECORDS_MIN) {
+        // Applying a batch here would first apply all records that are held for sorting.
+        if (open == null || records.size() < QUEUED_RECORDS_MIN && !isSorting()) {
             apply(pages(), records, isConsistencyAsked);
             return;
         }
@@ -151,7 +163,9 @@ abstract class PagedStore implements StateStore {
         final List<ConsumerRecord<byte[], byte[]>> batch = new ArrayList<>(records);
         restoreQueue.add(() -> {
             try {
-                apply(open, batch, isConsistencyAsked);
+                if (restoreSort == null || !restoreSort.tryAdd(batch)) {
+                    apply(open, batch, isConsistencyAsked);
+                }
             } catch (final RuntimeException | Error ex) {
                 open.fail(ex);
             }
@@ -182,12 +196,20 @@ abstract class PagedStore implements StateStore {
     void beforeRestore(final Collection<ConsumerRecord<byte[], byte[]>> records) {
     }
 
-    /** Waits for queued restore batches and returns the pages, or null if the store is closed. */
+    private boolean isSorting() {
+        final RestoreSort sort = restoreSort;
+        return sort != null && sort.isHolding();
+    }
+
+    /** Waits for queued restore batches, applies held records, and returns the pages, or null if the store is closed. */
     private StorePages pagesIfOpen() {
         final StorePages open = pages;
         // Never wait while holding the lock. Such a thread either waited before locking, or is applying a batch itself.
-        if (open != null && !restoreQueue.isEmpty() && !Thread.holdsLock(open)) {
+        if (open != null && (!restoreQueue.isEmpty() || isSorting()) && !Thread.holdsLock(open)) {
             restoreQueue.await();
+            if (isSorting()) {
+                restoreSort.flush();
+            }
         }
         return open;
     }
@@ -229,13 +251,23 @@ abstract class PagedStore implements StateStore {
 
     @Override
     public final void commit(final Map<TopicPartition, Long> changelogOffsets) {
+        if (!restoreQueue.isEmpty()) {
+            restoreQueue.await();
+        }
+        if (isSorting() && restoreSort.tryHold(changelogOffsets)) {
+            return;
+        }
         final StorePages open = pagesIfOpen();
         if (open != null) {
-            synchronized (open) {
-                final ByteBuffer bytes = PositionSerde.serialize(position.get());
-                open.commit(changelogOffsets, Arrays.copyOf(bytes.array(), bytes.limit()));
-                committedPosition = position.get().copy();
-            }
+            commit(open, changelogOffsets);
+        }
+    }
+
+    private void commit(final StorePages open, final Map<TopicPartition, Long> changelogOffsets) {
+        synchronized (open) {
+            final ByteBuffer bytes = PositionSerde.serialize(position.get());
+            open.commit(changelogOffsets, Arrays.copyOf(bytes.array(), bytes.limit()));
+            committedPosition = position.get().copy();
         }
     }
 

@@ -41,6 +41,12 @@ final class SharedCache {
         return PAGES.dirtyBytes() > PAGES.capacityBytes() / 2;
     }
 
+    /** Returns true if the stores' pages do not all fit. The counts of other stores may be slightly out of date. */
+    static boolean isExceeded() {
+        return SnapshotThread.stores().stream().mapToLong(store -> store.pages().arena().livePages()).sum() * PAGES.pageSize() >
+            PAGES.capacityBytes();
+    }
+
     static boolean isFull() {
         return PAGES.isDirtyFull();
     }
