@@ -1,9 +1,9 @@
 package com.example.copy;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
-import io.cairn.engine.client.WriteBatch;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ConfigOptions;
@@ -25,9 +25,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * empty key. A copy that failed can be repeated.
  */
 public final class FromRocksDb {
-    private static final int BATCH_ROWS = 1_000;
-    private static final int BATCH_BYTES = 256 << 10;
-
     private FromRocksDb() {
     }
 
@@ -48,7 +45,7 @@ public final class FromRocksDb {
                     final String name = new String(family.getName(), UTF_8);
                     final KeyValueTable table = KeyValueStore.DEFAULT_TABLE.equals(name) ? to : to.createTable(name);
                     try (RocksIterator rows = database.newIterator(family)) {
-                        copy(rows, to, table.id());
+                        copy(rows, to, table);
                     }
                     System.out.println(name + ": " + table.count() + " keys");
                 }
@@ -56,24 +53,14 @@ public final class FromRocksDb {
         }
     }
 
-    private static void copy(final RocksIterator rows, final KeyValueStore to, final int tableId) throws RocksDBException {
-        WriteBatch batch = new WriteBatch();
-        int bytes = 0;
-        for (rows.seekToFirst(); rows.isValid(); rows.next()) {
-            final byte[] key = rows.key();
-            final byte[] value = rows.value();
-            if (batch.operations() == BATCH_ROWS || bytes > 0 && bytes + key.length + value.length > BATCH_BYTES) {
-                to.write(batch);
-                batch = new WriteBatch();
-                bytes = 0;
+    private static void copy(final RocksIterator rows, final KeyValueStore to, final KeyValueTable table) throws RocksDBException {
+        try (BulkLoader loader = to.bulkLoader()) {
+            for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+                loader.put(table, rows.key(), rows.value());
             }
-            batch.put(tableId, key, value);
-            bytes += key.length + value.length;
-        }
-        // A read error also ends the loop.
-        rows.status();
-        if (batch.operations() > 0) {
-            to.write(batch);
+            // A read error also ends the loop.
+            rows.status();
+            loader.finish();
         }
     }
 }
