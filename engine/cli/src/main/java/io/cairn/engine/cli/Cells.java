@@ -31,6 +31,7 @@ final class Cells {
     private final char separator;
     private final List<byte[]> cells = new ArrayList<>(4);
     private final ByteArrayOutputStream cell = new ByteArrayOutputStream();
+    private boolean hasSeenSeparator;
     private boolean isInQuotes;
     private boolean isRowComplete = true;
 
@@ -60,6 +61,7 @@ final class Cells {
                 isFirst = false;
             } else if (value == separator && !isInQuotes) {
                 end();
+                hasSeenSeparator = true;
                 isFirst = true;
             } else {
                 cell.write(value);
@@ -76,6 +78,11 @@ final class Cells {
     private void end() {
         cells.add(cell.toByteArray());
         cell.reset();
+    }
+
+    /** Returns true if any line so far had a separator outside quotes. */
+    boolean hasSeenSeparator() {
+        return hasSeenSeparator;
     }
 
     /** Returns true if the last row is complete, meaning that no quoted cell is still open. */

@@ -1,12 +1,8 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.client.AsyncKeyValue;
-import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
-import org.agrona.DirectBuffer;
-import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.FileInputStream;
@@ -17,22 +13,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 
-/**
- * Implements {@code cairn kv load}. It puts each line of a file, with as many requests in flight as the engine accepts, and reports how many lines
- * are durable. Not thread-safe.
- *
- * <p>Replies arrive in log order, which is the order of the file, so each reply makes a longer prefix of the file durable. Blank lines need no reply.
- * No session is needed, because repeating a load writes the same values.
- */
-final class KvLoad implements AutoCloseable, ReplyHandler {
-    private static final long REJECTED = -1;
+/** Implements {@code cairn kv load}. It parses each line of a file, and passes its row to a {@link LineWriter}. Not thread-safe. */
+final class KvLoad implements AutoCloseable {
     private static final int AMBIGUOUS_LINE = Integer.MIN_VALUE;
-    private static final int REPORT_LINES = 500;
-    private static final int POLL_LIMIT = 250;
-    private static final int POLL_INTERVAL = 64;
-    private static final long PROGRESS_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** The store has refused this line or an earlier one. */
+    private static final int REFUSED = AMBIGUOUS_LINE + 1;
 
     /**
      * The format of the input lines.
@@ -46,7 +32,6 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
 
     private final String name;
     private final Console console;
-    private final IdleStrategy backoff = KvTarget.newIdleStrategy();
     private final boolean isJson;
     private final InputFormat format;
     private final Cells cells;
@@ -59,22 +44,13 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     private final Bytes valueBytes = new Bytes();
     private final HeaderLines header = new HeaderLines();
     private final DecorationLines decorations = new DecorationLines();
-    private long[] lineNumbers = new long[1 << 13];
-    private long[] correlationIds = new long[1 << 13];
-    private int tableId;
-    private long ttlMs;
-    private long sentCount;
-    private long answeredCount;
-    private long ackedCount;
-    private long reportedCount;
-    private long readBytes;
-    private int rejectedStatus;
+    /** The next three are set by {@link #run}. */
+    private LineWriter writer;
+    private LoadProgress progress;
+    private int valueBytesMax;
     private String formatError;
     private long rowStart;
-    private long rejectedLine = Long.MAX_VALUE;
-    private long startNs;
-    private long progressNs;
-    private long progressAcked;
+    private boolean hasCellRows;
 
     /**
      * Opens the input file. This happens before the data directory is opened, so a bad file name creates no directory.
@@ -114,74 +90,78 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
     /**
      * Loads all lines into the table.
      *
-     * @param timeToLiveMs the time to live of each key; 0 for no expiry.
+     * @param ttlMs the time to live of each key; 0 for no expiry.
+     * @param sorted null to load the lines in their order.
      */
-    void run(final KvTarget node, final int table, final long timeToLiveMs) {
-        tableId = table;
-        ttlMs = timeToLiveMs;
-        startNs = System.nanoTime();
-        progressNs = startNs;
-        final int valueBytesMax = node.valueBytesMax();
-        try (AsyncKeyValue client = node.newClient()) {
-            lines.beforeWaiting(() -> drainBeforeBlocking(node, client));
+    void run(final KvTarget node, final int tableId, final long ttlMs, final SortedLineWriter.Destination sorted) {
+        valueBytesMax = node.valueBytesMax();
+        progress = new LoadProgress(console, isJson, fileBytes);
+        final long ackedCount;
+        try (LineWriter opened = sorted == null ? new OrderedLineWriter(name, node, tableId, ttlMs, progress) :
+            new SortedLineWriter(name, node, sorted, ttlMs, progress, console)) {
+            writer = opened;
+            lines.beforeWaiting(() -> {
+                writer.beforeBlocking();
+                // Let a signal end the process at once.
+                console.interruption().deferExit(false);
+            });
             int problem = ApplyStatus.OK;
-            while (problem == ApplyStatus.OK && rejectedStatus == 0 && !console.interruption().isRequested() && nextLine()) {
-                problem = putLine(node, client, valueBytesMax);
+            while (problem == ApplyStatus.OK && !console.interruption().isRequested() && nextLine()) {
+                problem = putLine();
             }
-            while (answeredCount < sentCount) {
-                await(node, client);
-            }
-            if (rejectedStatus == 0) {
-                // All puts succeeded, so the blank lines after the last put count as loaded too.
-                final boolean isCut = cells != null && (problem != ApplyStatus.OK || !cells.isRowComplete());
-                ackedCount = isCut ? rowStart - 1 : problem == ApplyStatus.OK ? lines.lineNumber() : lines.lineNumber() - 1;
-            }
-            report(true);
-            progress(System.nanoTime(), true);
-            if (problem != ApplyStatus.OK || rejectedStatus != 0) {
-                final int status = problem == ApplyStatus.OK ? rejectedStatus : problem;
-                final long number = problem == ApplyStatus.OK ? rejectedLine : lines.lineNumber();
-                final String reason = status == AMBIGUOUS_LINE ? formatError : client.explain(status);
-                throw new CliFailure(name + ": line " + number + ": " + reason + "; the lines before it are loaded");
-            }
-            if (formatError != null) {
-                throw new CliFailure(name + ": " + formatError + (ackedCount > 0 ? "; the first " + ackedCount + " lines are loaded" : ""));
-            }
-            if (console.interruption().isRequested()) {
-                throw new CliFailure(name + ": interrupted; the first " + ackedCount + " lines are loaded, load it again for the rest");
-            }
-            printWarnings();
+            ackedCount = finish(problem);
         }
-        if (isJson) {
-            final double seconds = (System.nanoTime() - startNs) / 1e9;
-            console.printLine(new Json().object().put("acked", ackedCount).put("seconds", seconds).put("linesPerSecond", ackedCount / seconds)
-                .endObject().toString());
-        }
+        printWarnings();
+        progress.printSummary(ackedCount);
     }
 
     /**
-     * Runs before blocking for input. Waits for all replies and reports progress, because more input may never come, and lets a signal end the
-     * process at once.
+     * Waits for the lines that were put, and returns their number. Throws unless they are all lines of the file.
+     *
+     * @param problem the status of the last line that was read.
      */
-    private void drainBeforeBlocking(final KvTarget node, final AsyncKeyValue client) {
-        while (answeredCount < sentCount) {
-            await(node, client);
+    private long finish(final int problem) {
+        final LineWriter.Refusal refusal = writer.finish();
+        // Unless a put was refused, the blank lines after the last one count as loaded too.
+        final boolean isCut = cells != null && (problem != ApplyStatus.OK || !cells.isRowComplete());
+        final long ackedCount = refusal != null ? refusal.ackedLine() : isCut ? rowStart - 1 :
+            problem == ApplyStatus.OK ? lines.lineNumber() : lines.lineNumber() - 1;
+        progress.printAcked(ackedCount, true);
+        progress.showTotal(ackedCount);
+        if (refusal != null || problem != ApplyStatus.OK) {
+            final String reason = refusal != null ? refusal.reason() : problem == AMBIGUOUS_LINE ? formatError : ReplyStatus.explain(problem);
+            final long number = refusal != null ? refusal.line() : lines.lineNumber();
+            throw new CliFailure(name + ": line " + number + ": " + reason + "; the lines before it are loaded");
         }
-        report(false);
-        console.interruption().deferExit(false);
+        if (formatError != null) {
+            throw new CliFailure(name + ": " + formatError + (ackedCount > 0 ? "; the first " + ackedCount + " lines are loaded" : ""));
+        }
+        if (console.interruption().isRequested()) {
+            throw new CliFailure(name + ": interrupted; the first " + ackedCount + " lines are loaded, load it again for the rest");
+        }
+        return ackedCount;
     }
 
     private void printWarnings() {
         if (format.input().isText()) {
             formatCheck.warnings(format.isEscaped() ? new HeaderLines() : header, format.isEscaped() ? new DecorationLines() : decorations)
-                .forEach(warning -> console.err().println("cairn: warning: " + name + ": " + warning));
+                .forEach(this::warn);
         }
+        if (hasCellRows && !cells.hasSeenSeparator()) {
+            final String separator = format.cells().name().toLowerCase(Locale.ROOT);
+            warn("no line has a " + separator + " between cells, so each was loaded as a key with an empty value; if another character separates "
+                + "key and value, choose it with --cells");
+        }
+    }
+
+    private void warn(final String warning) {
+        console.err().println("cairn: warning: " + name + ": " + warning);
     }
 
     private boolean nextLine() {
         try {
             while (lines.lineNumber() < format.skip() && lines.next()) {
-                readBytes += lines.length() + 1L;
+                progress.onRead(lines.length() + 1L);
             }
             final boolean isThere = lines.next();
             if (!isThere && cells != null && !cells.isRowComplete()) {
@@ -197,17 +177,17 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         }
     }
 
-    private int putLine(final KvTarget node, final AsyncKeyValue client, final int valueBytesMax) {
+    private int putLine() {
         final int start = lines.offset();
         final int length = lines.length();
-        readBytes += length + 1L;
+        progress.onRead(length + 1L);
         final boolean isWithinRow = cells != null && !cells.isRowComplete();
         final boolean isEmptyLine = length == 0 || format.input().isText() && isBlank(lines.buffer(), start, length);
         if (!isWithinRow && isEmptyLine) {
             return ApplyStatus.OK;
         }
         if (cells != null) {
-            return putCells(node, client, valueBytesMax);
+            return putCells();
         }
         line.wrap(lines.buffer(), start, length);
         int keyLength = 0;
@@ -221,8 +201,8 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
                 return AMBIGUOUS_LINE;
             }
         }
-        return format.isEscaped() ? putEscaped(node, client, start, keyLength, valueOffset, valueBytesMax) :
-            put(node, client, line, 0, keyLength, line, valueOffset, length - valueOffset, valueBytesMax);
+        return format.isEscaped() ? putEscaped(start, keyLength, valueOffset) :
+            put(keyBytes.wrap(line, 0, keyLength), valueBytes.wrap(line, valueOffset, length - valueOffset));
     }
 
     /**
@@ -240,7 +220,7 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
         return !hasTab || buffer[start] == '\t';
     }
 
-    private int putCells(final KvTarget node, final AsyncKeyValue client, final int valueBytesMax) {
+    private int putCells() {
         rowStart = cells.isRowComplete() ? lines.lineNumber() : rowStart;
         if (!cells.add(lines.buffer(), lines.offset(), lines.length()) || cells.count() == 0) {
             return ApplyStatus.OK;
@@ -256,154 +236,35 @@ final class KvLoad implements AutoCloseable, ReplyHandler {
                 key) + "' or its value is not valid UTF-8; specify its encoding, such as --charset=windows-1252";
             return AMBIGUOUS_LINE;
         }
-        line.wrap(key);
-        field.wrap(value);
-        return put(node, client, line, 0, key.length, field, 0, value.length, valueBytesMax);
+        hasCellRows = true;
+        return put(key, value);
     }
 
-    private int putEscaped(
-        final KvTarget node, final AsyncKeyValue client, final int start, final int keyLength, final int valueOffset, final int valueBytesMax) {
+    private int putEscaped(final int start, final int keyLength, final int valueOffset) {
         try {
             final byte[] key = Escapes.unescape(lines.buffer(), start, keyLength);
             final byte[] value = Escapes.unescape(lines.buffer(), start + valueOffset, lines.length() - valueOffset);
-            line.wrap(key);
-            field.wrap(value);
-            return put(node, client, line, 0, key.length, field, 0, value.length, valueBytesMax);
+            return put(key, value);
         } catch (final IllegalArgumentException ex) {
-            throw new CliFailure(name + ": line " + lines.lineNumber() + ": " + ex.getMessage());
+            formatError = ex.getMessage();
+            return AMBIGUOUS_LINE;
         }
     }
 
-    private int put(
-        final KvTarget node,
-        final AsyncKeyValue client,
-        final UnsafeBuffer key,
-        final int keyOffset,
-        final int keyLength,
-        final UnsafeBuffer value,
-        final int valueOffset,
-        final int valueLength,
-        final int valueBytesMax) {
-        final int problem = KvLimits.checkKeyLength(keyLength);
-        if (problem != ApplyStatus.OK || valueLength > valueBytesMax) {
+    private int put(final Bytes key, final Bytes value) {
+        final int problem = KvLimits.checkKeyLength(key.length());
+        if (problem != ApplyStatus.OK || value.length() > valueBytesMax) {
             return problem != ApplyStatus.OK ? problem : ApplyStatus.VALUE_TOO_LONG;
         }
-        header.add(lines.lineNumber(), keyBytes.wrap(key, keyOffset, keyLength), valueBytes.wrap(value, valueOffset, valueLength));
-        decorations.add(lines.lineNumber(), keyBytes);
-        while (rejectedStatus == 0) {
-            final long correlationId = client.put(tableId, keyBytes, valueBytes, ttlMs);
-            if (correlationId >= 0) {
-                onSent(lines.lineNumber(), correlationId);
-                if (sentCount % POLL_INTERVAL == 0) {
-                    poll(client);
-                }
-                return ApplyStatus.OK;
-            }
-            if (correlationId != ReplyStatus.BACK_PRESSURED) {
-                return (int)correlationId;
-            }
-            await(node, client);
-        }
-        return ApplyStatus.OK;
+        header.add(lines.lineNumber(), key, value);
+        decorations.add(lines.lineNumber(), key);
+        return writer.put(lines.lineNumber(), key, value) ? ApplyStatus.OK : REFUSED;
     }
 
-    /** Records the line number of a put that was sent. Successful replies arrive in the same order. */
-    private void onSent(final long number, final long correlationId) {
-        if (sentCount - answeredCount == lineNumbers.length) {
-            lineNumbers = grow(lineNumbers);
-            correlationIds = grow(correlationIds);
-        }
-        lineNumbers[slot(sentCount)] = number;
-        correlationIds[slot(sentCount)] = correlationId;
-        sentCount++;
-    }
-
-    private long[] grow(final long[] ring) {
-        final long[] wider = new long[ring.length * 2];
-        for (long i = answeredCount; i < sentCount; i++) {
-            wider[(int)(i & wider.length - 1)] = ring[(int)(i & ring.length - 1)];
-        }
-        return wider;
-    }
-
-    private int slot(final long sequence) {
-        return (int)(sequence & lineNumbers.length - 1);
-    }
-
-    private int poll(final AsyncKeyValue client) {
-        final int count = client.poll(this, POLL_LIMIT);
-        if (ackedCount - reportedCount >= REPORT_LINES || count == 0) {
-            report(false);
-        }
-        return count;
-    }
-
-    private void await(final KvTarget node, final AsyncKeyValue client) {
-        if (poll(client) > 0) {
-            backoff.reset();
-            progress(System.nanoTime(), false);
-            return;
-        }
-        if (!node.isServing() && client.poll(this, POLL_LIMIT) == 0) {
-            report(true);
-            throw new CliFailure(name + ": stopped after line " + ackedCount + ": " + node.stopReason());
-        }
-        backoff.idle();
-    }
-
-    /**
-     * Counts a reply. A rejection can overtake the replies to earlier lines, so only lines before the first rejected one count as loaded, even if
-     * later ones took effect.
-     */
-    @Override
-    public void onReply(
-        final long correlationId, final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
-        for (long i = answeredCount; status < 0 && i < sentCount; i++) {
-            if (correlationIds[slot(i)] == correlationId) {
-                if (lineNumbers[slot(i)] < rejectedLine) {
-                    rejectedLine = lineNumbers[slot(i)];
-                    rejectedStatus = status;
-                }
-                correlationIds[slot(i)] = REJECTED;
-                break;
-            }
-        }
-        if (status >= 0) {
-            skipRejected();
-            final long number = lineNumbers[slot(answeredCount++)];
-            ackedCount = number < rejectedLine ? number : ackedCount;
-        }
-        skipRejected();
-    }
-
-    private void skipRejected() {
-        while (answeredCount < sentCount && correlationIds[slot(answeredCount)] == REJECTED) {
-            answeredCount++;
-        }
-    }
-
-    private void report(final boolean isLast) {
-        final boolean isReportDue = ackedCount > reportedCount || isLast && ackedCount == 0;
-        if (!isJson && isReportDue) {
-            reportedCount = ackedCount;
-            console.printLine("acked " + ackedCount);
-            if (console.hasOutputFailed()) {
-                throw new CliFailure("standard output: " + console.outputError() + "; the first " + ackedCount + " lines are loaded");
-            }
-        }
-    }
-
-    private void progress(final long nowNs, final boolean isLast) {
-        if (!console.showsProgress() || !isLast && nowNs - progressNs < PROGRESS_INTERVAL_NS) {
-            return;
-        }
-        final long sinceNs = isLast ? startNs : progressNs;
-        final double rate = (ackedCount - (isLast ? 0 : progressAcked)) * 1e9 / Math.max(1, nowNs - sinceNs);
-        final String share = fileBytes == 0 ? "" : String.format(Locale.ROOT, " %3d%%", Math.min(100, readBytes * 100 / fileBytes));
-        console.err().print(String.format(Locale.ROOT, "\r%,d lines%s  %,.0f/s %s", ackedCount, share, rate, isLast ? "\n" : ""));
-        console.err().flush();
-        progressNs = nowNs;
-        progressAcked = ackedCount;
+    private int put(final byte[] key, final byte[] value) {
+        line.wrap(key);
+        field.wrap(value);
+        return put(keyBytes.wrap(line, 0, key.length), valueBytes.wrap(field, 0, value.length));
     }
 
     @Override

@@ -15,6 +15,7 @@ final class LineFormatCheck {
     private boolean isBinary;
     private boolean isSeparatorChecked;
     private long firstNonUtf8Line;
+    private long firstThirdColumnLine;
     private long openQuoteLine;
     private String title;
 
@@ -54,6 +55,9 @@ final class LineFormatCheck {
         if (separator != null) {
             return "neither this line nor the following ones have a tab, and all have a " + separator + "; use --cells=" + separator +
                 ", or --cells=none if each line is a key";
+        }
+        for (int i = keyLength + 1; i < length && firstThirdColumnLine == 0; i++) {
+            firstThirdColumnLine = buffer[start + i] == '\t' ? lines.lineNumber() : 0;
         }
         return checkQuotes(buffer, start, keyLength, length);
     }
@@ -179,6 +183,10 @@ final class LineFormatCheck {
         if (lines.crLineCount() > 0 && !isBinary) {
             remarks.add("line " + lines.firstCrLine() + " ends with a carriage return, which was kept as data (" + lines.crLineCount() +
                 " of all lines do, the others not); to strip it, use --line-ends=crlf");
+        }
+        if (firstThirdColumnLine > 0 && !isBinary) {
+            remarks.add("line " + firstThirdColumnLine + " has more than two columns, and all after the first were loaded as its value; remove the "
+                + "others, or use --cells=none if values contain tabs");
         }
         final int headerCount = isBinary ? 0 : header.headerCount();
         if (headerCount > 1) {
