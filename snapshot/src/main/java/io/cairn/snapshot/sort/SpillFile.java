@@ -29,7 +29,8 @@ final class SpillFile implements AutoCloseable {
 
     private static final String PREFIX = ".cairn-spill-";
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
-    private static final int STORED_BYTES_MAX = Lz4.COMPRESSOR.maxCompressedLength(BLOCK_BYTES);
+    /** LZ4's bound for a block that does not compress. */
+    private static final int STORED_BYTES_MAX = BLOCK_BYTES + BLOCK_BYTES / 255 + 16;
 
     private final SpillSpace space;
     private final StorageFile file;
@@ -63,7 +64,15 @@ final class SpillFile implements AutoCloseable {
     }
 
     static void removeLeftovers(final StorageIo io, final Path directory) {
-        io.list(directory).stream().filter(name -> name.startsWith(PREFIX)).forEach(name -> io.delete(directory.resolve(name)));
+        try {
+            for (final String name : io.list(directory)) {
+                if (name.startsWith(PREFIX)) {
+                    io.delete(directory.resolve(name));
+                }
+            }
+        } catch (final StorageException harmless) {
+            // A leftover takes no space, so it must not keep a node from starting.
+        }
     }
 
     /** Returns the position of the next block. */
