@@ -226,6 +226,7 @@ final class KvGroup {
             + "comma or semicolon; none: quotes are part of keys and values.") final Cells.Separator cells,
         @Option(names = "--skip", paramLabel = "N", defaultValue = "0", description = "Skip the first N lines, such as a header.")
         final long skip,
+        @Mixin final SortOptions sort,
         @Mixin final TtlOption ttl) {
         if (isEscaped && cells != null) {
             throw usageError("--cells is for the lines of a spreadsheet, --escaped for those that Cairn writes: leave one of them out");
@@ -233,9 +234,10 @@ final class KvGroup {
         if (skip < 0) {
             throw usageError("--skip=" + skip + " is out of bounds; it takes lines from 0");
         }
+        final SortedLineWriter.Destination sorted = sort.destination(subcommand(), table);
         final KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            load.run(node, tableId(node, true), ttl.ms());
+            load.run(node, tableId(node, true), ttl.ms(), sorted);
         } finally {
             load.close();
         }
