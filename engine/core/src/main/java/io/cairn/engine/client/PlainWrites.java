@@ -8,6 +8,9 @@ import java.util.Iterator;
 
 /** Writes to a table without indexes. */
 record PlainWrites(KeyValueTable table) implements RowWrites {
+    /** Long enough that a row cannot expire between its put and the read of its expiry. */
+    private static final Duration PROBE_TIME_TO_LIVE = Duration.ofDays(1);
+
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
         return Duration.ZERO.equals(timeToLive) ? table.put(key, value) : table.put(key, value, timeToLive);
@@ -51,8 +54,40 @@ record PlainWrites(KeyValueTable table) implements RowWrites {
                     batch.putUntil(table.id(), row.key(), row.value(), row.expiryMs());
                 }
             }
-            store.write(batch);
+            try {
+                store.write(batch);
+            } catch (final KeyValueException ex) {
+                if (ex.status() != ReplyStatus.TOO_LARGE || part.size() > 1) {
+                    throw ex;
+                }
+                putAlone(part.get(0), timeToLive);
+            }
         });
+    }
+
+    /** Writes a row that may fit into a put, although it does not fit into a batch, whose encoding is a few bytes longer. */
+    private void putAlone(final Row row, final Duration timeToLive) {
+        if (row.expiryMs() == Long.MAX_VALUE) {
+            put(row.key(), row.value(), timeToLive);
+        } else {
+            putUntil(row.key(), row.value(), row.expiryMs());
+        }
+    }
+
+    /** A put takes only a time to live, so a first put finds the log time. The row expires late by the time between the two puts, and never early. */
+    private void putUntil(final byte[] key, final byte[] value, final long expiryMs) {
+        table.put(key, value, PROBE_TIME_TO_LIVE);
+        final Row probe = table.getRow(key);
+        if (probe == null || probe.expiryMs() == Long.MAX_VALUE) {
+            // Another client has deleted or replaced the row since, and its write is the later one.
+            return;
+        }
+        final long remainingMs = expiryMs - (probe.expiryMs() - PROBE_TIME_TO_LIVE.toMillis());
+        if (remainingMs > 0) {
+            table.put(key, value, Duration.ofMillis(remainingMs));
+        } else {
+            table.delete(key);
+        }
     }
 
     @Override

@@ -106,6 +106,24 @@ final class TypedReadsTest {
     }
 
     @Test
+    void shouldWriteTheLargestRowThatAPutAccepts(@TempDir final Path dir) {
+        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir).profile("small").set("durability", "os").set("wal.record.max", "64k"))) {
+            final byte[] key = new byte[2_000];
+            final byte[] value = IntStream.iterate((64 << 10) - key.length, length -> length - 1).mapToObj(byte[]::new)
+                .filter(candidate -> store.putAsync(key, candidate).handle((index, refusal) -> refusal == null).join()).findFirst().orElseThrow();
+            assertThrows(KeyValueException.class, () -> store.write(new WriteBatch().put(key, value)));
+            store.delete(key);
+            store.putAll(List.of(new Row(new byte[] {1}, key), new Row(key, value), new Row(new byte[] {2}, key)));
+            assertEquals(new Row(key, value), store.getRow(key));
+            assertEquals(3, store.count());
+            final long expiryMs = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
+            store.putAll(List.of(new Row(key, value, expiryMs)));
+            final long lateMs = store.getRow(key).expiryMs() - expiryMs;
+            assertTrue(lateMs >= 0 && lateMs < Duration.ofHours(1).toMillis(), lateMs + " ms late");
+        }
+    }
+
+    @Test
     void shouldGiveAllRowsATimeToLive() {
         final TypedTable<Long, String> table = cairn.table("ttl", LONG, Codec.STRING);
         table.putAll(List.of(Map.entry(1L, "a"), Map.entry(1L, "b")), Duration.ofDays(1));
