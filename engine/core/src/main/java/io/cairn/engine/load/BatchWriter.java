@@ -12,6 +12,7 @@ import io.cairn.snapshot.sort.RowBuffer;
 
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -21,8 +22,6 @@ import java.util.Map;
 final class BatchWriter {
     /** Large enough to share an fsync or a round trip among many rows, and small enough to delay other writers by about a millisecond. */
     private static final int BATCH_BYTES = 256 << 10;
-    /** Long enough that a row cannot expire between its put and the read of its expiry. */
-    private static final Duration PROBE_TIME_TO_LIVE = Duration.ofDays(1);
     private static final int SHOWN_KEY_BYTES_MAX = 32;
 
     private final KeyValueStore store;
@@ -106,28 +105,12 @@ final class BatchWriter {
             if (tag >= 0) {
                 table.put(key, value, Duration.ofMillis(tag));
             } else {
-                putUntil(table, key, value, -tag);
+                table.putAll(List.of(new Row(key, value, -tag)));
             }
         } catch (final KeyValueException ex) {
             throw !isBeyondLimit(ex) ? ex : new KeyValueException(ex.status(), "table '" + table.name() + "', key 0x" +
                 HexFormat.of().formatHex(key, 0, Math.min(key.length, SHOWN_KEY_BYTES_MAX)) + " (" + key.length + " bytes) with a value of " +
                 value.length + " bytes: " + ReplyStatus.explain(ex.status()));
-        }
-    }
-
-    /** A put takes only a time to live, so a first put finds the log time. The row expires late by the time between the two puts, and never early. */
-    private static void putUntil(final KeyValueTable table, final byte[] key, final byte[] value, final long expiryMs) {
-        table.put(key, value, PROBE_TIME_TO_LIVE);
-        final Row probe = table.getRow(key);
-        if (probe == null || probe.expiryMs() == Long.MAX_VALUE) {
-            // Another client has deleted or replaced the row since, and its write is the later one.
-            return;
-        }
-        final long remainingMs = expiryMs - (probe.expiryMs() - PROBE_TIME_TO_LIVE.toMillis());
-        if (remainingMs > 0) {
-            table.put(key, value, Duration.ofMillis(remainingMs));
-        } else {
-            table.delete(key);
         }
     }
 }
