@@ -249,6 +249,7 @@ public final class LogRepair {
 
     private void store(final Segment segment, final int at, final long from, final int recordLength, final int alignedLength) {
         segment.replaceUnreadable(context.storageIo(), at, at + alignedLength);
+        segment.allocate();
         final long target = segment.address() + at;
         UnsafeApi.putLong(target + alignedLength - 8, 0L);
         UnsafeApi.copyMemory(from, target, recordLength);

@@ -51,7 +51,7 @@ final class SegmentFactory {
     private final LogHealth health;
     private final PreparationThrottle throttle;
     private final AtomicLong diskBytes;
-    private final Runnable onDiskFull;
+    private final Consumer<StorageException> onDiskFull;
     /** Called if no file descriptor is left, with the spare file that could not be reopened, or with null for a new file. */
     private final Consumer<SpareFile> onNoDescriptor;
     private final ChunkedFileReader bytes = new ChunkedFileReader(SLICE_LENGTH);
@@ -67,7 +67,7 @@ final class SegmentFactory {
         final LogHealth health,
         final PreparationThrottle throttle,
         final AtomicLong diskBytes,
-        final Runnable onDiskFull,
+        final Consumer<StorageException> onDiskFull,
         final Consumer<SpareFile> onNoDescriptor) {
         this.context = context;
         this.clusterId = clusterId;
@@ -190,7 +190,7 @@ final class SegmentFactory {
      */
     private Segment onPreparationFailed(final StorageException failure, final String what) {
         if (failure.kind() == StorageException.Kind.NO_SPACE) {
-            onDiskFull.run();
+            onDiskFull.accept(failure);
             return null;
         }
         health.fail();
@@ -230,7 +230,7 @@ final class SegmentFactory {
         throttle.beginSegment(length);
         final Segment old = spare.segment();
         if (old != null && length == old.length()) {
-            return recycle(old.file(), old.region(), old.path(), old.isLoadedFromFooter() || old.isAnyUnreadable());
+            return recycle(old.file(), old.region(), old.path(), old.isLoadedFromFooter() || old.isAnyUnreadable() || !old.isAllocated());
         }
         spare.close();
         return reopen(spare, length);
@@ -239,13 +239,13 @@ final class SegmentFactory {
     /**
      * Gives a mapped file a new segment id and zeroes it.
      *
-     * @param isOld true if its pages may have to be read from disk, in which case they are first checked for unreadable sectors.
+     * @param isOld true if the file is of an earlier run, so that it may have unreadable sectors or, if it is a copy, holes.
      */
     private Segment recycle(final StorageFile file, final MappedRegion region, final Path path, final boolean isOld) {
         final int segmentBytes = region.buffer().capacity();
         Segment recycled = null;
         try {
-            if (isOld && !isReadable(file, segmentBytes)) {
+            if (isOld && !(isReadable(file, segmentBytes) && tryAllocate(file, segmentBytes))) {
                 storageIo.delete(path);
                 diskBytes.addAndGet(-segmentBytes);
                 return null;
@@ -280,6 +280,16 @@ final class SegmentFactory {
                 region.close();
                 file.close();
             }
+        }
+    }
+
+    private boolean tryAllocate(final StorageFile file, final int segmentBytes) {
+        try {
+            file.allocate(segmentBytes);
+            return true;
+        } catch (final StorageException failure) {
+            onPreparationFailed(failure, "a segment could not be recycled");
+            return false;
         }
     }
 

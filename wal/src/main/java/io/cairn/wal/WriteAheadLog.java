@@ -130,6 +130,9 @@ public final class WriteAheadLog implements AutoCloseable {
             firstSegment = tail;
             end = SegmentDescriptor.RECORDS_OFFSET;
         }
+        if (!tail.isSealed()) {
+            tail.allocate();
+        }
         syncRecovered(recovered, tail, end, generation);
         positions.durable(LogPositions.position(generation, last));
         if (tail.isSealed()) {

@@ -111,6 +111,9 @@ final class SimulatedFile implements StorageFile {
     @Override
     public void allocate(final long lengthBytes) {
         checkWritable();
+        if (content.size() >= lengthBytes && content.allocatedBytes() >= content.size()) {
+            return;
+        }
         io.beforeOperation(SimulatedOperation.ALLOCATE, path);
         if (!io.hasSpace(path, SimulatedContent.alignUpToPage(lengthBytes) - content.allocatedBytes())) {
             throw new StorageException(StorageException.Kind.NO_SPACE, path, "allocation of " + lengthBytes + " bytes: no space left");
