@@ -11,6 +11,7 @@ import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -98,6 +99,9 @@ public final class SegmentAllocator implements Agent {
     private volatile boolean isSpaceExhausted;
     /** A copy of {@link #lacksDescriptors} for other threads, as of the last duty cycle. */
     private volatile boolean isOutOfDescriptors;
+    /** The file system's last refusal of a segment, until one is prepared again, and the value last passed to {@link #limitSpace}. */
+    private volatile StorageException spaceFailure;
+    private volatile LongSupplier quotaRoomBytes = () -> Long.MAX_VALUE;
 
     SegmentAllocator(
         final WalContext context, final long clusterId, final LogMetadata metadata, final CursorRegistry cursors, final LogHealth health) {
@@ -111,7 +115,12 @@ public final class SegmentAllocator implements Agent {
         sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
         throttle = new PreparationThrottle(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
-        factory = new SegmentFactory(context, clusterId, metadata, health, throttle, diskBytes, () -> diskFull = true, this::onNoDescriptor);
+        factory = new SegmentFactory(context, clusterId, metadata, health, throttle, diskBytes, this::onDiskFull, this::onNoDescriptor);
+    }
+
+    private void onDiskFull(final StorageException failure) {
+        diskFull = true;
+        spaceFailure = failure;
     }
 
     private void onNoDescriptor(final SpareFile unopened) {
@@ -234,7 +243,7 @@ public final class SegmentAllocator implements Agent {
 
     private void measureSpace() {
         spaceCheckedMs = nowMs;
-        sizing.measure(logBytes.getAsLong());
+        sizing.measure(logBytes.getAsLong(), quotaRoomBytes.getAsLong());
     }
 
     /** Returns how long the calling thread may park after a duty cycle without work. The thread is unparked when new work arrives. */
@@ -264,6 +273,17 @@ public final class SegmentAllocator implements Agent {
      */
     public void leaveFree(final long bytes) {
         reservedBytes = Math.max(0, bytes);
+    }
+
+    /** Makes the log take no more new space than a thread-safe supplier says is left of a quota. Call it before any agent runs. */
+    public void limitSpace(final LongSupplier roomBytes) {
+        quotaRoomBytes = roomBytes;
+        removal.limitSpace(roomBytes);
+    }
+
+    /** Returns the error with which the file system refused the last segment, or null. Any thread may call this. */
+    public StorageException spaceFailure() {
+        return spaceFailure;
     }
 
     /**
@@ -438,7 +458,7 @@ public final class SegmentAllocator implements Agent {
      */
     public synchronized boolean hasRoom() {
         if (ready.isEmpty() && sparePool.isEmpty() && retired.isEmpty() && awaitingUnpin.isEmpty() &&
-            storageIo.usableSpaceBytes(dir) < context.segmentBytesMin()) {
+            Math.min(quotaRoomBytes.getAsLong(), storageIo.usableSpaceBytes(dir)) < context.segmentBytesMin()) {
             diskFull = true;
             isSpaceExhausted = true;
         }
@@ -604,6 +624,7 @@ public final class SegmentAllocator implements Agent {
         if (segment == null) {
             return 0;
         }
+        spaceFailure = spare == null && length == segment.length() ? null : spaceFailure;
         isSpaceExhausted = false;
         readyLengthMax = Math.max(readyLengthMax, segment.length());
         ready.add(segment);
@@ -639,7 +660,8 @@ public final class SegmentAllocator implements Agent {
     }
 
     /**
-     * Unmaps all prepared, spare and retired segments, whose files are reused by the next run. Unused spare files from an earlier run are deleted.
+     * Unmaps all prepared, spare and retired segments. The next run starts with short segments, so longer ones are deleted, unless the disk may have
+     * no room for new ones then. Unused spare files from an earlier run are deleted too.
      */
     void close() {
         throttle.unthrottle();
@@ -649,21 +671,18 @@ public final class SegmentAllocator implements Agent {
     private synchronized void closeAll() {
         closed = true;
         try (Closing closing = new Closing()) {
-            for (Segment segment = retired.poll(); segment != null; segment = retired.poll()) {
-                closing.step(segment::close);
+            for (final Queue<Segment> segments : List.of(retired, ready, awaitingUnpin)) {
+                for (Segment segment = segments.poll(); segment != null; segment = segments.poll()) {
+                    sparePool.add(SpareFile.of(segment));
+                }
             }
-            for (Segment segment = ready.poll(); segment != null; segment = ready.poll()) {
-                closing.step(segment::close);
-            }
+            final boolean mayDelete = appender != null && !health.isFailed() && !diskFull && sizing.availableBytes() > 2L * context.segmentBytes();
             for (final SpareFile file : sparePool) {
-                closing.step(file.segment() == null ? () -> delete(file) : file::close);
-            }
-            for (final Segment segment : awaitingUnpin) {
-                closing.step(segment::close);
+                final boolean isSurplus = mayDelete && file.path() != null && file.length() > context.segmentBytesMin();
+                closing.step(file.segment() == null || isSurplus ? () -> delete(file) : file::close);
             }
             removal.close();
             sparePool.clear();
-            awaitingUnpin.clear();
         }
     }
 }

@@ -36,6 +36,8 @@ final class SegmentSizing {
     /** With {@link #isTrimming}, an argument of the last {@link #update}. */
     private long reservedBytes;
     private boolean isTrimming;
+    /** What a quota left at the last {@link #measure}. */
+    private long quotaRoomBytes = Long.MAX_VALUE;
 
     SegmentSizing(final WalContext context) {
         this.context = context;
@@ -74,10 +76,11 @@ final class SegmentSizing {
     }
 
     /** Records the log's size and queries the volume's free space. If the query fails, the previous value is kept. */
-    void measure(final long currentLogBytes) {
+    void measure(final long currentLogBytes, final long roomBytes) {
+        quotaRoomBytes = roomBytes;
         logBytes = currentLogBytes;
         try {
-            usableBytes = context.storageIo().usableSpaceBytes(context.dir());
+            usableBytes = Math.min(roomBytes, context.storageIo().usableSpaceBytes(context.dir()));
         } catch (final StorageException ignore) {
             // A full disk is still detected when a segment is allocated.
         }
@@ -97,7 +100,7 @@ final class SegmentSizing {
      * may get more than the reported usable space.
      */
     boolean mayCreate(final int length) {
-        return reservedBytes == 0 || availableBytes() >= length;
+        return reservedBytes == 0 && quotaRoomBytes >= length || availableBytes() >= length;
     }
 
     int nextLength() {

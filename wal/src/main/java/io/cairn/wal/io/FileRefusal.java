@@ -5,6 +5,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileStore;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -23,6 +24,8 @@ import java.nio.file.attribute.PosixFilePermissions;
  */
 public final class FileRefusal {
     private static final long FREE_BYTES_MIN = 64 << 10;
+    private static final long UNKNOWN_FREE_BYTES = 1L << 56;
+    private static final String NO_INODES = ", although blocks are free: the file system has no inodes left (see 'df -i'); delete files";
 
     private FileRefusal() {
     }
@@ -37,7 +40,10 @@ public final class FileRefusal {
     }
 
     static StorageException of(final Path path, final String what, final IOException cause, final long neededBytes) {
-        return new StorageException(kind(path, cause, neededBytes), path, what + ": " + reason(path, cause), cause);
+        // Java cannot count free inodes. But nothing else makes the creation of a name fail with ENOSPC while there are free blocks.
+        final boolean lacksInodes = cause instanceof FileSystemException && isError(cause, PosixMemory.ENOSPC) && usableBytes(path) >= FREE_BYTES_MIN;
+        return new StorageException(kind(path, cause, neededBytes), path, what + ": " + reason(path, cause) +
+            (lacksInodes ? NO_INODES : ""), cause);
     }
 
     private static StorageException.Kind kind(final Path path, final IOException cause, final long neededBytes) {
@@ -64,9 +70,22 @@ public final class FileRefusal {
 
     /** Returns true if {@code cause}, which may be null, reports that the process or the system had no file descriptor left to open a file. */
     public static boolean isOutOfDescriptors(final Throwable cause) {
+        return isError(cause, PosixMemory.EMFILE) || isError(cause, PosixMemory.ENFILE);
+    }
+
+    /** Returns true if {@code failure}, which may be null, or one of its causes reports that a disk quota is exceeded. */
+    public static boolean isOverQuota(final Throwable failure) {
+        return failure != null && (isError(failure, PosixMemory.EDQUOT) || isOverQuota(failure.getCause()));
+    }
+
+    /** Returns the message of a failure, which may be null, if its cause is a lack of inodes. Otherwise returns null. */
+    public static String describeLackOfInodes(final StorageException failure) {
+        return failure != null && failure.getMessage().endsWith(NO_INODES) ? failure.getMessage() : null;
+    }
+
+    private static boolean isError(final Throwable cause, final int errno) {
         final String text = cause instanceof IOException failure ? systemText(failure) : null;
-        return text != null && (
-            text.startsWith(PosixMemory.errorText(PosixMemory.EMFILE)) || text.startsWith(PosixMemory.errorText(PosixMemory.ENFILE)));
+        return text != null && text.startsWith(PosixMemory.errorText(errno));
     }
 
     private static String systemText(final IOException cause) {
@@ -75,10 +94,15 @@ public final class FileRefusal {
 
     static long usableBytes(final Path path) {
         try {
-            return Files.getFileStore(nearestExistingPath(path)).getUsableSpace();
+            return usableBytes(Files.getFileStore(nearestExistingPath(path)));
         } catch (final IOException unknown) {
             return Long.MAX_VALUE;
         }
+    }
+
+    /** A file system that reports no size, such as a tmpfs without one, also reports no free space. It counts as unlimited. */
+    static long usableBytes(final FileStore store) throws IOException {
+        return store.getTotalSpace() == 0 ? UNKNOWN_FREE_BYTES : store.getUsableSpace();
     }
 
     private static Path nearestExistingPath(final Path path) {

@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /**
  * Deletes large files gradually, so that log fsyncs on the same device do not stall. On a file system that discards freed blocks, deleting a gibibyte
@@ -38,6 +39,7 @@ public final class GradualRemoval implements AutoCloseable {
     /** The directory whose free space is checked, or null if {@code io} is not the real file system. */
     private final File dir;
     private final Deque<UnlinkedFile> files = new ArrayDeque<>();
+    private LongSupplier quotaRoomBytes = () -> Long.MAX_VALUE;
     private long heldBytes;
     private long lastWorkNs;
     private long pauseNs;
@@ -67,6 +69,11 @@ public final class GradualRemoval implements AutoCloseable {
         io.delete(path);
     }
 
+    /** Treats the disk as having no more free space than the supplier says is left of a quota. Call it before any deletion. */
+    public void limitSpace(final LongSupplier roomBytes) {
+        quotaRoomBytes = roomBytes;
+    }
+
     private UnlinkedFile openForRemoval(final Path path) {
         try {
             final long lengthBytes = Files.size(path);
@@ -79,7 +86,7 @@ public final class GradualRemoval implements AutoCloseable {
     }
 
     private boolean hasFreeSpace(final long bytes) {
-        return dir.getUsableSpace() >= FREE_BYTES_MIN + FREE_SPACE_FACTOR * bytes;
+        return Math.min(quotaRoomBytes.getAsLong(), dir.getUsableSpace()) >= FREE_BYTES_MIN + FREE_SPACE_FACTOR * bytes;
     }
 
     /**

@@ -2,6 +2,8 @@ package io.cairn.wal.io;
 
 import io.cairn.wal.platform.OperatingSystem;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -123,6 +125,15 @@ public final class MappedStorageIo implements StorageIo {
     @Override
     public long reusableBytes(final Path file) {
         return FILES.reusableBytes(file);
+    }
+
+    @Override
+    public boolean hasOtherLinks(final Path file) {
+        try {
+            return (int)Files.getAttribute(file, "unix:nlink") > 1;
+        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+            return false;
+        }
     }
 
     @Override

@@ -99,6 +99,11 @@ public interface StorageIo {
         return false;
     }
 
+    /** Returns true if a file is known to have further hard links, so that deleting it frees no space. This never fails. */
+    default boolean hasOtherLinks(final Path file) {
+        return false;
+    }
+
     /** Returns a positive random id for a log or a history. A simulated disk may make these ids deterministic. */
     default long randomId() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);

@@ -238,7 +238,7 @@ final class SystemStorageIo implements StorageIo {
         // Look up the file store, which reads the mount table, only if the result is 0. That value can mean either a full volume or an error.
         final long bytes = dir.toFile().getUsableSpace();
         try {
-            return bytes > 0 ? bytes : Files.getFileStore(dir).getUsableSpace();
+            return bytes > 0 ? bytes : FileRefusal.usableBytes(Files.getFileStore(dir));
         } catch (final IOException failure) {
             throw FileRefusal.of(dir, "the free space cannot be read", failure);
         }

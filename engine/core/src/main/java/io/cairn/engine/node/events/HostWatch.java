@@ -2,6 +2,7 @@ package io.cairn.engine.node.events;
 
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.FileRefusal;
 import org.slf4j.event.Level;
 
 /**
@@ -39,9 +40,10 @@ final class HostWatch {
     private void checkLogSpace() {
         final boolean isFullNow = wal.allocator().isOutOfSpace();
         if (isFullNow && !isFull) {
+            final String noInodes = FileRefusal.describeLackOfInodes(wal.allocator().spaceFailure());
             final String cause = wal.allocator().isOutOfDescriptors() ?
                 "the log cannot open a segment, because no file descriptor is left: close files or raise 'ulimit -n'; " :
-                "the disk of the log is full: free some space; ";
+                noInodes != null ? noInodes + "; " : "the disk of the log is full: free some space; ";
             log.emit(EventTopic.WARNING, Level.WARN, cause +
                 (isMember ? "another member takes over as leader if possible" : "writes are refused until then, reads continue"));
         } else if (isFull && !isFullNow) {
