@@ -15,11 +15,14 @@ import java.util.List;
 final class ChainMaintenance {
     /** The size of one cleaning step, as a multiple of {@code smallStateBytes}. */
     private static final int STEP_FACTOR = 4;
+    private static final int FILES_PER_STEP = 16;
 
     final ChainUsage usage;
     /** The running compaction replaces every file older than this log index. 0 if no compaction is running. */
     long compactionIndex;
     long copyBytesMax = Long.MAX_VALUE;
+    /** A chain may exceed {@code chainMax} up to this length, if the state is large. */
+    int longChainMax;
     boolean isClosing;
 
     private final SnapshotContext context;
@@ -103,13 +106,13 @@ final class ChainMaintenance {
         pace.copyBytesMax = Math.min(copyBytesMax, freeBytes(base, changedPages));
         pace.stepBytes = isClosing ? 0 : stepBytes();
         pace.compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
-        pace.lengthMax = context.chainMax();
+        pace.lengthMax = (int)Math.max(context.chainMax(), Math.min(longChainMax, stateBytes * FILES_PER_STEP / stepBytes()));
         return pace;
     }
 
     /** Returns the free space that remains on the volume after writing the changed pages and the state machine's files. */
     private long freeBytes(final SnapshotManifest base, final int changedPages) {
-        return Math.max(0, context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - base.machineBytes() -
+        return Math.max(0, context.usableBytes() - context.spaceReserveBytes() - base.machineBytes() -
             (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages()));
     }
 

@@ -57,7 +57,7 @@ public final class SnapshotPolicy {
     public SnapshotPolicy(final Settings settings, final long nowNs) {
         limits = new PlanLimits(
             notNegative("entries", settings.entries), notNegative("bytes", settings.bytes), (int)notNegative("ratioPercent", settings.ratioPercent),
-            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, false, false);
+            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, false, false, false);
         if (settings.backOffMaxNs < notNegative("backOffMinNs", settings.backOffMinNs)) {
             throw new IllegalArgumentException(
                 "backOffMaxNs=" + settings.backOffMaxNs + " is below backOffMinNs=" + settings.backOffMinNs + ": give at least the same value");

@@ -12,8 +12,9 @@ package io.cairn.snapshot.plan;
  * @param unitBytes the least amount of log or dirty pages that is worth a snapshot. Other small thresholds are multiples of it.
  * @param mayDropFallback true if the fallback may be dropped when the volume is short of space.
  * @param hasFallback true if a fallback snapshot is kept while there is space.
+ * @param boundsFallbackLog true if, beside a fallback, the ratio trigger also fires once a copy of the state is clearly smaller than the new log.
  */
 public record PlanLimits(
     long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,
-    boolean hasFallback) {
+    boolean hasFallback, boolean boundsFallbackLog) {
 }

@@ -135,14 +135,18 @@ public final class Planner {
         if (limits.logBytes() > 0 && now.logBytes >= limits.logBytes()) {
             return Reason.BYTES;
         }
-        if (limits.ratioPercent() > 0 && now.logBytes >= limits.ratioBytesMin() && now.logBytes >= now.chainBytes / 100.0 * limits.ratioPercent()) {
+        // A fallback keeps the log for two snapshots instead of one.
+        final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes / Math.max(1, use.liveBytes));
+        final boolean exceedsCopy = limits.boundsFallbackLog() && budget.keepsFallback() && now.logBytes >= CleaningPace.LOG_PER_COPY_MAX * copyBytes;
+        final boolean exceedsRatio = exceedsCopy || now.logBytes >= now.chainBytes / 100.0 * limits.ratioPercent();
+        if (limits.ratioPercent() > 0 && now.logBytes >= limits.ratioBytesMin() && exceedsRatio) {
             return Reason.RATIO;
         }
         return limits.intervalNs() > 0 && now.ageNs >= limits.intervalNs() ? Reason.TIME : Reason.NONE;
     }
 
     private Reason compactionReason() {
-        if (now.isClosing || now.isCompactionBlocked || budget.grants.isPinnedByViews || !budget.canCompact()) {
+        if (now.isClosing || now.isCompactionBlocked || budget.isPinned() || !budget.canCompact()) {
             return Reason.NONE;
         }
         if (budget.wantsCompaction()) {

@@ -24,7 +24,7 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             // The first choice for each setting is its production default.
             values.put("snapshot.trigger.entries", "50000000");
             values.put("snapshot.trigger.bytes", pickOne(random, "256m", "256m", "0"));
-            values.put("snapshot.trigger.ratio", pickOne(random, "4", "4", "0.5", "0"));
+            values.put("snapshot.trigger.ratio", pickOne(random, "auto", "4", "0.5", "0"));
             values.put("snapshot.trigger.replay", pickOne(random, "4s", "4s", "0"));
             values.put("snapshot.trigger.idle", pickOne(random, "10s", "20ms", "80ms"));
             values.put("snapshot.trigger.interval", pickOne(random, "0", "0", "1s"));
