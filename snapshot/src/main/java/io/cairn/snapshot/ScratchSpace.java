@@ -23,7 +23,7 @@ final class ScratchSpace implements RemovedFiles.Store {
     /** Offers half of the free space that a running snapshot does not need, because the log and the next snapshot keep growing during the copy. */
     @Override
     public long availableBytes() {
-        final long freeBytes = context.storageIo().usableSpaceBytes(context.dir()) - context.spaceReserveBytes() - maintenance.unwrittenBytes();
+        final long freeBytes = context.usableBytes() - context.spaceReserveBytes() - maintenance.unwrittenBytes();
         return Math.min(maintenance.scratchBytesMax(), freeBytes / 2);
     }
 

@@ -65,7 +65,7 @@ final class SnapshotBuild {
 
     /** Throws before anything is written if the snapshot would use up the disk's reserved free space. */
     static void checkSpace(final SnapshotContext context, final long neededBytes) {
-        final long usable = context.storageIo().usableSpaceBytes(context.dir());
+        final long usable = context.usableBytes();
         if (usable < neededBytes + context.spaceReserveBytes()) {
             throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(), "a snapshot of " + neededBytes + " bytes does not fit into " +
                 usable + " usable bytes while " + context.spaceReserveBytes() + " are kept free: make room");

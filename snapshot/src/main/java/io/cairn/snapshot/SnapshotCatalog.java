@@ -40,6 +40,10 @@ final class SnapshotCatalog {
         return changeCount;
     }
 
+    int size() {
+        return entries.size();
+    }
+
     void add(final SnapshotManifest manifest) {
         changeCount++;
         chains.clear();

@@ -28,6 +28,7 @@ public final class SnapshotContext {
     private int machineVersion = 1;
     private int retain = 2;
     private int chainMax = 8;
+    private LongSupplier quotaRoomBytes = () -> Long.MAX_VALUE;
     private int mergeChainLength = 4;
     private int incrementPercentMax = 50;
     private long rateBytesPerSecond;
@@ -434,5 +435,14 @@ public final class SnapshotContext {
     /** Returns one line with cause and remedy if the classes that compress pages are missing, or null. */
     public static String compressionProblem() {
         return Lz4Classes.problem();
+    }
+
+    void limitSpace(final LongSupplier roomBytes) {
+        quotaRoomBytes = roomBytes;
+    }
+
+    /** Returns the bytes that can still be written to the directory, within any quota. */
+    long usableBytes() {
+        return Math.min(quotaRoomBytes.getAsLong(), storageIo().usableSpaceBytes(dir()));
     }
 }

@@ -349,6 +349,11 @@ public final class SnapshotStore implements AutoCloseable {
         return installs.installer() != null || inventory.incomingIndex > inventory.newestIndex() && !inventory.incomingBases.isEmpty();
     }
 
+    /** Returns the full size of the snapshot that is being received, or 0. */
+    public long incomingBytes() {
+        return installs.installer() == null ? 0 : installs.installer().manifest().lengthBytes();
+    }
+
     /** Returns the controls for reporting damage and failures, and for reinstating quarantined snapshots. */
     public SnapshotDamage damage() {
         return damage;

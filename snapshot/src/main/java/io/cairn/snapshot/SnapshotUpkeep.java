@@ -4,10 +4,12 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.PinnedSpace;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.DiskBudget;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -156,6 +158,50 @@ public final class SnapshotUpkeep {
     /** Limits the size of a new scratch file for the pages of views. By default only the free space limits it. */
     public void limitScratch(final long bytes) {
         scratchBytesMax = bytes;
+    }
+
+    /** Makes the store take no more new space than the supplier says is left of a quota. */
+    public void limitSpace(final LongSupplier roomBytes) {
+        context.limitSpace(roomBytes);
+    }
+
+    /** Lets the chain of a large state be longer than the context's {@code chainMax}, up to this length. */
+    public void allowLongChains(final int lengthMax) {
+        chain.longChainMax = lengthMax;
+    }
+
+    /** Returns true if the file system grants a scratch file of this size, which is deleted again. */
+    public boolean canAllocate(final long bytes) {
+        inventory.leftovers.requestScan();
+        try (StorageFile scratch = inventory.directory.createScratch(0)) {
+            scratch.allocate(bytes);
+            return true;
+        } catch (final StorageException refused) {
+            return false;
+        }
+    }
+
+    /** Returns the size of the deleted files that the arena's views keep open. */
+    public long deletedOpenBytes(final PageArena arena) {
+        return arena.memory() instanceof CachedPages pages ? pinnedSpace.deletedOpenBytes(pages) : 0;
+    }
+
+    /** Returns the size of the newest chain's snapshots that have hard links elsewhere, as a checkpoint makes them. */
+    public long linkedBytes() {
+        final SnapshotManifest newest = inventory.catalog.newest();
+        return newest == null ? 0 : inventory.catalog.chain(newest).stream()
+            .filter(each -> context.storageIo().hasOtherLinks(context.dir().resolve(each.name()).resolve(PageFile.FILE_NAME)))
+            .mapToLong(SnapshotManifest::storedBytes).sum();
+    }
+
+    /** Returns the number of published snapshots, parts included. */
+    public int snapshotCount() {
+        return inventory.catalog.size();
+    }
+
+    /** Returns the size of the snapshots that the newest one does not need: the fallback, and older ones. Thread-safe. */
+    public long olderBytes() {
+        return Math.max(0, inventory.totalBytes() - inventory.chainBytes());
     }
 
     long scratchBytesMax() {
@@ -310,7 +356,7 @@ public final class SnapshotUpkeep {
     }
 
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
-    boolean isRemoved(final String name) {
+    public boolean isRemoved(final String name) {
         return inventory.catalog.get(name) == null && !isWriting(name) && !inventory.isKnownDamaged(name);
     }
 

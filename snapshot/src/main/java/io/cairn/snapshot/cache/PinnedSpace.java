@@ -36,12 +36,26 @@ public final class PinnedSpace {
         for (int i = 0; i < files.size(); i++) {
             final OpenFile file = files.get(i);
             locatedBytes += file.neededBytes;
-            final boolean isDeleted = file.kind == OpenFile.Kind.SCRATCH || isRemoved.test(file.snapshot);
             final boolean mayCloseSoon = !hasViews || file.isCopyTarget || file.checkCount < RemovedFiles.CHECKS_BEFORE_COPY;
-            isFreeing |= isDeleted && mayCloseSoon;
+            isFreeing |= isDeleted(file) && mayCloseSoon;
         }
         pinnedBytes = hasViews ? Math.max(0, locatedBytes - liveStoredBytes) : 0;
         isFreeing |= pinnedBytes > 0 && pages.changeCount() != scannedChanges;
+    }
+
+    /** Returns the size of the deleted files that the arena keeps open. */
+    public long deletedOpenBytes(final CachedPages pages) {
+        files.clear();
+        pages.locations().addFilesTo(files);
+        long bytes = 0;
+        for (int i = 0; i < files.size(); i++) {
+            bytes += isDeleted(files.get(i)) ? files.get(i).file.size() : 0;
+        }
+        return bytes;
+    }
+
+    private boolean isDeleted(final OpenFile file) {
+        return file.kind == OpenFile.Kind.SCRATCH || isRemoved.test(file.snapshot);
     }
 
     /** Returns the stored size of the dead pages that views need. Cleaning their files frees nothing. */

@@ -5,8 +5,8 @@ package io.cairn.snapshot.plan;
  *
  * <p>The next snapshot and one step of cleaning <i>need</i> a part of the free space, and as long as they have it, dead bytes can be reclaimed. The
  * rest is <i>spare</i>, and the <i>headroom</i> is the spare space minus a <i>margin</i> for deletes. A command or entry that waits gets its cost
- * first. Of the rest, writers get half, cleaning may use a quarter of the headroom, and the log gets what remains. The three run on different threads
- * and see their grants late, so the shares must not overlap.
+ * first. Of the rest, writers get half, cleaning may use a quarter of the headroom, spill files an eighth, and the log gets what remains. They run on
+ * different threads and see their grants late, so the shares must not overlap.
  */
 public final class DiskBudget {
     /** How short of space the node is. These are the rows of the table in docs/operations.md. */
@@ -126,7 +126,8 @@ public final class DiskBudget {
         neverFits = !isReservedDelete && commandSpaceBytes() > potentialBytes - ungrantedBytes;
         isAwaited = !neverFits && !fitsGrant() || use.entryBytes > grants.applyBytes;
         grants.isPinnedByViews = isShort() && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
-        grants.cleaningBytes = grants.isPinnedByViews || isLow() && use.hasUnfreedFiles ? 0 : grants.cleaningBytes;
+        grants.isPinnedByLinks = isShort() && Math.min(use.linkedBytes, use.liveStoredBytes) > Math.max(0, headroom);
+        grants.cleaningBytes = isPinned() || isLow() && use.hasUnfreedFiles ? 0 : grants.cleaningBytes;
     }
 
     /** The second half of a plan: sets the state, and decides who may use the reserve. */
@@ -155,6 +156,10 @@ public final class DiskBudget {
         return isAwaited || capacityLeft < 0 || grants.headroomBytes < SHORT_MARGINS * tighterMargin;
     }
 
+    boolean isPinned() {
+        return grants.isPinnedByViews || grants.isPinnedByLinks;
+    }
+
     private boolean isTight() {
         return isAwaited || grants.headroomBytes < SHORT_MARGINS * tighterMargin / 2;
     }
@@ -177,7 +182,7 @@ public final class DiskBudget {
      * pay for that, except for what the state has grown.
      */
     private long neededBytes() {
-        final long creditBytes = copiesFreeNothing() ? 0 : use.copyingBytes;
+        final long creditBytes = copiesFreeNothing() || use.linkedBytes > 0 ? 0 : use.copyingBytes;
         final long grownBytes = Math.min(now.dirtyBytes, Math.max(use.grownBytes, STORED_PER_LOG_BYTE_MAX * now.logBytes));
         final long cleaningBytes = mustKeepFallback ?
             use.cycleSpaceBytes + Math.max(use.writingBytes - use.copyingBytes, use.capturedDirtyBytes + use.nextDirtyBytes) :
@@ -227,7 +232,10 @@ public final class DiskBudget {
         grants.deleteBytes = grants.applyBytes;
         grants.growthBytes = Math.max(0, (headroomBytes + (use.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight;
         grants.cleaningBytes = now.isWriting && copiesFreeNothing() ? extraCleaningBytes : canCompact() ? cleaningBytes(extraCleaningBytes) : 0;
-        return writersBytes + extraCleaningBytes;
+        // Cleaning a linked file frees nothing, so it must not borrow the reserve.
+        grants.cleaningBytes = use.linkedBytes > 0 ? Math.min(grants.cleaningBytes, extraCleaningBytes) : grants.cleaningBytes;
+        grants.spillBytes = extraCleaningBytes / 2;
+        return writersBytes + extraCleaningBytes + (use.isSpilling ? grants.spillBytes : 0);
     }
 
     /** Returns how much a snapshot may copy, out of the reserve and {@code extraBytes}. Less headroom gives smaller files, and a smaller reserve. */
@@ -251,11 +259,11 @@ public final class DiskBudget {
      * another program filled the volume, or a leader with a larger volume logged more than fits here. Stalling would not help: only deletes shrink
      * the state, and committed entries stay in the log until they are applied and included in a snapshot.
      *
-     * <p>If the cause may be temporary (an open view, or a failed snapshot that would fit), deletes get nothing extra and a follower stops applying.
-     * Any other node keeps applying, because it cannot wait that long.
+     * <p>If the cause may be temporary (a view, a checkpoint, or a failed snapshot that would fit), deletes get nothing extra and a follower stops
+     * applying. Any other node keeps applying, because it cannot wait that long.
      */
     private void grantFromReserve() {
-        final boolean mayPass = grants.isPinnedByViews || now.isFailing && use.freeBytes >= use.snapshotBytes();
+        final boolean mayPass = isPinned() || now.isFailing && use.freeBytes >= use.snapshotBytes();
         if (!mayPass) {
             final long commandBytes = use.isCommandGrowth || use.commandBytes > grants.deleteReserveBytes ? 0 : use.commandBytes;
             grants.deleteBytes = Math.max(grants.deleteBytes, Math.max(commandBytes, ungrantedBytes));
@@ -281,7 +289,7 @@ public final class DiskBudget {
         if (now.isFollowing) {
             return use.hasUnapplied && use.logUsedBytes >= use.logBytesMin ? takenBytes + margin / 2 : takenBytes;
         }
-        final boolean isStuck = use.isLogFull && !isReclaiming && !now.isFailing && !use.hasUnapplied && !grants.isPinnedByViews;
+        final boolean isStuck = use.isLogFull && !isReclaiming && !now.isFailing && !use.hasUnapplied && !isPinned();
         return isStuck ? use.snapshotBytes() : takenBytes;
     }
 

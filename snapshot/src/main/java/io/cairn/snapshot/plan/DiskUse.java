@@ -7,6 +7,8 @@ public final class DiskUse {
     public long usedBytes;
     /** True if recently deleted files may still be occupying disk space. */
     public boolean isFreeing;
+    /** True while a loader has spill files, which count as another program's. */
+    public boolean isSpilling;
 
     /** Whether the log is on a separate volume, the free space there, what the log uses, and what it keeps once it is compacted completely. */
     public boolean isLogOnOtherVolume;
@@ -49,7 +51,9 @@ public final class DiskUse {
 
     /** The stored size of the dead pages that open views still need. */
     public long pinnedBytes;
-    /** True while a view or a transfer keeps files on disk that cleaning has emptied, so that further cleaning would only take space. */
+    /** The size of the newest chain's files that have hard links elsewhere. Deleting them frees nothing. */
+    public long linkedBytes;
+    /** True while a reader keeps files on disk that cleaning has emptied, so that further cleaning would only take space. */
     public boolean hasUnfreedFiles;
 
     /** The cost of the command that waits to be logged, whether it may add data, and the cost of the entry that waits to be applied; 0 for none. */

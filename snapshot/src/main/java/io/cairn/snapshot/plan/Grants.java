@@ -11,15 +11,18 @@ public final class Grants {
     /** True if the waiting command does not fit, and waiting would not help. */
     public boolean refusesCommand;
 
-    /** The most that one snapshot may copy from older files, and whether that is nothing because open views need most of the dead pages. */
+    /** The most that one snapshot may copy from older files, and whether that is nothing because of open views, or of hard links. */
     public long cleaningBytes;
     public boolean isPinnedByViews;
+    public boolean isPinnedByLinks;
     /** The space that the log must leave free on its volume. */
     public long logMustLeaveBytes;
     /** The space for scratch files with the pages of views, which free deleted snapshots. It includes the cleaning reserve. */
     public long scratchBytes;
     /** The space for the temporary file of a transfer. */
     public long temporaryBytes;
+    /** The bytes that may be added to spill files. */
+    public long spillBytes;
 
     /** The free space beyond all reserves, and the part of it that commands which add data may take. Both are negative on a full volume. */
     public long headroomBytes;

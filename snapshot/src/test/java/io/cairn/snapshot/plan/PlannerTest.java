@@ -59,7 +59,7 @@ final class PlannerTest {
     }
 
     private static PlanLimits limits(final boolean mayDropFallback, final boolean hasFallback) {
-        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, mayDropFallback, hasFallback);
+        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, mayDropFallback, hasFallback, false);
     }
 
     private static Arguments row(final String name, final Reason reason, final Consumer<Measurements> change) {
@@ -131,8 +131,41 @@ final class PlannerTest {
     }
 
     @Test
+    void shouldSnapshotOnceACopyIsClearlySmallerThanTheLogThatAFallbackKeeps() {
+        start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true));
+        now.logBytes = 449 * MIB;
+        assertPlan(Action.NONE, Reason.NONE);
+        now.logBytes = 450 * MIB;
+        assertPlan(Action.SNAPSHOT, Reason.RATIO);
+        use.grownBytes = use.liveBytes / 2;
+        assertPlan(Action.NONE, Reason.NONE);
+        use.grownBytes = 0;
+        use.isFallbackDropped = true;
+        assertPlan(Action.NONE, Reason.NONE);
+    }
+
+    @Test
+    void shouldCleanLinkedFilesOnlyOutOfTheHeadroom() {
+        start(NO_FALLBACK);
+        use.deadBytes = 200 * MIB;
+        use.linkedBytes = MARGIN;
+        assertEquals(Action.COMPACT, planWithHeadroom(2 * MARGIN).plan.action);
+        assertEquals(MARGIN / 2, grants.cleaningBytes);
+        assertEquals(Action.NONE, planWithHeadroom(MARGIN - 1).plan.action);
+        assertTrue(grants.cleaningBytes == 0 && grants.isPinnedByLinks);
+    }
+
+    @Test
+    void shouldTakeTheShareOfSpillFilesFromTheLog() {
+        final long leftByLogBytes = planWithHeadroom(8 * MARGIN).budget.grants.logMustLeaveBytes;
+        use.isSpilling = true;
+        assertEquals(leftByLogBytes + MARGIN, plan().budget.grants.logMustLeaveBytes);
+        assertEquals(MARGIN, grants.spillBytes);
+    }
+
+    @Test
     void shouldNotSnapshotWhenEveryTriggerIsOff() {
-        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true));
+        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true, true));
         now.entries = 1L << 40;
         now.logBytes = 1L << 40;
         now.ageNs = 1L << 60;

@@ -18,6 +18,11 @@ public final class DiskHolders {
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
+    /** The size of the node's files other than its log and its intact snapshots. Writer: the thread that measures it. */
+    public volatile long unlistedBytes;
+    /** The size of the deleted snapshot files that views and backups keep open. Writer: Snapshotter. */
+    public volatile long deletedOpenBytes;
+
     private final List<Hold> holds = new CopyOnWriteArrayList<>();
     private final Runnable wakeSnapshotter;
     /** The next three are written under this object's monitor. This one counts the changes of {@link #holds}. */
@@ -38,9 +43,10 @@ public final class DiskHolders {
      *
      * @param snapshot the name of the snapshot's directory.
      * @param bytes the size of the open files.
+     * @param release asks the holder to close them, once writers have waited for that space. It runs on the Snapshotter, and may be repeated.
      */
-    public Hold hold(final String snapshot, final long bytes) {
-        final Hold hold = new Hold(snapshot, bytes);
+    public Hold hold(final String snapshot, final long bytes, final Runnable release) {
+        final Hold hold = new Hold(snapshot, bytes, release);
         holds.add(hold);
         onHoldsChanged();
         return hold;
@@ -109,8 +115,10 @@ public final class DiskHolders {
     public final class Hold implements AutoCloseable {
         public final String snapshot;
         public final long bytes;
+        public final Runnable release;
 
-        private Hold(final String snapshot, final long bytes) {
+        private Hold(final String snapshot, final long bytes, final Runnable release) {
+            this.release = release;
             this.snapshot = snapshot;
             this.bytes = bytes;
         }

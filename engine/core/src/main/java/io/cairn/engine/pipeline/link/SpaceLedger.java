@@ -35,10 +35,12 @@ public final class SpaceLedger {
     /** A delete of up to this cost is accepted on a full volume. Writer: Snapshotter. */
     public volatile long deleteReserveBytes;
 
-    /** For messages: the free space, the part of it that growth must leave, and whether views hold dead pages on disk. Writer: Snapshotter. */
+    /** For messages: the free space, the part of it that growth must leave, and the quota that limits it or 0. Writer: Snapshotter. */
     public volatile long freeBytes;
     public volatile long reservedBytes;
-    public volatile boolean isPinnedByViews;
+    public volatile long quotaBytes;
+    /** What else helps against a full disk, or null. Writer: Snapshotter. */
+    public volatile String remedy;
 
     /** The cost of the last refused command, or 0 if this volume was not the cause. Writer: Sequencer. */
     public volatile long refusedBytes;
@@ -86,10 +88,11 @@ public final class SpaceLedger {
         if (neededBytes == 0) {
             return ReplyStatus.explain(ReplyStatus.NO_SPACE);
         }
-        final String remedy = isPinnedByViews ? "close the iterators and views that hold deleted data" :
-            freeBytes > reservedBytes ? "send smaller batches" : "reads continue";
-        return "the disk is full; delete data or free space; " + remedy + " (" + freeBytes + " bytes free, " + reservedBytes +
-            " reserved for snapshots and deletes, " + neededBytes + " needed)";
+        final String other = remedy;
+        final long quota = quotaBytes;
+        return "the disk is full; delete data or free space; " + (other != null ? other : freeBytes > reservedBytes ? "send smaller batches" :
+            "reads continue") + " (" + freeBytes + " bytes free" + (quota == 0 ? "" : " of the " + quota + " that disk.max or a quota allows") +
+            ", " + reservedBytes + " reserved for snapshots and deletes, " + neededBytes + " needed)";
     }
 
     /**

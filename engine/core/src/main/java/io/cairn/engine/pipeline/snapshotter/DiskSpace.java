@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.pipeline.link.AgentReports;
+import io.cairn.engine.pipeline.link.DiskHolders;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.EntryCost;
 import io.cairn.engine.pipeline.link.PipelineCounts;
@@ -23,13 +24,11 @@ import io.cairn.snapshot.plan.Grants;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.StorageException;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Owns the node's disk space: measures the {@link DiskUse} for the {@link DiskBudget}, passes its grants to the holders, and deletes what it gives
@@ -44,6 +43,7 @@ final class DiskSpace {
     /** Deleted files are expected to be freed within this time. If the deletion is still pending, the budget waits up to the longer time. */
     private static final long FREEING_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long FREEING_MAX_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long LINKS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long VERIFY_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final DiskBudget budget;
@@ -54,8 +54,7 @@ final class DiskSpace {
     private final SnapshotStore store;
     private final SnapshotUpkeep upkeep;
     private final WriteAheadLog log;
-    private final Path logDirectory;
-    private final Path snapshotDirectory;
+    private final Volumes volumes;
     private final boolean isMember;
     private final LogCompaction logCompaction;
     private final PipelinePositions positions;
@@ -88,8 +87,14 @@ final class DiskSpace {
     private long lastPinnedNs;
     /** The fallback is not dropped before this time, which follows the last attempt by {@link #VERIFY_RETRY_NS}. */
     private long nextVerifyNs;
-    /** True while no fallback snapshot is kept, to save space. The store has the same value. */
-    private boolean isFallbackDropped;
+    /** The deleted files that backups hold, as of this many changes of the holds, and when the hard links were last counted. */
+    private long heldByBackupsBytes;
+    private long seenHoldChanges;
+    private long linksCountedNs;
+    /** When writers were last seen not to wait for files that a backup holds. */
+    private long unblockedNs;
+    /** The bytes ever reserved for spill files before the volume was last measured. */
+    private long spilledTotalBytes;
 
     DiskSpace(
         final Planner planner, final NodeSettings settings, final NodeStorage storage, final LogCompaction logCompaction,
@@ -109,22 +114,12 @@ final class DiskSpace {
         store = storage.snapshots();
         upkeep = store.upkeep();
         log = storage.log();
-        logDirectory = NodeStorage.walDirectory(settings);
-        snapshotDirectory = storage.snapshotDirectory();
-        use.isLogOnOtherVolume = storage.storageIo() instanceof MappedStorageIo && areOnDifferentVolumes(logDirectory, snapshotDirectory);
-        upkeep.logApart(use.isLogOnOtherVolume);
+        volumes = new Volumes(settings, storage, ledger.holders);
+        use.isLogOnOtherVolume = volumes.isLogOnOtherVolume;
         nextVerifyNs = settings.nanoClock().nanoTime();
         lastDeletionNs = nextVerifyNs - FREEING_MAX_NS;
         lastPinnedNs = lastDeletionNs;
         isMember = settings.member();
-    }
-
-    private static boolean areOnDifferentVolumes(final Path one, final Path other) {
-        try {
-            return !Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
-        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-            return false;
-        }
     }
 
     DiskBudget.State state() {
@@ -141,6 +136,9 @@ final class DiskSpace {
      */
     void readLedger() {
         chargedBytes = ledger.chargedBytes.get();
+        isSampleDue |= spilledTotalBytes != ledger.holders.spilledTotalBytes() || use.isSpilling != ledger.holders.spillBytes() > 0;
+        spilledTotalBytes = ledger.holders.spilledTotalBytes();
+        use.isSpilling = ledger.holders.spillBytes() > 0;
         requestNumber = ledger.commandRequest.number();
         use.commandBytes = ledger.commandRequest.bytes();
         use.isCommandGrowth = ledger.commandRequest.isGrowth();
@@ -159,9 +157,8 @@ final class DiskSpace {
 
     /** Fills in the {@link DiskUse}, after the planner's other measurements. */
     void measure(final long nowNs, final LocalSnapshots snapshots, final boolean isReceiving) {
-        measureSnapshots(nowNs);
+        measureCopies(nowNs, measureSnapshots(nowNs));
         measureWriter(snapshots);
-        use.isFallbackDropped = isFallbackDropped;
         use.isFallbackNeeded = now.isClosing || isReceiving || store.newestIndex() > positions.applied.get() || nowNs - nextVerifyNs < 0;
         use.isLogFull = log.allocator().isOutOfSpace();
         use.logBytesMin = log.diskBytesMin();
@@ -170,15 +167,19 @@ final class DiskSpace {
         logCompaction.retainForFollowers(state().isShort() && !use.isLogFull);
         final boolean isFreeingHeld = measurePinned(nowNs);
         final boolean isLeased = state().isShort() && upkeep.hasOutdatedLease();
-        use.hasUnfreedFiles = isFreeingHeld || isLeased;
+        use.hasUnfreedFiles = isFreeingHeld || isLeased || heldByBackupsBytes > 0;
         // An exhausted volume aborts the transfers that hold such a lease.
-        use.isFreeing = isFreeingHeld || isLeased && state().isExhausted() || isFreeing(nowNs) || logCompaction.isWaitingForFollowers();
+        use.isFreeing = awaitsBackups(nowNs) || isFreeingHeld || isLeased && state().isExhausted() || isFreeing(nowNs) ||
+            logCompaction.isWaitingForFollowers();
+        volumes.onWriteFailed(snapshots.takeFailure(), nowNs);
+        volumes.followQuota(nowNs, state().isShort() && use.writingBytes == 0 && !now.isWriting);
         sampleIfDue(nowNs);
         use.cleaningSpaceBytes = isSpaceLow() ? upkeep.cleaningRoomBytes() : use.liveStoredBytes;
         use.cycleSpaceBytesMin = isSpaceLow() ? upkeep.roomBesideFallbackBytes() : 2 * use.liveStoredBytes;
     }
 
-    private void measureSnapshots(final long nowNs) {
+    /** Returns true if the snapshots have changed. */
+    private boolean measureSnapshots(final long nowNs) {
         use.lacksFallback = budget.keepsFallback() && lacksFallback();
         use.liveBytes = store.liveBytes();
         use.liveStoredBytes = store.liveStoredBytes();
@@ -187,7 +188,7 @@ final class DiskSpace {
         use.grownBytes = Math.max(0, stateBytes - use.liveBytes);
         // The rest requires walking the chains, so it is recomputed only when the snapshots or the mode have changed.
         if (store.allBytes() == measuredBytes && store.releasableIndex() + store.newestIndex() == measuredIndex && mode() == measuredMode) {
-            return;
+            return false;
         }
         lastDeletionNs = store.allBytes() != measuredBytes && measuredBytes >= 0 ? nowNs : lastDeletionNs;
         isSampleDue = true;
@@ -205,6 +206,36 @@ final class DiskSpace {
             final long leftBytes = now.isCompacting ? upkeep.compactionBytesLeft() : 2 * use.liveStoredBytes;
             use.cycleSpaceBytes = leftBytes <= use.liveStoredBytes ? leftBytes : leftBytes - Math.min(use.liveStoredBytes, freedBytes(nextFallback));
         }
+        return true;
+    }
+
+    /** Measures what backups and checkpoints keep. Another process may make or delete a checkpoint, so links are polled while space is low. */
+    private void measureCopies(final long nowNs, final boolean haveSnapshotsChanged) {
+        final boolean hasChanged = haveSnapshotsChanged || seenHoldChanges != ledger.holders.holdChanges();
+        if (hasChanged) {
+            seenHoldChanges = ledger.holders.holdChanges();
+            heldByBackupsBytes = deletedHolds().mapToLong(hold -> hold.bytes).sum();
+            isSampleDue = true;
+        }
+        if (hasChanged || nowNs - linksCountedNs >= LINKS_INTERVAL_NS) {
+            linksCountedNs = nowNs;
+            use.linkedBytes = isSpaceLow() ? upkeep.linkedBytes() : 0;
+        }
+    }
+
+    private Stream<DiskHolders.Hold> deletedHolds() {
+        return ledger.holders.holds().stream().filter(hold -> upkeep.isRemoved(hold.snapshot));
+    }
+
+    /** Returns true if writers wait for files that a backup holds. A backup that keeps them waiting is told to let go. */
+    private boolean awaitsBackups(final long nowNs) {
+        final boolean isBlocked = heldByBackupsBytes > 0 && (state().isExhausted() || use.commandBytes > 0 || use.entryBytes > 0);
+        unblockedNs = isBlocked ? unblockedNs : nowNs;
+        if (nowNs - unblockedNs >= FREEING_MAX_NS) {
+            unblockedNs = nowNs;
+            deletedHolds().forEach(hold -> hold.release.run());
+        }
+        return isBlocked;
     }
 
     private int mode() {
@@ -268,7 +299,7 @@ final class DiskSpace {
     private void sampleIfDue(final long nowNs) {
         final long index = positions.appended.get();
         final boolean isActive = index != sampledIndex || now.isWriting || upkeep.isRewriting() || use.isFreeing || use.isLogFull;
-        final boolean isPolling = isActive || state().isShort() || isFallbackDropped;
+        final boolean isPolling = isActive || state().isShort() || use.isFallbackDropped || use.isSpilling || ledger.holders.deletedOpenBytes > 0;
         final boolean isPollDue = isPolling && nowNs - sampledNs >= (isActive && isSpaceLow() ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS);
         if (!isSampleDue && !isPollDue && use.commandBytes == 0 && use.entryBytes == 0) {
             return;
@@ -276,16 +307,7 @@ final class DiskSpace {
         isSampleDue = false;
         sampledNs = nowNs;
         sampledIndex = index;
-        try {
-            use.freeBytes = Math.min(Long.MAX_VALUE / 16, storage.storageIo().usableSpaceBytes(snapshotDirectory));
-            use.logFreeBytes = Math.min(Long.MAX_VALUE / 16, storage.storageIo().usableSpaceBytes(logDirectory));
-        } catch (final StorageException unknown) {
-            // Keep the previous values. If the volume is really broken, the next write fails and reports it.
-            return;
-        }
-        use.unwrittenBytes = upkeep.unwrittenBytes();
-        use.logUsedBytes = log.diskBytes();
-        use.usedBytes = store.allBytes() + upkeep.unpublishedBytes() + (use.isLogOnOtherVolume ? 0 : use.logUsedBytes);
+        volumes.sample(use, heldByBackupsBytes);
     }
 
     /** Passes the budget's state and grants to the store, the log and the other agents. */
@@ -301,7 +323,7 @@ final class DiskSpace {
         upkeep.pauseCompaction(grants.cleaningBytes == 0 && (use.isFreeing || !compaction.isRequested()));
         // The log may be under a quota, or on a smaller volume that was not recognized as another one. It still gets its share of the spare space.
         log.allocator().leaveFree(grants.logMustLeaveBytes - Math.max(0, use.freeBytes - use.logFreeBytes));
-        log.allocator().trim(now.isIdle || state().isShort() || compaction.isFreeingLog());
+        log.allocator().trim(now.isIdle || state().isShort() || compaction.isFreeingLog() || now.isClosing && !isMember);
         positions.headroomBytes.set(grants.headroomBytes);
         final long freeBytes = use.isLogOnOtherVolume ? Math.min(use.freeBytes, use.logFreeBytes) : use.freeBytes;
         if (state().refusesGrowth() != published.refusesGrowth()) {
@@ -311,9 +333,12 @@ final class DiskSpace {
         published = state();
         ledger.freeBytes = freeBytes;
         ledger.reservedBytes = freeBytes - grants.growthHeadroomBytes;
-        ledger.isPinnedByViews = grants.isPinnedByViews;
+        ledger.quotaBytes = volumes.bindingQuotaBytes(use);
+        final String noInodes = use.isLogFull ? FileRefusal.describeLackOfInodes(log.allocator().spaceFailure()) : null;
+        ledger.remedy = grants.isPinnedByViews ? "close the iterators and views that hold deleted data" :
+            grants.isPinnedByLinks ? "delete the checkpoints that share this store's files" : noInodes;
         ledger.deleteReserveBytes = grants.deleteReserveBytes;
-        ledger.holders.limitSpills(ledger.holders.spilledTotalBytes() + Math.max(0, grants.growthHeadroomBytes) / 8, use.isFreeing);
+        ledger.holders.limitSpills(spilledTotalBytes + grants.spillBytes, use.isFreeing || now.isWriting || now.isCompacting);
         ledger.applyLimit = chargedBytes + grants.applyBytes;
         ledger.deleteLimit = chargedBytes + grants.deleteBytes;
         ledger.growthLimit = chargedBytes + grants.growthBytes;
@@ -326,9 +351,9 @@ final class DiskSpace {
         }
     }
 
-    /** Returns the space that the temporary file of a transfer may take. */
+    /** Returns the space that the temporary file of a transfer may take. A quota does not count that file, so it must fit into the margin. */
     long temporaryBytesMax() {
-        return grants.temporaryBytes;
+        return ledger.quotaBytes == 0 ? grants.temporaryBytes : Math.min(grants.temporaryBytes, grants.deleteReserveBytes - use.largestDeleteBytes);
     }
 
     /** Returns true if transfers must give up the outdated snapshots that they read. */
@@ -401,7 +426,7 @@ final class DiskSpace {
     }
 
     void setFallbackDropped(final boolean value) {
-        isFallbackDropped = value;
+        use.isFallbackDropped = value;
         upkeep.dropFallback(value);
         statistics.onFallback(value, use.freeBytes);
     }

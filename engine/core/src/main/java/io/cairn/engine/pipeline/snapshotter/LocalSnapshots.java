@@ -72,6 +72,7 @@ final class LocalSnapshots {
     private long retiredBytesBefore;
     /** Once set, it stays set until the next snapshot begins. */
     private boolean hadTooManyCopies;
+    private SnapshotException newFailure;
 
     /** @param onPublished is called with the current time after each publication, before the waiting callers are answered. */
     LocalSnapshots(
@@ -231,7 +232,15 @@ final class LocalSnapshots {
         }
     }
 
+    /** Returns the failure of a snapshot since the last call, or null. */
+    SnapshotException takeFailure() {
+        final SnapshotException taken = newFailure;
+        newFailure = null;
+        return taken;
+    }
+
     private void onFailed(final SnapshotException cause) {
+        newFailure = cause;
         history.onFailed(settings.nanoClock().nanoTime());
         if (!storage.state().tables().arena().memory().isDamaged()) {
             positions.snapshotsFailing.set(1);
