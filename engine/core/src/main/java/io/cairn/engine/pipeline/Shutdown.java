@@ -25,6 +25,9 @@ import java.util.function.IntSupplier;
 record Shutdown(
     CommandPath path, WriteAheadLog log, SnapshotterAgent snapshotter, EngineFailure failure, boolean isMember, long timeoutNs,
     IntSupplier dutyCycle) {
+    /** A close waits this long for a log of at least this size to shrink. */
+    private static final long SHRINK_MAX_NS = 2_000_000_000L;
+    private static final long SHRUNK_LOG_BYTES_MIN = 16 << 20;
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
@@ -49,8 +52,19 @@ record Shutdown(
         return isMember && (path.positions().rebuiltIndex.get() >= 0 || path.positions().applied.get() < log.firstIndex() - 1);
     }
 
-    /** Takes a snapshot to shorten the next startup. If it fails or times out, that startup replays the log instead. */
+    /** Takes a snapshot to shorten the next startup, and frees the log before it. If that fails or times out, the startup replays the log instead. */
     void takeLastSnapshot() {
+        awaitLastSnapshot();
+        final long startNs = System.nanoTime();
+        final long waitNs = isMember || log.diskBytes() < SHRUNK_LOG_BYTES_MIN ? 0 : Math.min(timeoutNs, SHRINK_MAX_NS);
+        while (System.nanoTime() - startNs < waitNs && !failure.isFailed() && !snapshotter.shrinkLog()) {
+            if (dutyCycle.getAsInt() == 0) {
+                LockSupport.parkNanos(POLL_NS);
+            }
+        }
+    }
+
+    private void awaitLastSnapshot() {
         if (timeoutNs == 0 || failure.isFailed() || !snapshotter.isWorthASnapshot()) {
             return;
         }

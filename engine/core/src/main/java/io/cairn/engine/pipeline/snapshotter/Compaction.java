@@ -42,6 +42,8 @@ final class Compaction {
     private long failedIndex = -1;
     private long failedNs;
     private boolean wasFallbackDropped;
+    /** True from {@link #requestInBackground} until that compaction begins. */
+    private boolean isDue;
     private volatile CompactionStatus status = new CompactionStatus(0, 0, 0, 0);
 
     Compaction(final NodeStorage storage, final LogCompaction logCompaction) {
@@ -70,6 +72,19 @@ final class Compaction {
     /** Returns true if planning a compaction would be pointless, or conflict with a requested one. */
     boolean isBlocked() {
         return isRequested() || failedIndex >= 0 || state == State.IDLE && store.newestIndex() == completedIndex;
+    }
+
+    /** Requests a compaction as a user does, but nobody waits for it. */
+    void requestInBackground() {
+        isDue = true;
+    }
+
+    /** Withdraws {@link #requestInBackground}. */
+    void cancelBackground() {
+        if ((isDue || isRequested()) && !requests.isWaiting()) {
+            isDue = false;
+            end();
+        }
     }
 
     /** Starts a planned compaction, and returns false if one is running already. */
@@ -120,9 +135,10 @@ final class Compaction {
     /** Advances a requested compaction by one step. Must not be called while a snapshot is being written or received. */
     int serveRequests(final long appliedIndex, final SnapshotHistory history) {
         if (!isRequested()) {
-            if (!requests.hasQueued() || !logCompaction.beginCompaction()) {
+            if (!isDue && !requests.hasQueued() || !logCompaction.beginCompaction()) {
                 return 0;
             }
+            isDue = false;
             requests.accept();
             begin(State.REQUESTED, appliedIndex);
             status = new CompactionStatus(0, store.upkeep().compactionBytesLeft(), diskBytes(), diskBytes());

@@ -62,6 +62,16 @@ final class LogCompaction {
         log.allocator().shrink(false);
     }
 
+    /** Shrinks a large log for the close of a single node, and returns true once that is done. Call it between snapshots. */
+    boolean shrinkForClose() {
+        if (log.diskBytes() < TRIMMED_BYTES_MIN) {
+            return true;
+        }
+        log.allocator().shrink(true);
+        request();
+        return isDone() && log.allocator().isTrimmed();
+    }
+
     /** Sets whether the entries that followers need now are kept, until the next call. */
     void retainForFollowers(final boolean value) {
         retainedIndex = value ? syncer.currentFollowersNeedFrom() : Long.MAX_VALUE;

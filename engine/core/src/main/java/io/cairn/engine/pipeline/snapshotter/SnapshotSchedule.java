@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
+import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -15,11 +16,13 @@ import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.PlanLimits;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.wal.platform.OpenFileLimit;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -33,6 +36,12 @@ final class SnapshotSchedule {
     private static final long RATIO_BYTES_MIN = 64 << 20;
     /** A node that logs less than this during {@code snapshot.trigger.idle} is idle. */
     private static final long IDLE_LOG_BYTES_MAX = 64 << 10;
+    /** A state that has lost this much and half of its size is compacted even under load, once it has stopped shrinking for this long. */
+    private static final long SHRINK_BYTES_MIN = 32 << 20;
+    private static final long SHRINK_SETTLED_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final int LONG_CHAIN_MAX = 512;
+    /** The state, a backup and a transfer may each have the files of a chain open. */
+    private static final int OPEN_FILES_PER_CHAIN_ELEMENT = 8;
     private static final long BACKOFF_MIN_NS = TimeUnit.SECONDS.toNanos(1);
     /** The longest backoff after failed snapshots. It also bounds how long a member stays unready after its snapshot disk recovers. */
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
@@ -50,12 +59,17 @@ final class SnapshotSchedule {
     private final PipelinePositions positions;
     private final long idleLogBytesMax;
     private final long idleNs;
+    private final long shrinkBytesMin;
     /** True if a snapshot may exceed its rate limit to save memory: not if commits wait for fsyncs, or if the user or a profile has set the rate. */
     private final boolean exceedsRateToSaveMemory;
 
     /** When the applied log bytes last grew by more than {@link #idleLogBytesMax}, and their value at that time. */
     private long lastActiveNs;
     private long activeLogBytes;
+    /** The state's largest size since it was last compacted for shrinking, and its size and the time when it was last seen to shrink fast. */
+    private long peakStateBytes;
+    private long settledStateBytes;
+    private long settledNs;
 
     /** @param newSpace creates the owner of the node's disk space for the planner's budget. */
     SnapshotSchedule(
@@ -72,8 +86,12 @@ final class SnapshotSchedule {
         space = newSpace.apply(planner);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
         idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
-        exceedsRateToSaveMemory = settings.configuration().setting(ConfigKeys.SNAPSHOT_RATE).layer() == EffectiveConfiguration.Layer.DEFAULT &&
+        exceedsRateToSaveMemory = isAuto(settings.configuration(), ConfigKeys.SNAPSHOT_RATE) &&
             settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP;
+        if (isAuto(settings.configuration(), ConfigKeys.SNAPSHOT_CHAIN_MAX)) {
+            store.upkeep().allowLongChains((int)Math.min(LONG_CHAIN_MAX, OpenFileLimit.OF_PROCESS / OPEN_FILES_PER_CHAIN_ELEMENT));
+        }
+        shrinkBytesMin = settings.hooks().scaled(SHRINK_BYTES_MIN);
         lastActiveNs = settings.nanoClock().nanoTime();
         replay = new ReplayEstimate(storage, positions, counts);
         history = new SnapshotHistory(BACKOFF_MIN_NS, BACKOFF_MAX_NS, lastActiveNs);
@@ -85,6 +103,10 @@ final class SnapshotSchedule {
         if (sinceMs != 0) {
             history.backdate(sinceMs, settings.epochClock().time(), limits.intervalNs(), lastActiveNs);
         }
+    }
+
+    private static boolean isAuto(final EffectiveConfiguration configuration, final ConfigKey key) {
+        return configuration.setting(key).layer() == EffectiveConfiguration.Layer.DEFAULT;
     }
 
     private static PlanLimits limits(final NodeSettings settings) {
@@ -101,7 +123,8 @@ final class SnapshotSchedule {
             hooks.scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY)),
             hooks.scaled(UNIT_BYTES),
             hasFallback && !isRequired,
-            hasFallback);
+            hasFallback,
+            isAuto(configuration, ConfigKeys.SNAPSHOT_TRIGGER_RATIO));
     }
 
     /**
@@ -147,6 +170,7 @@ final class SnapshotSchedule {
 
         planner.plan();
 
+        reclaimAfterShrinking(nowNs);
         space.publish(nowNs, compaction);
         store.upkeep().unthrottle(plan.isUnthrottled);
         store.warming(replay.isWorthWarming());
@@ -156,6 +180,25 @@ final class SnapshotSchedule {
         limit.untilBytes = logBytes + plan.throttleUntilBytes;
         limit.fromBytes = logBytes + plan.throttleAfterBytes;
         storage.log().allocator().spareMemory(store.exceedsMemory());
+    }
+
+    /** Deleted data would otherwise keep its space until the node is idle, or has written as much again. The budget takes over if space is short. */
+    private void reclaimAfterShrinking(final long nowNs) {
+        final DiskUse use = planner.budget.use;
+        final long stateBytes = use.liveBytes + use.grownBytes - use.shrunkBytes;
+        peakStateBytes = Math.max(peakStateBytes, stateBytes);
+        if (Math.abs(stateBytes - settledStateBytes) >= shrinkBytesMin / 8) {
+            settledStateBytes = stateBytes;
+            settledNs = nowNs;
+        }
+        final boolean hasShrunk = peakStateBytes - stateBytes >= Math.max(shrinkBytesMin, stateBytes) && nowNs - settledNs >= SHRINK_SETTLED_NS;
+        if (space.state().isShort() || now.isClosing) {
+            compaction.cancelBackground();
+            peakStateBytes = stateBytes;
+        } else if (hasShrunk && idleNs > 0 && !now.isStarting && !compaction.isRequested()) {
+            compaction.requestInBackground();
+            peakStateBytes = stateBytes;
+        }
     }
 
     boolean isIdle() {

@@ -100,6 +100,8 @@ public final class SnapshotterAgent implements Agent {
     private volatile boolean isClosing;
     private volatile boolean isStopping;
     private volatile boolean isClosed;
+    /** True if the node is closing, and has nothing left to delete from its log. */
+    private volatile boolean isLogShrunk;
 
     /**
      * @param transport the connection to the other members, or null on a single node.
@@ -233,6 +235,13 @@ public final class SnapshotterAgent implements Agent {
         return takeSnapshot();
     }
 
+    /** Has a closing single node delete the log that it would delete when idle, and returns true once it has. Any thread may call this. */
+    public boolean shrinkLog() {
+        isClosing = true;
+        wakeup.signal();
+        return isLogShrunk;
+    }
+
     /** Returns the signal that unparks this agent's thread. */
     public Wakeup wakeup() {
         return wakeup;
@@ -319,6 +328,7 @@ public final class SnapshotterAgent implements Agent {
         }
         if (isClosing) {
             store.upkeep().onClosing();
+            isLogShrunk = transfers != null || isIdle() && logCompaction.shrinkForClose();
         }
     }
 
@@ -422,7 +432,7 @@ public final class SnapshotterAgent implements Agent {
     /** Frees the log and the older snapshots that a newly published snapshot has made unnecessary. */
     private void onPublished(final long nowNs) {
         logCompaction.request();
-        if (space.state().isShort() && !isReceiving()) {
+        if ((space.state().isShort() || isClosing) && !isReceiving()) {
             store.removeExpendable();
             space.compactTrailingLog(nowNs);
         }
