@@ -4,8 +4,10 @@ import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.snapshot.plan.Reason;
 
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** Summarizes a node's counters for snapshots, write stalls and disk usage. Nodes of earlier releases lack these counters, so they get no summary. */
 final class StorageSummary {
@@ -15,6 +17,24 @@ final class StorageSummary {
     private static final List<String> REASON_NAMES =
         List.of("none", "entries", "log-size", "ratio", "interval", "log-full", "request", "cache", "replay", "idle", "space", "retry", "terms");
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
+
+    private enum Part {
+        LIVE("live data", "diskLiveBytes"),
+        DEAD("dead pages", "diskDeadBytes"),
+        FALLBACK("fallback", "diskFallbackBytes"),
+        LOG("log", "diskLogBytes"),
+        SPARES("spare segments", "diskSpareBytes"),
+        /** Page indexes, unfinished and damaged snapshots, and the small files. */
+        OTHER("other files", "diskOtherBytes");
+
+        private final String label;
+        private final String jsonName;
+
+        Part(final String label, final String jsonName) {
+            this.label = label;
+            this.jsonName = jsonName;
+        }
+    }
 
     private final List<CounterSample> samples;
 
@@ -40,6 +60,10 @@ final class StorageSummary {
             bytes(EngineCounter.SNAPSHOT_WRITTEN) + " of snapshots, of which cleaning copied " + bytes(EngineCounter.SNAPSHOT_COPIED));
         ratio(text, "space amplification", spaceAmplification(),
             bytes(EngineCounter.DISK_USED) + " on disk for " + bytes(EngineCounter.STATE_LIVE) + " of live pages");
+        diskParts().forEach((part, bytes) -> line(text, "  " + part.label, bytes(bytes)));
+        if (value(EngineCounter.DISK_HELD_OPEN) > 0) {
+            line(text, "  held for readers", bytes(EngineCounter.DISK_HELD_OPEN) + " more in deleted files, which du does not show");
+        }
         line(text, "headroom", value(EngineCounter.VOLUME_FULL) != 0 ? "none: writes that add data are refused; delete data or free space" :
             bytes(EngineCounter.VOLUME_HEADROOM) + " free beyond what the next snapshot and deletes need");
         line(text, "fallback snapshot", switch (fallback()) {
@@ -57,7 +81,31 @@ final class StorageSummary {
                 .put("compressionRatio", compression()).put("writeAmplification", writeAmplification())
                 .put("spaceAmplification", spaceAmplification()).put("headroomBytes", value(EngineCounter.VOLUME_HEADROOM))
                 .put("volumeFull", value(EngineCounter.VOLUME_FULL) != 0).put("fallback", fallback());
+            diskParts().forEach((part, bytes) -> json.put(part.jsonName, bytes));
+            json.put("diskHeldForReadersBytes", value(EngineCounter.DISK_HELD_OPEN));
         }
+    }
+
+    /**
+     * Divides the size of the node's directories, or returns nothing for a node of an earlier release. The directories are measured a moment before
+     * or after the other counters, so each part is limited to what is left of its directory.
+     */
+    private Map<Part, Long> diskParts() {
+        final Map<Part, Long> parts = new EnumMap<>(Part.class);
+        if (samples.stream().anyMatch(sample -> sample.counter() == EngineCounter.SNAPSHOT_OLDER)) {
+            final long snapshotBytes = value(EngineCounter.SNAPSHOT_DISK);
+            parts.put(Part.LIVE, Math.min(snapshotBytes, value(EngineCounter.SNAPSHOT_LIVE_STORED)));
+            parts.put(Part.DEAD, Math.min(snapshotBytes - sum(parts), value(EngineCounter.SNAPSHOT_DEAD)));
+            parts.put(Part.FALLBACK, Math.min(snapshotBytes - sum(parts), value(EngineCounter.SNAPSHOT_OLDER)));
+            parts.put(Part.LOG, Math.min(value(EngineCounter.LOG_DISK), value(EngineCounter.LOG_SEGMENTS_DISK)));
+            parts.put(Part.SPARES, value(EngineCounter.LOG_DISK) - parts.get(Part.LOG));
+            parts.put(Part.OTHER, Math.max(0, value(EngineCounter.DISK_USED) - sum(parts)));
+        }
+        return parts;
+    }
+
+    private static long sum(final Map<Part, Long> parts) {
+        return parts.values().stream().mapToLong(Long::longValue).sum();
     }
 
     private boolean isAvailable() {
@@ -90,7 +138,11 @@ final class StorageSummary {
     }
 
     private String bytes(final EngineCounter counter) {
-        double amount = Math.max(0, value(counter)) / 1024.0;
+        return bytes(value(counter));
+    }
+
+    private static String bytes(final long bytes) {
+        double amount = Math.max(0, bytes) / 1024.0;
         int unit = 0;
         while (amount >= 1024) {
             amount /= 1024;

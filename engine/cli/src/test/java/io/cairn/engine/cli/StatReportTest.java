@@ -45,6 +45,9 @@ class StatReportTest {
                 EngineCounter.SNAPSHOT_WRITTEN, 2_500, EngineCounter.SNAPSHOT_COPIED, 500, EngineCounter.DISK_USED, 480,
                 EngineCounter.STATE_LIVE, 320, EngineCounter.VOLUME_HEADROOM, 64)
                 .forEach((counter, mebibytes) -> counters.counter(counter).setRelease((long)mebibytes << 20));
+            Map.of(EngineCounter.SNAPSHOT_DISK, 301, EngineCounter.SNAPSHOT_DEAD, 80, EngineCounter.SNAPSHOT_OLDER, 120, EngineCounter.LOG_DISK, 178,
+                EngineCounter.LOG_SEGMENTS_DISK, 114, EngineCounter.DISK_HELD_OPEN, 7)
+                .forEach((counter, mebibytes) -> counters.counter(counter).setRelease((long)mebibytes << 20));
             counters.counter(EngineCounter.SNAPSHOT_REASON).setRelease(Reason.IDLE.ordinal());
             counters.counter(EngineCounter.WRITE_STALL_REASON).setRelease(Reason.SPACE.ordinal());
             counters.counter(EngineCounter.WRITE_STALL).setRelease(1_500_000_000L);
@@ -56,6 +59,13 @@ class StatReportTest {
                 compression ratio 3.00: 300.0 MiB of live pages are stored in 100.0 MiB
                 write amplification 3.50: 1000.0 MiB of log led to 2.4 GiB of snapshots, of which cleaning copied 500.0 MiB
                 space amplification 1.50: 480.0 MiB on disk for 320.0 MiB of live pages
+                 live data 100.0 MiB
+                 dead pages 80.0 MiB
+                 fallback 120.0 MiB
+                 log 114.0 MiB
+                 spare segments 64.0 MiB
+                 other files 2.0 MiB
+                 held for readers 7.0 MiB more in deleted files, which du does not show
                 headroom 64.0 MiB free beyond what the next snapshot and deletes need
                 fallback snapshot given up for lack of space; delete data or free space""", text.substring(text.indexOf("last snapshot")));
             final String json = report.json(view);

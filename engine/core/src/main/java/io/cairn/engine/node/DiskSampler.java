@@ -1,6 +1,9 @@
 package io.cairn.engine.node;
 
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.pipeline.link.DiskHolders;
+import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
@@ -13,11 +16,13 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Measures the node's {@link DiskUsage} on a dedicated thread, so that a hung disk does not block the counters and health checks that would report
- * it. Before the first measurement, and with simulated storage, it returns the sizes that the log and the snapshot store track themselves.
+ * it. Before the first measurement, and with simulated storage, it returns the sizes that the log and the snapshot store track themselves. It also
+ * stops the node if its directory disappears.
  *
  * <p>Any thread may read the sizes.
  */
 final class DiskSampler {
+    private static final String LOG_IDENTITY_FILE = "identity";
     private static final long CHANGING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long STEADY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
     /**
@@ -29,6 +34,8 @@ final class DiskSampler {
     private final NodeSettings settings;
     private final NodeStorage storage;
     private final Path countersFile;
+    private final DiskHolders holders;
+    private final EngineFailure failure;
     private DiskUsage usage;
     private Thread thread;
     private volatile boolean isRunning;
@@ -37,7 +44,11 @@ final class DiskSampler {
     private volatile long logBytes;
     private volatile long totalBytes;
 
-    DiskSampler(final NodeSettings settings, final NodeStorage storage, final Path countersFile) {
+    DiskSampler(
+        final NodeSettings settings, final NodeStorage storage, final Path countersFile, final DiskHolders holders,
+        final EngineFailure failure) {
+        this.holders = holders;
+        this.failure = failure;
         this.settings = settings;
         this.storage = storage;
         this.countersFile = countersFile;
@@ -46,7 +57,10 @@ final class DiskSampler {
     void start() {
         if (settings.storageIo() instanceof MappedStorageIo) {
             isRunning = true;
-            thread = new Thread(this::run, "cairn-disk-usage");
+            final Path log = NodeStorage.walDirectory(settings);
+            final List<DirectoryWatch> watches =
+                List.of(new DirectoryWatch(settings.dataDirectory(), log), new DirectoryWatch(log, log.resolve(LOG_IDENTITY_FILE)));
+            thread = new Thread(() -> run(watches), "cairn-disk-usage");
             thread.setDaemon(true);
             thread.start();
         }
@@ -74,7 +88,7 @@ final class DiskSampler {
         return isMeasured ? totalBytes : snapshotBytes() + logBytes();
     }
 
-    private void run() {
+    private void run(final List<DirectoryWatch> watches) {
         long pauseNs = CHANGING_INTERVAL_NS;
         boolean isLast = false;
         while (!isLast) {
@@ -82,6 +96,12 @@ final class DiskSampler {
             isLast = !isRunning;
             try {
                 final long before = totalBytes;
+                for (int i = 0; i < watches.size() && !isLast; i++) {
+                    final EngineException gone = watches.get(i).check();
+                    if (gone != null) {
+                        failure.report(gone);
+                    }
+                }
                 measure();
                 pauseNs = Math.max(totalBytes == before ? STEADY_INTERVAL_NS : CHANGING_INTERVAL_NS, usage.statCount() * PAUSE_PER_STAT_NS);
             } catch (final OutOfMemoryError ex) {
@@ -101,6 +121,7 @@ final class DiskSampler {
         snapshotBytes = usage.snapshotBytes();
         logBytes = usage.logBytes();
         totalBytes = usage.totalBytes();
+        holders.unlistedBytes = totalBytes - snapshotBytes - logBytes + usage.damagedBytes();
         isMeasured = true;
     }
 }

@@ -89,6 +89,15 @@ final class DiskUsage {
         return snapshotBytes;
     }
 
+    /** Returns the part of {@link #snapshotBytes} that was set aside as damaged. */
+    long damagedBytes() {
+        long bytes = 0;
+        for (final Entry child : roots[0].children) {
+            bytes += child.file.getPath().endsWith(".damaged") ? sum(child) : 0;
+        }
+        return bytes;
+    }
+
     long logBytes() {
         return logBytes;
     }

@@ -190,8 +190,8 @@ public final class EngineMonitor implements AutoCloseable {
         }
         LibraryVersions.warnings().forEach(new LifecycleEvents(events)::onDegraded);
         nodeWatch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
-        disk = new DiskSampler(settings, storage, countersFile(settings));
-        storageMetrics = new StorageMetrics(counters, storage.snapshots(), pipeline.positions(), disk, events);
+        disk = new DiskSampler(settings, storage, countersFile(settings), pipeline.positions().space.holders, failure);
+        storageMetrics = new StorageMetrics(counters, storage, pipeline.positions(), disk, events);
         sampler = new Thread(this::sample, "cairn-monitor");
         sampler.setDaemon(true);
         sampler.start();

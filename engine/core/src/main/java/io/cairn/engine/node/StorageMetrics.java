@@ -5,13 +5,16 @@ import io.cairn.engine.node.events.StallWatch;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.wal.WriteAheadLog;
 
 /** Samples the counters for bytes written, disk usage, free space and write stalls. Owned by the monitor thread. */
 final class StorageMetrics {
     private final EngineCounters counters;
     private final SnapshotStore snapshots;
+    private final WriteAheadLog log;
     private final PipelinePositions positions;
     private final DiskSampler disk;
     private final StallWatch stalls;
@@ -20,10 +23,11 @@ final class StorageMetrics {
     private Reason stallReason = Reason.NONE;
 
     StorageMetrics(
-        final EngineCounters counters, final SnapshotStore snapshots, final PipelinePositions positions, final DiskSampler disk,
+        final EngineCounters counters, final NodeStorage storage, final PipelinePositions positions, final DiskSampler disk,
         final EventLog events) {
         this.counters = counters;
-        this.snapshots = snapshots;
+        snapshots = storage.snapshots();
+        log = storage.log();
         this.positions = positions;
         this.disk = disk;
         stalls = new StallWatch(events);
@@ -64,6 +68,9 @@ final class StorageMetrics {
         set(EngineCounter.LOG_DISK, disk.logBytes());
         set(EngineCounter.SNAPSHOT_DISK, disk.snapshotBytes());
         set(EngineCounter.DISK_USED, diskBytes);
+        set(EngineCounter.LOG_SEGMENTS_DISK, log.sizeBytes());
+        set(EngineCounter.SNAPSHOT_OLDER, snapshots.upkeep().olderBytes());
+        set(EngineCounter.DISK_HELD_OPEN, positions.space.holders.deletedOpenBytes);
         set(EngineCounter.SPACE_AMPLIFICATION_PERCENT, percent(diskBytes, liveBytes));
         set(EngineCounter.VOLUME_HEADROOM, positions.headroomBytes.get());
         set(EngineCounter.VOLUME_FULL, positions.volumeFull.get());
