@@ -118,6 +118,27 @@ final class TimeToLiveTest {
         assertEquals(last + 1, engine.appliedIndex(), "nothing waits for time any more");
     }
 
+    /** The engine's thread is parked, so only the caller can notice that time has passed. */
+    @Test
+    void shouldCountFromThePutOnItsCallersThread() {
+        launch("threading.mode", "callers");
+        for (int round = 0; round < 10; round++) {
+            passUnnoticed(1_000);
+            put("key", 200);
+            passUnnoticed(150);
+            put("other", HOUR_MS);
+            assertTrue(isThere("key"));
+            passUnnoticed(100);
+            put("other", HOUR_MS);
+            assertFalse(isThere("key"));
+        }
+    }
+
+    private void passUnnoticed(final long ms) {
+        passedMs.addAndGet(ms);
+        wallMs.addAndGet(ms);
+    }
+
     @Test
     void shouldExpireInTimeWhenTheWallClockSteps() {
         launch();

@@ -6,7 +6,9 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedClient;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.pipeline.LocalWriter;
+import io.cairn.engine.pipeline.link.CycleArbiter;
+import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -30,7 +33,7 @@ import java.util.stream.IntStream;
 /**
  * A client that loads a part of the fixed-size volumes and updates its rows for a while. It then writes until the volumes are full and its writes are
  * rejected, deletes most of its rows, and writes again. It starts during the faults, and {@link FullVolumeChecker} runs it to completion.
- * Single-threaded.
+ * On half of the single nodes it writes on its own thread, as {@code callers} mode does. Single-threaded.
  */
 final class VolumeFiller implements ReplyHandler {
     /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. */
@@ -69,6 +72,24 @@ final class VolumeFiller implements ReplyHandler {
         }
     }
 
+    /** Returns from a local write as soon as the engine has accepted it, so that the simulation goes on and the filler polls for the result. */
+    private static final CycleArbiter.Scheduler NEVER_WAITING = new CycleArbiter.Scheduler() {
+        @Override
+        public boolean givesUp() {
+            return true;
+        }
+
+        @Override
+        public boolean triesCycle() {
+            return false;
+        }
+
+        @Override
+        public void park(final long timeoutNs) {
+            throw new AssertionError("a caller that has given up was parked");
+        }
+    };
+
     private final SimulatedCluster cluster;
     private final List<SimulatedMember> members;
     private final Timeline timeline;
@@ -81,11 +102,16 @@ final class VolumeFiller implements ReplyHandler {
     private final WriteBatch batch = new WriteBatch();
     private final Map<Long, Request> inFlight = new HashMap<>();
     private final Deque<Request> deletions = new ArrayDeque<>();
+    /** The requests in flight that are local writes, by their negative ids, in the order in which they were sent. */
+    private final Map<Long, LocalWrite> localWrites = new LinkedHashMap<>();
+    private final boolean writesLocally;
+    private long lastLocalId;
     private boolean isDeletingRanges;
     private Phase phase = Phase.LOADING;
     private SimulatedMember member;
     private StorageEngine engine;
     private EmbeddedClient link;
+    private LocalWriter localWriter;
 
     /** Stands for an open iterator on the connected member. */
     private ReadView view;
@@ -108,6 +134,7 @@ final class VolumeFiller implements ReplyHandler {
         isDeletingRanges = random.nextBoolean();
         load = VolumeLoad.draw(random);
         rows = new VolumeRows(load);
+        writesLocally = cluster.mix.variant().isSingleNode() && cluster.mix.variant().settings() % 2 == 0;
         final boolean mustKeepFallback = DrawnSettings.draw(cluster.mix).keepsFallback(false);
         loadedBytes = (long)(cluster.mix.variant().volume() * (mustKeepFallback ? LOADED_SHARE_BESIDE_FALLBACK : LOADED_SHARE));
     }
@@ -132,6 +159,7 @@ final class VolumeFiller implements ReplyHandler {
             send(phase == Phase.DELETING ? deletions.poll() : nextPut());
         }
         link.poll(this, load.window());
+        pollLocalWrites();
         member.errors().setEnabled(false);
         cluster.onWork(member.id());
         advancePhase();
@@ -184,6 +212,7 @@ final class VolumeFiller implements ReplyHandler {
             engine = member.engine();
             if (member.isAwake() && engine.isServing() && engine.isLeader()) {
                 link = (EmbeddedClient)engine.newClient();
+                localWriter = writesLocally ? EngineAccess.localWriter(engine, engine::isServing, NEVER_WAITING) : null;
                 answeredNs = timeline.nowNs();
             }
         }
@@ -207,6 +236,7 @@ final class VolumeFiller implements ReplyHandler {
         link = null;
         inFlight.values().stream().filter(Request::isDelete).forEach(deletions::add);
         inFlight.clear();
+        localWrites.clear();
     }
 
     /** Builds the next put. Some puts overwrite old rows, so that old snapshot files become partly obsolete. */
@@ -238,12 +268,40 @@ final class VolumeFiller implements ReplyHandler {
     }
 
     private void send(final Request request) {
-        final long correlationId = request.count() == 1 ? sendOne(request) : sendBatch(request);
+        if (writesLocally) {
+            writeLocally(request);
+            return;
+        }
+        final long correlationId = request.count() == 1 ? sendOne(request) : link.command(encode(request).buffer(), 0, batch.lengthBytes());
         if (correlationId >= 0) {
             inFlight.put(correlationId, request);
         } else {
             onFailed(request, (int)correlationId);
         }
+    }
+
+    private void writeLocally(final Request request) {
+        final UnsafeBuffer command = new UnsafeBuffer(new byte[encode(request).lengthBytes() + LocalWrite.REPLY_BYTES_MAX]);
+        command.putBytes(0, batch.buffer(), 0, batch.lengthBytes());
+        final LocalWrite write = new LocalWrite(command).prepare(batch.lengthBytes());
+        localWriter.write(write);
+        if (write.isAccepted()) {
+            coverage.add(Coverage.Event.CALLER_THREAD_WRITE);
+            localWrites.put(--lastLocalId, write);
+            inFlight.put(lastLocalId, request);
+        } else {
+            onFailed(request, ReplyStatus.BACK_PRESSURED);
+        }
+    }
+
+    private void pollLocalWrites() {
+        localWrites.entrySet().removeIf(entry -> {
+            final LocalWrite write = entry.getValue();
+            if (write.isDone()) {
+                onReply(entry.getKey(), write.status(), write.index(), write.buffer(), 0, write.length());
+            }
+            return write.isDone();
+        });
     }
 
     private long sendOne(final Request request) {
@@ -255,7 +313,7 @@ final class VolumeFiller implements ReplyHandler {
         return link.put(0, key, 0, key.capacity(), new UnsafeBuffer(value), 0, value.length);
     }
 
-    private long sendBatch(final Request request) {
+    private WriteBatch encode(final Request request) {
         batch.clear();
         if (request.isRange() && isDeletingRanges) {
             batch.deleteRange(VolumeRows.key(request.rows()[0]), VolumeRows.key(request.rows()[0] + request.count()));
@@ -269,7 +327,7 @@ final class VolumeFiller implements ReplyHandler {
                 }
             }
         }
-        return link.command(batch.buffer(), 0, batch.lengthBytes());
+        return batch;
     }
 
     @Override
@@ -301,8 +359,8 @@ final class VolumeFiller implements ReplyHandler {
         lastStatus = status;
         dueNs = timeline.nowNs() + BACKOFF_NS;
         if (request.isDelete()) {
-            // Fall back to single deletes. Range deletes are unsupported at feature level 0, where a cluster stays if it loses an initial member
-            // before its leader has heard from all.
+            // Fall back to single deletes. Range deletes are unsupported at feature level 0, where a new cluster stays until its leader has heard
+            // from all members.
             isDeletingRanges &= status != ReplyStatus.UNSUPPORTED;
             deletions.add(request);
         } else if (status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
@@ -320,7 +378,7 @@ final class VolumeFiller implements ReplyHandler {
         if (phase == Phase.LOADING && rows.acknowledgedBytes() >= loadedBytes) {
             rowsToWrite = load.updateBatches() * load.rowsPerBatch();
             enter(Phase.UPDATING);
-        } else if (phase == Phase.UPDATING && rowsToWrite <= 0 || isFullInOldFormat()) {
+        } else if (phase == Phase.UPDATING && rowsToWrite <= 0) {
             enter(Phase.FILLING);
         } else if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= FULL_AFTER_NS) {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
@@ -337,12 +395,6 @@ final class VolumeFiller implements ReplyHandler {
             disconnect();
             enter(Phase.DONE, Coverage.Event.WRITABLE_AFTER_DELETES);
         }
-    }
-
-    /** A cluster that lost a member before it could raise its feature level neither compresses nor cleans, so the loaded share may not fit. */
-    private boolean isFullInOldFormat() {
-        return phase == Phase.LOADING && answeredNs - refusedSinceNs >= FULL_AFTER_NS &&
-            EngineAccess.control(engine).status().configuration().featureLevel() < FeatureLevel.COMPRESSED_SNAPSHOTS;
     }
 
     private void enter(final Phase next, final Coverage.Event event) {
