@@ -68,6 +68,8 @@ final class Segment {
     private boolean sealed;
     /** True if the segment was loaded from its footer, so that recovery has not verified its records. */
     private boolean loadedFromFooter;
+    /** True once this process has made sure that the file has all its blocks. Written by the thread that is about to store. Never cleared. */
+    private boolean isAllocated;
     /** True once a prefetch has been requested. Cursors may race to set it, which only repeats the request. */
     private boolean isPrefetched;
     /** The sequence number of the last mark written, or 0 if there is none. Syncer only. */
@@ -111,8 +113,21 @@ final class Segment {
     /** Writes the header of a spare, which has an id but no base index. Also creates the index, so that {@link #begin} does not allocate. */
     void putPreparedHeader(final long clusterId, final long createdMs, final boolean allowsEndMarks) {
         version = allowsEndMarks ? SegmentDescriptor.VERSION : SegmentDescriptor.VERSION_WITHOUT_END_MARKS;
+        isAllocated = true;
         putHeaderFields(clusterId, createdMs);
         index = new LogIndex(length);
+    }
+
+    /** Must precede any store into a file of an earlier run. A copy may have holes, and on a full disk a store into one is a SIGBUS. */
+    void allocate() {
+        if (!isAllocated) {
+            file.allocate(length);
+            isAllocated = true;
+        }
+    }
+
+    boolean isAllocated() {
+        return isAllocated;
     }
 
     private void putHeaderFields(final long clusterId, final long createdMs) {
@@ -191,6 +206,7 @@ final class Segment {
 
     /** Rewrites a damaged header and fsyncs it. A crash leaves either the damaged header or the new one. */
     void rebuildHeader(final long clusterId, final long generation, final long createdMs) {
+        allocate();
         putHeaderFields(clusterId, createdMs);
         putBaseFields(baseIndex, prevTerm, prevChain, generation);
         UnsafeApi.setMemory(address + SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH - SegmentDescriptor.SECTOR_LENGTH, (byte)0);
@@ -310,11 +326,13 @@ final class Segment {
     /** Zeroes a range of the segment, including any unreadable pages in it. */
     void zero(final StorageIo storageIo, final int from, final int until) {
         replaceUnreadable(storageIo, from, until);
+        allocate();
         UnsafeApi.setMemory(address + from, until - from, (byte)0);
     }
 
     /** Marks all readable pages before {@code until} as dirty, so that the next fsync writes them again. */
     void markDirty(final int until) {
+        allocate();
         final BitSet pages = unreadable;
         int from = 0;
         while (from < until) {

@@ -79,6 +79,12 @@ final class CLibrary {
         return (int)invoker.invokeN4(fallocate.context, fallocate.address, fd, FALLOC_FL_PUNCH_HOLE_KEEP_SIZE, position, lengthBytes);
     }
 
+    /** Replaces the blocks that a file shares with a reflink copy. Returns 0 on success, and otherwise the errno value. */
+    int unshare(final int fd, final long lengthBytes) {
+        final int unshareRange = 0x40;
+        return (int)invoker.invokeN4(fallocate.context, fallocate.address, fd, unshareRange, 0, lengthBytes) == 0 ? 0 : LastError.getInstance().get();
+    }
+
     long mmap(final long address, final long lengthBytes, final int protection, final int flags, final int fd) {
         return invoker.invokeN6(mmap.context, mmap.address, address, lengthBytes, protection, flags, fd, 0);
     }

@@ -229,6 +229,12 @@ final class ChannelStorageFile implements StorageFile {
             throw new StorageException(
                 StorageException.Kind.NO_SPACE, path, lengthBytes + " bytes cannot be allocated: the disk has room for " + usable);
         }
+        if (OperatingSystem.CURRENT.hasLinuxInterfaces()) {
+            BlockRewrite.rewrite(this, Math.min(size(), lengthBytes));
+        }
+        if (size() >= lengthBytes) {
+            return;
+        }
         // Fallocate is unavailable or failed, so extend the file with zeros. That either succeeds or reports the real error. Existing bytes are kept.
         // Linux gets single pages, because larger writes would leave large folios, which a small fsync writes back whole.
         final int pieceLength = OperatingSystem.CURRENT.hasLinuxInterfaces() ? PAGE_LENGTH : ZEROS.capacity();

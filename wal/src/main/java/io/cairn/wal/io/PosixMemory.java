@@ -5,6 +5,7 @@ import io.cairn.wal.platform.OperatingSystem;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * System calls that the JDK does not offer. They do nothing on systems other than Linux, or if native code cannot be loaded, for example because the
@@ -109,7 +110,7 @@ public final class PosixMemory {
             return false;
         }
         try {
-            return POSIX.fallocate(fd, lengthBytes) == 0;
+            return POSIX.fallocate(fd, lengthBytes) == 0 && !List.of(ENOSPC, EDQUOT).contains(POSIX.unshare(fd, lengthBytes));
         } finally {
             POSIX.close(fd);
         }

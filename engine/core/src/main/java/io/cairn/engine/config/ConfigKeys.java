@@ -105,6 +105,12 @@ public final class ConfigKeys {
         .doc("Directory of the snapshots; empty means snapshots under the data directory.")
         .cost("A separate device keeps snapshot I/O from slowing down the log's fsyncs."));
 
+    /** The most disk space that a node may take. */
+    public static final ConfigKey DISK_MAX = register(ConfigKey.size("disk.max", "0").between("1m", "1048576g").zeroIsOff()
+        .doc("The most disk space that the node may take; it then behaves as on a volume of this size. Set it under a quota or on a shared volume. "
+            + "If the log has its own volume, the limit applies to each. 0 is unlimited.")
+        .cost("Near the limit the node gives up its fallback snapshot, copies more, and finally refuses writes that add data."));
+
     /** The number of entries after which a new snapshot starts. */
     public static final ConfigKey SNAPSHOT_TRIGGER_ENTRIES = register(
         ConfigKey.integer("snapshot.trigger.entries", "50000000").between("1", "1000000000000").zeroIsOff()
@@ -120,8 +126,9 @@ public final class ConfigKeys {
     /** A snapshot starts when the new log reaches this multiple of the size of the last snapshot's chain. */
     public static final ConfigKey SNAPSHOT_TRIGGER_RATIO = register(
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
-            .doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m). 0 "
-                + "also turns off snapshot.trigger.replay, snapshot.trigger.idle and snapshot.close.timeout while they are auto.")
+            .auto().doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m). 0 "
+                + "also turns off snapshot.trigger.replay, snapshot.trigger.idle and snapshot.close.timeout while they are auto. auto is 4, "
+                + "or 1.5 times the stored state while a fallback is kept.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** The time after which a new snapshot starts, if anything has changed. */
@@ -171,8 +178,9 @@ public final class ConfigKeys {
 
     /** The maximum number of older snapshots that an incremental snapshot may depend on. */
     public static final ConfigKey SNAPSHOT_CHAIN_MAX = register(ConfigKey.integer("snapshot.chain.max", "64").between("0", "1000")
-        .doc("The most older snapshots that a snapshot needs; it copies the live pages of any further ones, if the disk has room. With 0 every "
-            + "snapshot is a full one. Dead pages are removed regardless of this setting.")
+        .auto().doc("The most older snapshots that a snapshot needs; it copies the live pages of any further ones, if the disk has room. "
+            + "With 0 every snapshot is a full one. Dead pages are removed regardless of this setting. auto is 64, or one for each 16m of stored "
+            + "state, up to 512 and an eighth of the limit on open files.")
         .cost("Longer chains take longer to open; shorter ones copy a large state more often."));
 
     /** The rate limit for writing snapshots, in bytes per second. */

@@ -112,7 +112,7 @@ public final class NodeSource {
     }
 
     SnapshotHolds holds() {
-        return (snapshot, bytes, revoke) -> pipeline.positions().space.holders.hold(snapshot, bytes);
+        return pipeline.positions().space.holders::hold;
     }
 
     /** Requests a snapshot of the applied state. The future completes when the snapshot is durable or the engine stops. */

@@ -61,6 +61,8 @@ final class MembershipController {
     private final Readmission.PeerIncarnations settledIncarnations = this::settledIncarnation;
     /** Null once the data directory belongs to a cluster, and from then on. */
     private Bootstrap bootstrap;
+    /** The feature level that all founders supported when this process bootstrapped the cluster, or the base level if it did not. */
+    private int foundersLevel = FeatureLevel.BASE;
     /** The first configuration of a new cluster, from when its write is requested; otherwise null. It is set at most once. */
     private ClusterConfiguration firstConfiguration;
     /** The id of the cluster that a member with an empty directory is joining. Raft messages from other clusters are dropped. */
@@ -254,6 +256,7 @@ final class MembershipController {
             return 0;
         }
         firstConfiguration = bootstrapped;
+        foundersLevel = peerTable.commonLevel(bootstrapped.membership().members() & ~(1L << selfId), nowNs, Long.MAX_VALUE);
         syncerRequests.requestBootstrap(ConfigurationCodec.encode(firstConfiguration));
         return 1;
     }
@@ -413,7 +416,10 @@ final class MembershipController {
      * one release.
      */
     private int commonLevel(final long members) {
-        return incarnation == 0 ? FeatureLevel.CURRENT : peerTable.commonLevel(members & ~(1L << selfId), nowNs, SETTLED_NS);
+        final long peers = members & ~(1L << selfId);
+        // A founder that is lost before the first election must not keep a new cluster at the base level, so what it said at bootstrap still counts.
+        final int founded = Math.min(foundersLevel, peerTable.commonLevel(peers, nowNs, Long.MAX_VALUE));
+        return incarnation == 0 ? FeatureLevel.CURRENT : Math.max(founded, peerTable.commonLevel(peers, nowNs, SETTLED_NS));
     }
 
     /**
