@@ -30,8 +30,11 @@ public final class LogReader implements EntryReader {
     /** The judgement of the last {@link #seek}, or null before the first. */
     private JudgedLog judged;
     private final List<String> warnings = new ArrayList<>();
-    /** The segment that holds the current entry, or null if none is open. */
+    /** The segment that holds the current entry, or null if there is none. It keeps its position when it is closed. */
     private SegmentReader reader;
+    private boolean isOpen;
+    /** The last entry to deliver: that of the judgement, or {@code Long.MAX_VALUE} after {@link #resume}. */
+    private long lastIndex;
     /** The base index of the segment after that of {@link #reader}, or {@code Long.MAX_VALUE}. */
     private long nextBase;
     /** The last entry read, or the one before the first. {@link #term} and {@link #chain} belong to it. */
@@ -90,7 +93,8 @@ public final class LogReader implements EntryReader {
      * @throws WalException if the entry has been compacted, or damage keeps the reader from reaching it.
      */
     public void seek(final long fromIndex) {
-        closeReader();
+        close();
+        reader = null;
         judged = JudgedLog.of(storageIo, dir, fromIndex - 1);
         if (fromIndex < judged.firstIndex()) {
             throw new WalException(
@@ -100,6 +104,7 @@ public final class LogReader implements EntryReader {
         judged.warnings().forEach(warning -> warnings.add(warning.toString()));
         end = null;
         isStoppedAtDamage = false;
+        lastIndex = judged.lastIndex();
         index = fromIndex - 1;
         if (judged.refusal() != null && (judged.lastIndex() < index || judged.segments().isEmpty())) {
             stopAtDamage(judged.refusal());
@@ -111,12 +116,34 @@ public final class LogReader implements EntryReader {
         }
     }
 
+    /**
+     * Continues after {@link #close()} with the records that now follow the current entry in its segment, which costs no judgement. This is for a
+     * caller that knows that those entries exist: where no intact record follows, {@link #next()} throws, and only a {@link #seek} can tell why.
+     *
+     * @return false if the reader is in no segment.
+     */
+    public boolean resume() {
+        final SegmentReader earlier = reader;
+        if (earlier == null) {
+            return false;
+        }
+        close();
+        reader = new SegmentReader(storageIo, earlier.path());
+        isOpen = true;
+        reader.continueAfter(earlier);
+        lastIndex = Long.MAX_VALUE;
+        nextBase = Long.MAX_VALUE;
+        end = null;
+        return true;
+    }
+
     /** Opens the segment that holds the entry after {@link #index}. Returns false if the reader has stopped at damage instead. */
     private boolean openSegment() {
-        closeReader();
+        close();
         final Long following = judged.segments().higherKey(index + 1);
         nextBase = following == null ? Long.MAX_VALUE : following;
         reader = new SegmentReader(storageIo, judged.segments().floorEntry(index + 1).getValue());
+        isOpen = true;
         return reader.problem() == null || stopAtDamage(0, reader.problem());
     }
 
@@ -142,7 +169,7 @@ public final class LogReader implements EntryReader {
         if (end != null || judged == null) {
             return false;
         }
-        if (index >= judged.lastIndex()) {
+        if (index >= lastIndex) {
             if (judged.refusal() != null) {
                 return stopAtDamage(judged.refusal());
             }
@@ -252,15 +279,11 @@ public final class LogReader implements EntryReader {
         return reader.recordAddress();
     }
 
-    private void closeReader() {
-        if (reader != null) {
-            reader.close();
-            reader = null;
-        }
-    }
-
     @Override
     public void close() {
-        closeReader();
+        if (isOpen) {
+            isOpen = false;
+            reader.close();
+        }
     }
 }

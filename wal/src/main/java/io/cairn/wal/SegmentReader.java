@@ -113,6 +113,12 @@ final class SegmentReader implements AutoCloseable {
         }
     }
 
+    /** Continues where an earlier reader of the same file has stopped. */
+    void continueAfter(final SegmentReader earlier) {
+        final RecordIterator stopped = earlier.iterator;
+        iterator.begin(crcState, limit, stopped.end(), stopped.index() + 1, stopped.term(), stopped.chain(), Long.MAX_VALUE);
+    }
+
     /** Moves to the next record, valid or not. Returns false at the end, where at most an end mark and zeros follow. */
     boolean next() {
         if (problem != null || baseIndex == SegmentDescriptor.NOT_BEGUN || isAtEnd) {

@@ -205,6 +205,28 @@ class LogReaderTest {
     }
 
     @Test
+    void shouldResumeWithLaterEntriesOfItsSegmentButNotWithReplacedOnes() {
+        final LogFixture fixture = new LogFixture(dir);
+        try (WriteAheadLog log = fixture.open()) {
+            fixture.appendAll(1, 3, 1);
+            log.force();
+            final LogReader reader = new LogReader(storageIo, dir);
+            assertEquals(3, readAll(reader, 1));
+            reader.close();
+            fixture.appendAll(4, 4, 1);
+            assertTrue(reader.resume() && reader.next());
+            assertEquals(log.lastChain(), reader.chain());
+            reader.close();
+
+            log.truncateSuffix(4);
+            fixture.appendAll(4, 5, 2);
+            assertTrue(reader.resume());
+            assertThrows(WalException.class, reader::next);
+            reader.close();
+        }
+    }
+
+    @Test
     void shouldSayWhichEntriesAreGone() {
         final LogFixture fixture = new LogFixture(dir);
         try (WriteAheadLog log = fixture.open()) {

@@ -27,7 +27,9 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     private final StorageIo io;
     private final Path dir;
     private final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer();
+    /** Null before the first read and after a failure. While {@link #isSuspended}, it is closed and only keeps its position. */
     private LogReader reader;
+    private boolean isSuspended;
     private int length;
 
     SegmentLogSource(final StorageIo io, final Path dir) {
@@ -43,9 +45,9 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
                 fill(fromIndex, toIndex);
             } catch (final WalException unreadable) {
                 // Return what was read so far. The caller reports the missing entries.
-                close();
+                discardReader();
             } catch (final StorageException ex) {
-                close();
+                discardReader();
                 if (ex.kind() != StorageException.Kind.NOT_FOUND || attempt == ATTEMPTS) {
                     throw ex;
                 }
@@ -55,11 +57,13 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     }
 
     private void fill(final long fromIndex, final long toIndex) {
-        if (reader == null || reader.end() != null || reader.index() != fromIndex - 1) {
-            close();
+        final boolean isAtPosition = reader != null && reader.end() == null && reader.index() == fromIndex - 1;
+        if (!isAtPosition || isSuspended && !reader.resume()) {
+            discardReader();
             reader = new LogReader(io, dir);
             reader.seek(fromIndex);
         }
+        isSuspended = false;
         while (length < BATCH_BYTES && reader.index() >= fromIndex - 1 && reader.index() < toIndex && reader.next()) {
             length = EntryCursor.encode(reader, buffer, length);
         }
@@ -97,11 +101,16 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
         }
     }
 
-    /** Closes the open segment. The source stays usable: the next read reopens the log. */
+    private void discardReader() {
+        close();
+        reader = null;
+    }
+
+    /** Closes the open segment and drops what is buffered. The source stays usable, and a read of the next entries does not scan the log again. */
     @Override
     public void close() {
         CloseHelper.close(reader);
-        reader = null;
+        isSuspended = true;
     }
 
     /**
