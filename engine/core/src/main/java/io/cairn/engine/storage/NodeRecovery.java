@@ -167,7 +167,7 @@ final class NodeRecovery {
             }
             log = new WriteAheadLog(NodeStorage.walContext(settings).coveredIndex(appliedIndex).conclude());
         }
-        log.recovery().warnings().forEach(warning -> warnings.add(warning.toString()));
+        warnings.addAll(logWarnings());
         resources.accept(log);
     }
 
@@ -368,6 +368,11 @@ final class NodeRecovery {
         final List<String> lines = new ArrayList<>(earlierDamage);
         restoreReport.findings().forEach(finding -> lines.add(finding.toString()));
         return lines;
+    }
+
+    /** Returns what the open of the log has warned of. It has repaired that, so a later attempt to open the node does not find it again. */
+    List<String> logWarnings() {
+        return log == null ? List.of() : log.recovery().warnings().stream().map(String::valueOf).toList();
     }
 
     WriteAheadLog log() {

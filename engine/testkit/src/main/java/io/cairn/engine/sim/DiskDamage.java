@@ -82,6 +82,35 @@ final class DiskDamage {
         }
     }
 
+    /** Damages exactly one file, half of the time the last log segment, and returns what it has done. */
+    static String injectInOneFile(final SimulatedStorageIo disk, final SplittableRandom random) {
+        final List<Path> segments = segments(disk);
+        final List<Path> files = disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
+        final Path path = segments.isEmpty() || random.nextBoolean() ? files.get(random.nextInt(files.size())) : segments.get(segments.size() - 1);
+        final int size = (int)disk.sizeOf(path);
+        final int end = dataEnd(disk, path);
+        final int at = random.nextBoolean() ? Math.max(0, end - 1 - random.nextInt(TAIL)) : random.nextInt(random.nextBoolean() ? end : SECTOR) % end;
+        switch (random.nextInt(6)) {
+            case 0 -> {
+                disk.damageByLoss(path);
+                return path + " is lost";
+            }
+            case 1 -> {
+                disk.damageSize(path, at);
+                return path + " is shortened to " + at;
+            }
+            case 2, 3 -> {
+                disk.damageSize(path, at);
+                disk.damageSize(path, size);
+                return path + " is zeroed from " + at;
+            }
+            default -> {
+                disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
+                return path + " has a flipped bit at " + at;
+            }
+        }
+    }
+
     /**
      * Flips one bit in a live log segment, usually in written data. If the log is intact, the flip often hits the last record's header, where only
      * the log's durability marks distinguish corruption from a torn write.

@@ -2,6 +2,8 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ScanCursor;
 import io.cairn.fsm.ScanRange;
@@ -35,6 +37,21 @@ final class Rows {
                 rows.load(view, tableId);
             }
         }
+        return rows;
+    }
+
+    /** Copies a version, without the keys that have expired by its time. */
+    static Rows copyOf(final Version version) {
+        final Rows rows = new Rows();
+        VersionScan.tables(version).forEach((name, tableId) -> {
+            if (tableId == 0 || TABLE_NAME.equals(name)) {
+                rows.createTable(tableId);
+                VersionScan.rows(version, tableId, new ScanRange(), row -> {
+                    rows.table(tableId).put(text(row.key()), new Value(text(row.value()), row.expiryMs()));
+                    return true;
+                });
+            }
+        });
         return rows;
     }
 
