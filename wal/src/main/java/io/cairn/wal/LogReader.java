@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.EntryReader;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -142,9 +143,23 @@ public final class LogReader implements EntryReader {
         close();
         final Long following = judged.segments().higherKey(index + 1);
         nextBase = following == null ? Long.MAX_VALUE : following;
-        reader = new SegmentReader(storageIo, judged.segments().floorEntry(index + 1).getValue());
+        reader = open(judged.segments().floorKey(index + 1));
         isOpen = true;
         return reader.problem() == null || stopAtDamage(0, reader.problem());
+    }
+
+    /** A running node may have given a spare its final name since the judgement. */
+    private SegmentReader open(final long baseIndex) {
+        final Path path = judged.segments().get(baseIndex);
+        try {
+            return new SegmentReader(storageIo, path);
+        } catch (final StorageException failure) {
+            final String name = path.getFileName().toString();
+            if (failure.kind() != StorageException.Kind.NOT_FOUND || !SegmentNames.isSpare(name)) {
+                throw failure;
+            }
+            return new SegmentReader(storageIo, dir.resolve(SegmentNames.active(baseIndex, SegmentNames.segmentId(name))));
+        }
     }
 
     /** Skips the entries up to {@link #index}, and ignores damage in them. */

@@ -227,6 +227,22 @@ class LogReaderTest {
     }
 
     @Test
+    void shouldFindASegmentThatIsNamedWhileItReads() {
+        final LogFixture fixture = new LogFixture(dir);
+        try (WriteAheadLog log = fixture.open(); LogReader reader = new LogReader(storageIo, dir)) {
+            fixture.appendAll(1, 25, 1);
+            assertTrue(Files.exists(dir.resolve("spare-00000000000000000002.wal")));
+            reader.seek(1);
+            log.force();
+            assertFalse(Files.exists(dir.resolve("spare-00000000000000000002.wal")));
+            while (reader.next()) {
+                assertEquals(LogFixture.lengthOf(reader.index()), reader.payload().capacity());
+            }
+            assertEquals(25, reader.index());
+        }
+    }
+
+    @Test
     void shouldSayWhichEntriesAreGone() {
         final LogFixture fixture = new LogFixture(dir);
         try (WriteAheadLog log = fixture.open()) {
