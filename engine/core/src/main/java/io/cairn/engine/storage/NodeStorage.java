@@ -96,6 +96,7 @@ public final class NodeStorage implements AutoCloseable {
                     }
                 }
             }
+            notes.addAll(storage.recovery.logWarnings());
             storage.close();
         }
     }

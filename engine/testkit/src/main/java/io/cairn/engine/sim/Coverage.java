@@ -167,6 +167,9 @@ final class Coverage {
         MACHINE_UPGRADED,
         LOCK_ACQUIRED,
         FORMER_HOLDER_REFUSED,
+        COPY_COMPARED,
+        COPY_WARNED,
+        COPY_REFUSED,
         LEFT_TO_A_PERSON,
         HEALED
     }

@@ -27,6 +27,7 @@ final class Simulation implements FeatureScenario.Host {
     private final FeatureScenario features;
     private final SimulatedCluster.Shared shared;
     private final FaultSchedule faults;
+    private final ReaderChecker readers;
     private SimulatedCluster cluster;
 
     Simulation(final long seed) {
@@ -55,6 +56,7 @@ final class Simulation implements FeatureScenario.Host {
         features = new FeatureScenario(members, mix, machine.isKeyValue(), new SplittableRandom(~seed), coverage, this);
         shared = new SimulatedCluster.Shared(timeline, random, coverage, machine, features, members, clients);
         features.addApplication(shared, new SplittableRandom(Long.reverse(seed)));
+        readers = new ReaderChecker(new SplittableRandom(Long.reverseBytes(~seed)), coverage);
         faults = new FaultSchedule(shared, random.current().split());
         cluster = new SimulatedCluster(shared, mix, reduction);
     }
@@ -89,6 +91,9 @@ final class Simulation implements FeatureScenario.Host {
         while (timeline.nowNs() < untilNs) {
             advance();
             features.stepBlockingCalls(untilNs);
+            if (cluster.mix.variant().isSingleNode() && machine.isKeyValue()) {
+                readers.step(members.get(0), cluster.mix, timeline.nowNs());
+            }
         }
         cluster.heal();
         final FinalChecks checks = new FinalChecks(shared, cluster);

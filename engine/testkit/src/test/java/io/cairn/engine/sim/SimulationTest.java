@@ -54,6 +54,14 @@ final class SimulationTest {
 
     @Test
     @Tag("full")
+    void shouldCompareEveryReaderOfADamagedDirectoryWithAWritableOpen() {
+        final Coverage coverage = run(4, Reduction.NONE, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade());
+        final List<Coverage.Event> expected = List.of(Coverage.Event.COPY_COMPARED, Coverage.Event.COPY_REFUSED);
+        assertEquals(List.of(), coverage.missing().stream().filter(expected::contains).toList());
+    }
+
+    @Test
+    @Tag("full")
     void shouldBackUpRestoreMirrorAndExpire() {
         final Coverage coverage = run(4, Reduction.WITHOUT_VARIANTS, mix -> mix.features().isRestore() && mix.features().isExpiryBurst());
         final List<Coverage.Event> expected = List.of(
