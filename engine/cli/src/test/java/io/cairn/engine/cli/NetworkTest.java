@@ -13,8 +13,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -43,11 +46,15 @@ final class NetworkTest {
     private record Outcome(int code, String output) {
     }
 
+    private static String resource(final String name) throws IOException {
+        try (InputStream functions = NetworkTest.class.getResourceAsStream(name)) {
+            return new String(functions.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     private Outcome run(final String name, final String script) throws IOException, InterruptedException {
         final Path dir = Files.createDirectory(scratch.resolve(name));
-        try (InputStream functions = NetworkTest.class.getResourceAsStream("network.sh")) {
-            Files.writeString(dir.resolve("script"), new String(functions.readAllBytes(), StandardCharsets.UTF_8) + script);
-        }
+        Files.writeString(dir.resolve("script"), resource("network.sh") + script);
         final Path out = dir.resolve("out");
         final ProcessBuilder builder = new ProcessBuilder("sh", "-c", UNSHARE, "script")
             .directory(dir.toFile()).redirectErrorStream(true).redirectOutput(out.toFile());
@@ -128,6 +135,43 @@ final class NetworkTest {
             on client bash -c 'echo >/dev/udp/10.77.0.10/9'; await compgen -G 'captured/*-9' >/dev/null
             search requests captured/*-24000; search replies captured/24000-*; search log captured/*-24002; search snapshots captured/*-24003
             [ ! -e ca.pem ] || ! grep -rq "$value" captured || fail "the value is in the capture"
+            """);
+    }
+
+    /** Runs the command and the probes of the StatefulSet. Member 2 loses its volume, and later all members do, after the permission has expired. */
+    @Test
+    void shouldRunTheStatefulSetWhileItsPodsChangeAddresses() throws IOException, InterruptedException {
+        final String manifest = Files.readString(Path.of("src", "archive", "service", "kubernetes.yaml"));
+        final StringBuilder setUp = new StringBuilder("cat >command <<'END'\n")
+            .append(manifest.split("- -euc\n +- \\|\n")[1].split(" +env:\n")[0].stripIndent()).append("END\n");
+        final Matcher probe = Pattern.compile("(\\w+)Probe:\n +httpGet: \\{path: (\\S+), port: (\\d+)}").matcher(manifest);
+        while (probe.find()) {
+            setUp.append(probe.group(1).toUpperCase(Locale.ROOT)).append('=').append(probe.group(3)).append(probe.group(2)).append('\n');
+        }
+        setUp.append(resource("pods.sh"));
+        assertPrints(List.of("loaded 100", "voters=[0, 1, 2, 3]", "nothing lost", "no second cluster"), "hash curl\n" + setUp, setUp + """
+            CAIRN_JVM_OPTS+=" -Dcairn.cluster.election.timeout.min=${ELECTION_MS}ms -Dcairn.cluster.election.timeout.max=$((2 * ELECTION_MS))ms"
+            until=$(($(date +%s) + 900))
+            for id in 0 1 2; do pod $id; done
+            await_ready 0 1 2
+            load 100 100
+
+            until=$(date +%s)
+            for id in 0 1 2; do delete $id; done
+            rm -r volume2
+            for id in 0 1 2 3; do pod $id; done
+            await_ready 0 1 2
+            cairn cluster add 3=cairn-3.cairn.test.svc:24000 | cut -c 4-
+            await_ready 3
+            cairn kv scan | cmp rows -; echo "nothing lost"
+
+            for id in 0 1 2 3; do kill -9 "${pid[$id]}"; wait "${pid[$id]}" 2>/dev/null || true; done
+            rm -r volume?
+            for id in 0 1 2; do pod $id; done
+            for id in 0 1 2; do await probe $id "$STARTUP"; done
+            cairn cluster status >status.log || true
+            [ "$(grep -c 'waiting for a cluster to add this member' status.log)" = 3 ]
+            if ! probe 0 "$READINESS"; then echo "no second cluster"; fi
             """);
     }
 
