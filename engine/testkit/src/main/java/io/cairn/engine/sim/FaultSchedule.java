@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 final class FaultSchedule {
     private static final long HANG_MEAN_NS = 1_000 * Timeline.MS;
     private static final long UPGRADE_MEAN_NS = 800 * Timeline.MS;
+    private static final long MOVE_INTERVAL_NS = 5 * Timeline.MS;
 
     private final Timeline timeline;
     private final RandomStreams random;
@@ -30,6 +31,7 @@ final class FaultSchedule {
     private long errorsAtNs;
     private long hangAtNs;
     private long upgradeAtNs;
+    private long moveAtNs;
     private long snapshotMessages;
 
     FaultSchedule(final SimulatedCluster.Shared shared, final SplittableRandom schedule) {
@@ -54,6 +56,7 @@ final class FaultSchedule {
         errorsAtNs = nextFaultNs(mix.variant().passingErrorMeanNs());
         hangAtNs = nextFaultNs(mix.variant().isSickDisk() ? HANG_MEAN_NS : 0);
         upgradeAtNs = nextFaultNs(mix.variant().isUpgrade() ? UPGRADE_MEAN_NS : 0);
+        moveAtNs = mix.variant().isMoving() && mix.changeMeanNs() > 0 ? timeline.nowNs() : Long.MAX_VALUE;
     }
 
     void injectDueFaults() {
@@ -120,6 +123,10 @@ final class FaultSchedule {
                 cluster.upgrade(randomMember());
             }
         }
+        if (timeline.nowNs() >= moveAtNs) {
+            moveAtNs = timeline.nowNs() + MOVE_INTERVAL_NS;
+            moveRemovedMember();
+        }
         if (timeline.nowNs() >= hangAtNs) {
             hangAtNs = nextFaultNs(HANG_MEAN_NS);
             if (cluster.beginFault()) {
@@ -127,6 +134,16 @@ final class FaultSchedule {
                 final long forNs = random.current().nextLong(2 * HANG_MEAN_NS);
                 members.get(id).hooks().block(random.current().nextBoolean() ? MemberHooks.SYNCER : MemberHooks.WRITING_AGENTS, forNs);
                 timeline.event("the disk of member " + id + " hangs for " + forNs / Timeline.MS + " ms");
+            }
+        }
+    }
+
+    private void moveRemovedMember() {
+        final SimulatedMember member = cluster.changes.moveRemovedMember();
+        if (member != null) {
+            timeline.event("member " + member.id() + " moves to " + cluster.changes.endpoint(member.id()));
+            if (member.isUp()) {
+                cluster.restart(member);
             }
         }
     }

@@ -3,6 +3,7 @@ package io.cairn.engine.sim;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cluster.membership.MemberChange;
+import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.raft.Membership;
@@ -12,22 +13,72 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Simulates an operator who changes members, abandons such changes, transfers leadership, and requests snapshots. Single-threaded. */
+/** Simulates an operator who changes and moves members, abandons changes, transfers leadership, and requests snapshots. Single-threaded. */
 final class MemberChanges {
     private final List<SimulatedMember> members;
+    private final SimulatedNetwork network;
     private final FaultMix mix;
     private final SplittableRandom random;
     private final Coverage coverage;
+    /** For each member, the highest term whose leader was asked to add it; 0 once it was seen as a member in that term or a later one. */
+    private final long[] additionTerms = new long[Membership.MEMBERS_MAX];
+    /** Bit mask of the members that a committed configuration has listed since they last moved. */
+    private long listedAtPresentAddress;
+    /** The highest term of a leader that {@link #moveRemovedMember} has seen. Earlier leaders may have an outdated configuration. */
+    private long highestTerm;
 
-    MemberChanges(final List<SimulatedMember> members, final FaultMix mix, final SplittableRandom random, final Coverage coverage) {
+    MemberChanges(
+        final List<SimulatedMember> members, final SimulatedNetwork network, final FaultMix mix, final SplittableRandom random,
+        final Coverage coverage) {
         this.members = members;
+        this.network = network;
         this.mix = mix;
         this.random = random;
         this.coverage = coverage;
     }
 
-    static String endpoint(final int id) {
-        return "127.0.0.1:" + (20_000 + 10 * id);
+    String endpoint(final int id) {
+        return network.endpoint(id);
+    }
+
+    /**
+     * Gives a new address to a member whose removal has been committed, unless a leader may be adding it at the old one. Later changes add it at the
+     * new address. Returns that member, which must be restarted if it is running, or null.
+     */
+    SimulatedMember moveRemovedMember() {
+        for (final SimulatedMember leader : members) {
+            if (leader.isAwake() && leader.engine().isLeader()) {
+                final SimulatedMember moved = moveRemovedMember(EngineAccess.control(leader.engine()).status());
+                if (moved != null) {
+                    return moved;
+                }
+            }
+        }
+        return null;
+    }
+
+    void move(final int id) {
+        listedAtPresentAddress &= ~(1L << id);
+        network.move(id);
+        coverage.add(Coverage.Event.MEMBER_MOVED);
+    }
+
+    private SimulatedMember moveRemovedMember(final MemberStatus leader) {
+        highestTerm = Math.max(highestTerm, leader.term());
+        if (leader.term() < highestTerm || leader.commitIndex() < leader.lastIndex()) {
+            return null;
+        }
+        for (final SimulatedMember member : members) {
+            final int id = member.id();
+            if (leader.configuration().membership().isMember(id)) {
+                additionTerms[id] = additionTerms[id] > leader.term() ? additionTerms[id] : 0;
+                listedAtPresentAddress |= 1L << id;
+            } else if ((listedAtPresentAddress & 1L << id) != 0 && additionTerms[id] < leader.term() && (member.isAwake() || !member.isUp())) {
+                move(id);
+                return member;
+            }
+        }
+        return null;
     }
 
     /** Requests one random operation from the leader, and returns its description for the event log. */
@@ -65,6 +116,7 @@ final class MemberChanges {
             // Unless isChanging is set, change only spares: removing healthy members could make those with damaged disks a majority.
             edits.add(edit(membership, mix.isChanging() ? random.nextInt(all) : mix.members() + random.nextInt(mix.spares())));
         }
+        trackAdditions(control.status().term(), edits);
         control.changeMembership(new PendingChange(edits, random.nextInt(4) == 0, (text, code) -> {
             if (code == Proposal.ACCEPTED) {
                 edits.forEach(this::recordCoverage);
@@ -75,6 +127,12 @@ final class MemberChanges {
             }
         }));
         return "changes " + edits + " are asked for, of " + membership;
+    }
+
+    private void trackAdditions(final long term, final List<PendingChange.Edit> edits) {
+        for (final PendingChange.Edit edit : edits) {
+            additionTerms[edit.id()] = edit.endpoint().isEmpty() ? additionTerms[edit.id()] : Math.max(term, additionTerms[edit.id()]);
+        }
     }
 
     /** Adds edits that replace the membership with one to three random members, or with the leader alone. */

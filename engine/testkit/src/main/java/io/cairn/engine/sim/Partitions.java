@@ -56,6 +56,13 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
         return durationNs;
     }
 
+    /** Cuts one member off from all others, or connects it again. */
+    void isolate(final int id, final boolean isCut) {
+        network.restoreLinks();
+        disconnectGroups(isCut ? 1L << id : 0, -1);
+        events.accept("member " + id + (isCut ? " is cut off" : " is connected again"));
+    }
+
     private void disconnectGroups(final long side, final int bridge) {
         for (int from = 0; from < members.size(); from++) {
             for (int to = 0; to < members.size(); to++) {

@@ -321,6 +321,7 @@ final class SimulatedMember {
     void recover() {
         if (!mix.variant().isSingleNode()) {
             ClusterRecovery.examine(newContext(), id).accept(disk.randomId());
+            network.onRestored();
         }
         isRecovered = true;
     }
@@ -331,9 +332,9 @@ final class SimulatedMember {
         final ClusterContext cluster = new ClusterContext().memberId(id).bootstrap(id < mix.members() && !isRecovered).transport(
             clusterId -> network.connect(id), random.nextLong());
         for (int member = 0; member < mix.members(); member++) {
-            cluster.member(member, MemberChanges.endpoint(member));
+            cluster.member(member, network.endpoint(member));
         }
-        cluster.member(id, MemberChanges.endpoint(id));
+        cluster.member(id, network.endpoint(id));
         final EngineContext context = mix.variant().isSingleNode() ? newContext() : newContext().cluster(cluster);
         machine.configure(id, context);
         try {

@@ -19,10 +19,12 @@ import java.util.function.LongSupplier;
 
 /**
  * The network between simulated members. Raft messages pass through the production codec. They may be lost, duplicated, delayed, reordered or
- * corrupted, and links may be cut in one direction. Single-threaded; one seed determines all faults.
+ * corrupted, and links may be cut in one direction. A message arrives only if its sender has the receiver's present address. Single-threaded; one
+ * seed determines all faults.
  */
 final class SimulatedNetwork {
     private static final int QUEUE_MAX = 256;
+    private static final int RESTORED_MOVE_COUNT = 128;
     private static final int BUFFER_LENGTH = 20 * 1024;
 
     private final SplittableRandom random;
@@ -32,6 +34,8 @@ final class SimulatedNetwork {
     private final SimulatedTransport[] transports;
     /** Bit {@code to} of {@code setLinkDown[from]} is set while messages from member {@code from} to member {@code to} are dropped. */
     private final long[] downLinks;
+    /** How often each member has moved. It listens at the new address from its next start on. */
+    private final int[] moveCounts;
     private final ArrayDeque<UnsafeBuffer> freeBuffers = new ArrayDeque<>();
     private final Listener listener;
     private boolean isHealed;
@@ -73,6 +77,24 @@ final class SimulatedNetwork {
         this.listener = listener;
         transports = new SimulatedTransport[members];
         downLinks = new long[members];
+        moveCounts = new int[members];
+    }
+
+    /** Returns the address with which the member is started, and at which an operator adds it. */
+    String endpoint(final int id) {
+        return "127.0.0." + (1 + moveCounts[id]) + ":" + (20_000 + 10 * id);
+    }
+
+    void move(final int id) {
+        moveCounts[id]++;
+    }
+
+    /** If the run moves members, gives each another address than it had in the cluster that was backed up. */
+    void onRestored() {
+        if (mix.variant().isMoving()) {
+            java.util.Arrays.fill(moveCounts, RESTORED_MOVE_COUNT);
+            coverage.add(Coverage.Event.RESTORED_AT_NEW_ADDRESSES);
+        }
     }
 
     /** Returns a new transport for a starting member. Messages still in flight to its previous process are dropped. */
@@ -134,9 +156,14 @@ final class SimulatedNetwork {
         }
     }
 
-    /** Returns the destination's transport, or null if that member is down or the link is cut. */
-    private SimulatedTransport receiver(final int from, final int to) {
-        return to < transports.length && (downLinks[from] & 1L << to) == 0 ? transports[to] : null;
+    /** Returns the destination's transport, or null if that member is down, the link is cut, or the sender has another address for it. */
+    private SimulatedTransport receiver(final SimulatedTransport from, final int to) {
+        final SimulatedTransport receiver = to < transports.length && (downLinks[from.self] & 1L << to) == 0 ? transports[to] : null;
+        if (receiver != null && !receiver.endpoint.equals(from.peerEndpoints[to])) {
+            coverage.add(Coverage.Event.SENT_TO_AN_OLD_ADDRESS);
+            return null;
+        }
+        return receiver;
     }
 
     /** Builds a packet with its delivery time, possibly corrupting or delaying it. */
@@ -164,12 +191,16 @@ final class SimulatedNetwork {
         private final RecordRun records = new RecordRun();
         private final SimulatedTransfers transfers;
         private final MessageCodec codec = new MessageCodec(0);
+        private final String endpoint;
+        /** The address to which this member sends each peer's messages, by the rules of {@link Transport#linkNonMember}. */
+        private final String[] peerEndpoints = new String[Membership.MEMBERS_MAX];
         private long peers;
         private long nonMemberPeers;
 
         SimulatedTransport(final int self) {
             this.self = self;
-            transfers = new SimulatedTransfers(self);
+            endpoint = endpoint(self);
+            transfers = new SimulatedTransfers(this);
         }
 
         @Override
@@ -198,7 +229,7 @@ final class SimulatedNetwork {
             if (!listener.onSent(out)) {
                 return false;
             }
-            final SimulatedTransport to = receiver(self, out.to);
+            final SimulatedTransport to = receiver(this, out.to);
             if (to == null) {
                 // The peer is down or unreachable. Sometimes report success anyway, because Aeron accepts messages for a while before it notices.
                 return random.nextBoolean();
@@ -230,18 +261,10 @@ final class SimulatedNetwork {
 
         @Override
         public boolean send(final Hello out) {
-            final SimulatedTransport to = receiver(self, out.to);
+            final SimulatedTransport to = receiver(this, out.to);
             if (to != null && to.inbox.size() < QUEUE_MAX && !shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
                 final Packet packet = newPacket(null, 0);
-                packet.handshake = new Hello();
-                packet.handshake.from = out.from;
-                packet.handshake.to = out.to;
-                packet.handshake.status = out.status;
-                packet.handshake.incarnation = out.incarnation;
-                packet.handshake.clusterId = out.clusterId;
-                packet.handshake.listHash = out.listHash;
-                packet.handshake.endpoint = out.endpoint;
-                packet.handshake.machine.set(out.machine);
+                packet.handshake = out.copy();
                 to.inbox.add(packet);
                 coverage.add(Coverage.Event.INTRODUCTION);
             }
@@ -249,8 +272,9 @@ final class SimulatedNetwork {
         }
 
         @Override
-        public void linkNonMember(final int id, final String endpoint) {
+        public void linkNonMember(final int id, final String claimed) {
             if (id != self && id < transports.length) {
+                peerEndpoints[id] = (peers & 1L << id) != 0 && peerEndpoints[id] != null ? peerEndpoints[id] : claimed;
                 nonMemberPeers |= 1L << id;
             }
         }
@@ -271,6 +295,10 @@ final class SimulatedNetwork {
                 codec.clusterId(configuration.clusterId());
             }
             peers = configuration.membership().members() & ~(1L << self) & (1L << Membership.MEMBERS_MAX) - 1;
+            for (long rest = peers; rest != 0; rest &= rest - 1) {
+                final int id = Long.numberOfTrailingZeros(rest);
+                peerEndpoints[id] = configuration.endpoint(id) == null ? peerEndpoints[id] : configuration.endpoint(id);
+            }
         }
 
         @Override
@@ -298,10 +326,10 @@ final class SimulatedNetwork {
 
     /** The channel that carries snapshot transfers between members. */
     private final class SimulatedTransfers implements TransferChannel {
-        private final int self;
+        private final SimulatedTransport self;
         private final PriorityQueue<Packet> inbox = new PriorityQueue<>();
 
-        SimulatedTransfers(final int self) {
+        SimulatedTransfers(final SimulatedTransport self) {
             this.self = self;
         }
 
