@@ -76,7 +76,7 @@ final class SimulatedCluster implements FaultInjector.Host {
             clients.add(new SimulatedClient(id, own, timeline::readClock, coverage, workload, mix.sessionTimeoutMs()));
         }
         logTime = new LogTimeChecker(mix, coverage);
-        changes = new MemberChanges(members, mix, random.current().split(), coverage);
+        changes = new MemberChanges(members, network, mix, random.current().split(), coverage);
         views = new OpenViewChecker(members, mix, random.current().split(), timeline::readClock, coverage);
         volume = mix.variant().hasVolume() && machine.isKeyValue() ? new FullVolumeChecker(shared, this, random.current().split()) : null;
         if (mix.isClockDrifting()) {

@@ -111,6 +111,10 @@ final class Simulation implements FeatureScenario.Host {
             clients.forEach(SimulatedClient::resume);
             isSettled = isSettled && checks.runUntilSettled();
         }
+        if (isSettled && cluster.mix.variant().isMoving() && new MovedLeader(shared, cluster).run()) {
+            clients.forEach(SimulatedClient::resume);
+            isSettled = checks.runUntilSettled();
+        }
         if (isSettled) {
             checks.verify();
         } else {

@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
  * @param isPermanentKeys whether basic clients and floods write keys without a time to live. Only then can puts use the write buffer.
  * @param volume each member's disk capacity in bytes, which a {@link VolumeFiller} fills; 0 for no limit. See {@link #hasVolume}.
  * @param isSnapshotDamage whether a bit flips in a single node's newest snapshot while it has a fallback.
+ * @param isMoving whether removed members and restored clusters get new addresses.
  * @param isWindows whether disks follow the file rules of Windows. It is never drawn at random; only a {@link Reduction} sets it.
  */
 record Variant(
@@ -31,6 +32,7 @@ record Variant(
     boolean isPermanentKeys,
     long volume,
     boolean isSnapshotDamage,
+    boolean isMoving,
     boolean isWindows) {
 
     static Variant draw(final SplittableRandom random) {
@@ -45,9 +47,10 @@ record Variant(
         final boolean isPermanentKeys = random.nextInt(5) < 2;
         final long volume = random.nextInt(isSingleNode ? 2 : 20) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0;
         final boolean isSnapshotDamage = isSingleNode && random.nextInt(3) > 0;
+        final boolean isMoving = random.nextInt(3) > 0 && !isSingleNode;
         return new Variant(
             isSingleNode, isLargeState, isApplication, settings, passingErrorMeanNs, isLostPages, isSickDisk, isUpgrade, isPermanentKeys, volume,
-            isSnapshotDamage, false);
+            isSnapshotDamage, isMoving, false);
     }
 
     /**
