@@ -12,6 +12,7 @@ import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
@@ -279,6 +280,12 @@ final class EveryMethod {
         }
         if (BulkLoader.Options.class == type) {
             return BulkLoader.Options.DEFAULT;
+        }
+        if (TypedTable.class == type) {
+            return new TypedTable<>((KeyValueTable)argument(KeyValueTable.class, number), KeyCodec.BYTES, Codec.BYTES);
+        }
+        if (Object.class == type) {
+            return known.get(byte[].class);
         }
         if (SessionIdentity.class == type) {
             return null;
