@@ -23,7 +23,7 @@ final class CLibrary {
     private final Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
     private final Function open = function("open", Type.SINT, Type.POINTER, Type.SINT, Type.SINT);
     private final Function close = function("close", Type.SINT, Type.SINT);
-    private final Function fallocate = function("fallocate", Type.SINT, Type.SINT, Type.SINT, Type.SINT64, Type.SINT64);
+    private final Function fallocate = function("fallocate", true, Type.SINT, Type.SINT, Type.SINT, Type.SINT64, Type.SINT64);
     private final Function mmap = function("mmap", Type.POINTER, Type.POINTER, Type.UINT64, Type.SINT, Type.SINT, Type.SINT, Type.SINT64);
     private final Function munmap = function("munmap", Type.SINT, Type.POINTER, Type.UINT64);
     private final Function madvise = function("madvise", Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
