@@ -1,8 +1,11 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.LogFollower;
+import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.wal.io.DirectoryLock;
 import org.agrona.CloseHelper;
@@ -26,6 +29,8 @@ public final class BackupFollower implements AutoCloseable {
 
     private static final long POLL_MS = 500;
     private static final long SNAPSHOT_BACKOFF_MAX_MS = 30_000;
+    /** How many members may be lost before the first snapshot is in the backup. */
+    private static final int FIRST_ATTEMPTS = 5;
 
     private final LogFollower follower;
     private final CommittedLog log;
@@ -69,13 +74,27 @@ public final class BackupFollower implements AutoCloseable {
     BackupFollower start() {
         try {
             logThread.start();
-            addSnapshot();
+            addFirstSnapshot();
             snapshotThread.start();
             return this;
         } catch (final RuntimeException | Error ex) {
             failure = ex;
             stop();
             throw ex;
+        }
+    }
+
+    private void addFirstSnapshot() {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                addSnapshot();
+                return;
+            } catch (final KeyValueException | MemberSnapshots.MemberException ex) {
+                final boolean isFailover = !(ex instanceof KeyValueException refusal) || refusal.status() == ReplyStatus.UNAVAILABLE;
+                if (!isFailover || attempt == FIRST_ATTEMPTS || awaitStop(POLL_MS)) {
+                    throw ex;
+                }
+            }
         }
     }
 
@@ -133,6 +152,7 @@ public final class BackupFollower implements AutoCloseable {
         try {
             return stopped.await(timeoutMs, TimeUnit.MILLISECONDS);
         } catch (final InterruptedException byClose) {
+            Thread.currentThread().interrupt();
             return true;
         }
     }

@@ -94,7 +94,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     private Version.Answer request(final byte operation, final long position, final int length, final Path path) {
         final Version.Answer answer = query(operation, position, length, path);
         if (answer.status() == SnapshotFiles.FAILED) {
-            throw new EngineException("the member: " + SnapshotFiles.text(answer.body()));
+            throw new MemberException("the member: " + SnapshotFiles.text(answer.body()));
         }
         return answer;
     }
@@ -181,6 +181,15 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     @Override
     public void close() {
         member.close();
+    }
+
+    /** Thrown if the member fails a request, for example because it is shutting down. Another member may succeed. */
+    public static final class MemberException extends EngineException {
+        private static final long serialVersionUID = 1L;
+
+        MemberException(final String message) {
+            super(message);
+        }
     }
 
     /** A remote snapshot file, which the member keeps open until it is closed here or the session ends. */

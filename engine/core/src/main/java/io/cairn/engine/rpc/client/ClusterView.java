@@ -35,6 +35,8 @@ final class ClusterView {
     private long members;
     private long clusterId;
     private boolean isSurveyDue;
+    /** The endpoint that last lost or refused a version, or null. */
+    private String lostVersionTarget;
 
     ClusterView(final RemoteSettings settings) {
         this.settings = settings;
@@ -153,6 +155,15 @@ final class ClusterView {
     /** Returns the endpoints to try after this many failures in a row. Former members get their turn only after the current ones. */
     List<String> candidates(final int failureCount) {
         return failureCount < currentTargets.size() ? currentTargets : targets;
+    }
+
+    void onVersionLost(final String target) {
+        lostVersionTarget = target;
+    }
+
+    /** Returns the endpoint to ask first for a version. Asking one that has just failed would cost another liveness timeout. */
+    String versionTarget() {
+        return lostVersionTarget == null ? targets.get(0) : targetAfter(lostVersionTarget, 0);
     }
 
     /** Returns the endpoint to try after the one that has failed. */

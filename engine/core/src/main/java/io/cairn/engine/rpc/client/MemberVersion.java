@@ -141,7 +141,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         if (currentRequest == null || isEnded || isBackingOff) {
             return 0;
         }
-        target = target == null ? agent.targets().get(0) : target;
+        target = target == null ? agent.view().versionTarget() : target;
         isPaused = false;
         isQueued = true;
         agent.channels().enqueue(target, SharedChannel.Purpose.VERSIONS, this, nowNs);
@@ -219,6 +219,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     public void onLost(final String why, final boolean isRejected, final long nowNs) {
         explanation = why;
         isQueued = false;
+        agent.view().onVersionLost(target);
         if (versionId != 0) {
             isKeepAlive = false;
             deliverReply(VersionReply.empty(VersionReply.GONE, why));
