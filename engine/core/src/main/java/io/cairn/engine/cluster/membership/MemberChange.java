@@ -91,7 +91,7 @@ public final class MemberChange {
         isAbandoning = true;
         voters = current.voters() | current.readmitted();
         learners = current.learners() & ~voters;
-        for (long rest = current.target() & learners; rest != 0; rest &= rest - 1) {
+        for (long rest = learners & ~current.targetLearners(); rest != 0; rest &= rest - 1) {
             learners &= current.incarnation(Long.numberOfTrailingZeros(rest)) == 0 ? ~Long.lowestOneBit(rest) : ~0L;
         }
         return null;

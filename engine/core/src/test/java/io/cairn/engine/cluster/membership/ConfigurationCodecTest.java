@@ -1,6 +1,7 @@
 package io.cairn.engine.cluster.membership;
 
 import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,16 @@ final class ConfigurationCodecTest {
             }
             assertEquals(configuration, ConfigurationCodec.decode(ConfigurationCodec.encode(configuration)));
         }
+    }
+
+    @Test
+    void shouldStoreReadmissionsOnlyWhereEveryMemberCanReadThem() {
+        final Membership staged = Membership.ofMasks(0b011, 0, 0b100, 0b111, 0);
+        final ClusterConfiguration marked = ClusterConfiguration.of(staged.withReadmitted(0b100)).withClusterId(7).withEndpoint(2, "c:3");
+        final ClusterConfiguration current = marked.withFeatureLevel(FeatureLevel.CURRENT);
+        assertEquals(current, ConfigurationCodec.decode(ConfigurationCodec.encode(current)));
+        assertEquals(5, ConfigurationCodec.encode(marked.withFeatureLevel(FeatureLevel.COMPRESSED_SNAPSHOTS))[0]);
+        assertEquals(5, ConfigurationCodec.encode(current.withMembership(staged))[0]);
     }
 
     @Test

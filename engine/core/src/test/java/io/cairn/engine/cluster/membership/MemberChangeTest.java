@@ -69,6 +69,19 @@ final class MemberChangeTest {
     }
 
     @Test
+    void shouldKeepAReadmissionAndDropASilentMemberHoweverOftenAChangeIsAbandoned() {
+        Membership staged = Membership.ofMasks(0b0011, 0, 0b1100, 0b1111, 0).withIncarnation(2, 999).withReadmitted(0b100);
+        for (int i = 0; i < 2; i++) {
+            final MemberChange abandoned = new MemberChange(staged);
+            assertNull(abandoned.edit(MemberChange.ABANDON, 0, 0));
+            assertNull(abandoned.refusal());
+            staged = abandoned.proposedMembership();
+            assertEquals(0b111, staged.target());
+            assertEquals(0, staged.targetLearners());
+        }
+    }
+
+    @Test
     void shouldAllowAChangeBesideAReadmission() {
         final MemberChange removal = new MemberChange(Membership.ofMasks(0b011, 0, 0b100, 0b111, 0).withReadmitted(0b100));
         assertNull(removal.edit(MemberChange.ADD, 3, 103));
