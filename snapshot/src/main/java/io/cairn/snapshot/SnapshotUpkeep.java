@@ -199,11 +199,6 @@ public final class SnapshotUpkeep {
         return inventory.catalog.size();
     }
 
-    /** Returns the size of the snapshots that the newest one does not need: the fallback, and older ones. Thread-safe. */
-    public long olderBytes() {
-        return Math.max(0, inventory.totalBytes() - inventory.chainBytes());
-    }
-
     long scratchBytesMax() {
         return scratchBytesMax;
     }

@@ -21,10 +21,11 @@ final class StorageSummary {
     private enum Part {
         LIVE("live data", "diskLiveBytes"),
         DEAD("dead pages", "diskDeadBytes"),
+        /** All other snapshots, an unfinished one included, if there is a fallback. */
         FALLBACK("fallback", "diskFallbackBytes"),
         LOG("log", "diskLogBytes"),
         SPARES("spare segments", "diskSpareBytes"),
-        /** Page indexes, unfinished and damaged snapshots, and the small files. */
+        /** The small files, and unfinished or damaged snapshots if there is no fallback. */
         OTHER("other files", "diskOtherBytes");
 
         private final String label;
@@ -92,11 +93,11 @@ final class StorageSummary {
      */
     private Map<Part, Long> diskParts() {
         final Map<Part, Long> parts = new EnumMap<>(Part.class);
-        if (samples.stream().anyMatch(sample -> sample.counter() == EngineCounter.SNAPSHOT_OLDER)) {
+        if (samples.stream().anyMatch(sample -> sample.counter() == EngineCounter.LOG_SEGMENTS_DISK)) {
             final long snapshotBytes = value(EngineCounter.SNAPSHOT_DISK);
             parts.put(Part.LIVE, Math.min(snapshotBytes, value(EngineCounter.SNAPSHOT_LIVE_STORED)));
             parts.put(Part.DEAD, Math.min(snapshotBytes - sum(parts), value(EngineCounter.SNAPSHOT_DEAD)));
-            parts.put(Part.FALLBACK, Math.min(snapshotBytes - sum(parts), value(EngineCounter.SNAPSHOT_OLDER)));
+            parts.put(Part.FALLBACK, value(EngineCounter.SNAPSHOT_FALLBACK) == 0 ? 0 : snapshotBytes - sum(parts));
             parts.put(Part.LOG, Math.min(value(EngineCounter.LOG_DISK), value(EngineCounter.LOG_SEGMENTS_DISK)));
             parts.put(Part.SPARES, value(EngineCounter.LOG_DISK) - parts.get(Part.LOG));
             parts.put(Part.OTHER, Math.max(0, value(EngineCounter.DISK_USED) - sum(parts)));

@@ -45,9 +45,10 @@ class StatReportTest {
                 EngineCounter.SNAPSHOT_WRITTEN, 2_500, EngineCounter.SNAPSHOT_COPIED, 500, EngineCounter.DISK_USED, 480,
                 EngineCounter.STATE_LIVE, 320, EngineCounter.VOLUME_HEADROOM, 64)
                 .forEach((counter, mebibytes) -> counters.counter(counter).setRelease((long)mebibytes << 20));
-            Map.of(EngineCounter.SNAPSHOT_DISK, 301, EngineCounter.SNAPSHOT_DEAD, 80, EngineCounter.SNAPSHOT_OLDER, 120, EngineCounter.LOG_DISK, 178,
+            Map.of(EngineCounter.SNAPSHOT_DISK, 300, EngineCounter.SNAPSHOT_DEAD, 80, EngineCounter.LOG_DISK, 178,
                 EngineCounter.LOG_SEGMENTS_DISK, 114, EngineCounter.DISK_HELD_OPEN, 7)
                 .forEach((counter, mebibytes) -> counters.counter(counter).setRelease((long)mebibytes << 20));
+            counters.counter(EngineCounter.SNAPSHOT_FALLBACK).setRelease(1);
             counters.counter(EngineCounter.SNAPSHOT_REASON).setRelease(Reason.IDLE.ordinal());
             counters.counter(EngineCounter.WRITE_STALL_REASON).setRelease(Reason.SPACE.ordinal());
             counters.counter(EngineCounter.WRITE_STALL).setRelease(1_500_000_000L);

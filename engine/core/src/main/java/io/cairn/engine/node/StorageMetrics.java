@@ -69,7 +69,6 @@ final class StorageMetrics {
         set(EngineCounter.SNAPSHOT_DISK, disk.snapshotBytes());
         set(EngineCounter.DISK_USED, diskBytes);
         set(EngineCounter.LOG_SEGMENTS_DISK, log.sizeBytes());
-        set(EngineCounter.SNAPSHOT_OLDER, snapshots.upkeep().olderBytes());
         set(EngineCounter.DISK_HELD_OPEN, positions.space.holders.deletedOpenBytes);
         set(EngineCounter.SPACE_AMPLIFICATION_PERCENT, percent(diskBytes, liveBytes));
         set(EngineCounter.VOLUME_HEADROOM, positions.headroomBytes.get());
