@@ -277,8 +277,6 @@ public enum EngineCounter {
     SNAPSHOTS_BY_TERMS(1182, Kind.COUNTER, Unit.NONE, "Snapshots taken because many starts or elections had left a log segment nearly empty."),
     /** The part of {@link #LOG_DISK} that is not prepared or spare segments. */
     LOG_SEGMENTS_DISK(1204, Kind.GAUGE, Unit.BYTES, "Size of the segments that hold the log's entries."),
-    /** The part of {@link #SNAPSHOT_DISK} that the newest snapshot does not need. */
-    SNAPSHOT_OLDER(1205, Kind.GAUGE, Unit.BYTES, "Size of the fallback snapshot and of any other older ones."),
     /** Disk space that is not part of {@link #DISK_USED}, because its files have no names. */
     DISK_HELD_OPEN(1206, Kind.GAUGE, Unit.BYTES, "Size of deleted snapshot files that iterators and backups keep open.");
 
