@@ -1,6 +1,8 @@
 package io.cairn.engine.upgrade;
 
 import io.cairn.engine.Backup;
+import io.cairn.engine.Cairn;
+import io.cairn.engine.Checkpoint;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.HandDrivenCluster;
@@ -112,8 +114,22 @@ final class ReleasedDataTest {
     @Tag("full")
     void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
+        try (KeyValueStore inPlace = Cairn.openReadOnly(context(dir.resolve("node-backup")))) {
+            assertArrayEquals(bytes(city), inPlace.table("cities").get(bytes("IT")));
+        }
         new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
         checkAndContinue(dir.resolve("restored"), digest(state), visits, city);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"199df4d, node", "7fa6afe, killed", "ac0424c9, chain", "b3c22e5c, node"})
+    @Tag("full")
+    void shouldCheckpointTheDirectoryOfARelease(final String release, final String name) throws IOException {
+        unpack(release);
+        new Checkpoint(dir.resolve("checkpoint")).take(context(dir.resolve(name)));
+        try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("checkpoint")))) {
+            assertEquals(digest(name), engine.digest(false).value());
+        }
     }
 
     /** Its increment names a base that the backup lacks: it has the merged snapshot that replaces that base. */
