@@ -78,6 +78,11 @@ public final class CommandLines {
     static final class MissingCapacity extends MissingPeers {
     }
 
+    /** Placeholder for {@code locks} if the peers module is not on the class path. */
+    @Command(name = "locks", description = "Measures the hand-overs per second of a contended lock, in turns with etcd.")
+    static final class MissingLocks extends MissingPeers {
+    }
+
     /** Placeholder for {@code run} if the peers module is not on the class path. */
     @Command(name = "run", description = "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.")
     static final class MissingRun extends MissingPeers {
@@ -128,7 +133,8 @@ public final class CommandLines {
         final CommandLine commandLine = new CommandLine(new Root())
             .addSubcommand(peersCommand("RunCommand", MissingRun.class))
             .addSubcommand(peersCommand("PeersCommand", MissingPeers.class))
-            .addSubcommand(peersCommand("CapacityCommand", MissingCapacity.class));
+            .addSubcommand(peersCommand("CapacityCommand", MissingCapacity.class))
+            .addSubcommand(peersCommand("LocksCommand", MissingLocks.class));
         for (final CommandLine subcommand : commandLine.getSubcommands().values()) {
             subcommand.getCommandSpec().mixinStandardHelpOptions(!(subcommand.getCommand() instanceof HelpCommand));
         }

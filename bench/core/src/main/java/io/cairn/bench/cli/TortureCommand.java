@@ -56,6 +56,10 @@ final class TortureCommand implements Callable<Integer> {
         description = "Clients at the same time (default: ${DEFAULT-VALUE}).")
     private long clients;
 
+    @Option(names = "--contenders", paramLabel = "N", converter = Converters.Count.class,
+        description = "Processes that compete for a lock, and are paused, killed and cut off; their fenced writes must not interleave.")
+    private long contenders;
+
     @Option(names = "--rate", paramLabel = "N", converter = Converters.Count.class,
         description = "Most operations per second of each client (default: no limit).")
     private Long rate;
@@ -104,6 +108,8 @@ final class TortureCommand implements Callable<Integer> {
     public Integer call() {
         DataOptions.require(spec.commandLine(), members <= MEMBERS_MAX, "--members " + members + " is more than " + MEMBERS_MAX);
         DataOptions.require(spec.commandLine(), clients <= CLIENTS_MAX, "--clients " + clients + " is more than " + CLIENTS_MAX);
+        DataOptions.require(spec.commandLine(), contenders <= CLIENTS_MAX, "--contenders " + contenders + " is more than " + CLIENTS_MAX);
+        DataOptions.require(spec.commandLine(), contenders == 0 || !usesTls, "--contenders cannot be combined with --tls");
         final long chosen = seed == null ? System.nanoTime() >>> 10 & 0xFFFF_FFFFL : seed;
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seed " + chosen);
@@ -125,7 +131,7 @@ final class TortureCommand implements Callable<Integer> {
 
     private Torture.Plan plan(final Path directory, final long chosen) {
         final List<String> arguments = new EngineSettings(profile, durability, null, overrides).nodeArguments();
-        return new Torture.Plan((int) members, (int) clients, rate == null ? 0 : rate, usesTls,
+        return new Torture.Plan((int) members, (int) clients, (int) contenders, rate == null ? 0 : rate, usesTls,
             minutes == null ? durationNs : TimeUnit.MINUTES.toNanos(minutes), chosen, directory,
             arguments, List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), faults);
     }
@@ -136,6 +142,9 @@ final class TortureCommand implements Callable<Integer> {
             + Figures.nanos(report.longestOutageNs()));
         out.println("faults: " + report.faultCounts());
         out.println("progress required during " + report.progressChecks() + " faults; " + Figures.count(report.watchedCount()) + " changes watched");
+        if (report.lockSummary() != null) {
+            out.println("lock: " + report.lockSummary());
+        }
         report.skipped().forEach(reason -> out.println("skipped: " + reason));
         out.println("digest of all members: " + report.digest());
         CheckHistoryCommand.explain(out, report.verdict());
@@ -168,6 +177,7 @@ final class TortureCommand implements Callable<Integer> {
         document.put("watched", report.watchedCount());
         document.put("harm", report.faultCounts());
         document.put("skipped", report.skipped());
+        document.put("lock", report.lockSummary());
         document.put("digest", report.digest());
         document.put("history", CheckHistoryCommand.document(report.verdict()));
         document.put("findings", report.findings());

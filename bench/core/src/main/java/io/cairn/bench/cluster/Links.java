@@ -1,6 +1,6 @@
 package io.cairn.bench.cluster;
 
-import io.aeron.driver.Configuration;
+import io.cairn.engine.net.driver.DatagramLoss;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,9 +12,9 @@ import java.util.List;
 
 /**
  * Injects packet loss and one-way partitions between member processes. The controlling process and all members map a small file with one byte per
- * ordered pair of members: the percentage of packets to drop. {@link LossyEndpoint} applies it inside each member's media driver.
+ * ordered pair of members: the percentage of packets to drop. {@link LossyLinks} applies it inside each member's media driver.
  *
- * <p>The machine's network configuration is untouched, so no privileges or cleanup are needed. Client traffic is never dropped.
+ * <p>The machine's network configuration is untouched, so no privileges or cleanup are needed. A last byte records that a packet was dropped.
  *
  * <p>Thread-safe.
  */
@@ -43,22 +43,22 @@ public final class Links {
         this.file = file;
         this.members = members;
         this.port = port;
-        loss = map(file, members * members);
+        loss = map(file, members);
         heal();
     }
 
-    static MappedByteBuffer map(final Path file, final int length) {
+    static MappedByteBuffer map(final Path file, final int members) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            return channel.map(FileChannel.MapMode.READ_WRITE, 0, length);
+            return channel.map(FileChannel.MapMode.READ_WRITE, 0, members * members + 1);
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
     }
 
-    /** Returns the JVM flags that install {@link LossyEndpoint} in the given member's process. */
+    /** Returns the JVM flags that install {@link LossyLinks} in the given member's process. */
     public List<String> flags(final int id) {
         return List.of(
-            "-D" + Configuration.SEND_CHANNEL_ENDPOINT_SUPPLIER_PROP_NAME + "=" + LossyEndpoint.class.getName(),
+            "-D" + DatagramLoss.PROPERTY + "=" + LossyLinks.class.getName(),
             "-D" + FILE + "=" + file.toAbsolutePath(),
             "-D" + MEMBER + "=" + id,
             "-D" + MEMBERS + "=" + members,
@@ -81,5 +81,10 @@ public final class Links {
         for (int i = 0; i < members * members; i++) {
             loss.put(i, (byte) 0);
         }
+    }
+
+    /** Returns true if any process has dropped a packet, which shows that the faults take effect. */
+    public boolean hasLostAny() {
+        return loss.get(members * members) != 0;
     }
 }

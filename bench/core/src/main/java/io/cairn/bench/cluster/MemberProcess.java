@@ -55,15 +55,25 @@ public final class MemberProcess implements AutoCloseable {
     public MemberProcess(
         final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags,
         final boolean bootstraps) {
-        this.id = id;
-        command = javaCommand(jvmFlags, MAIN);
+        this("member", id, javaCommand(jvmFlags, MAIN), directory);
         command.addAll(List.of("node", "--id", Integer.toString(id), "--members", members, "--data-dir", dataDirectory(directory, id).toString()));
         if (bootstraps) {
             command.add("--bootstrap");
         }
         command.addAll(arguments);
-        out = directory.resolve("member-" + id + ".out");
-        err = directory.resolve("member-" + id + ".err");
+    }
+
+    /** Prepares any process that is to be paused and killed like a member. The role names its output files. */
+    public MemberProcess(final String role, final int id, final List<String> command, final Path directory) {
+        this.id = id;
+        this.command = command;
+        out = directory.resolve(role + "-" + id + ".out");
+        err = directory.resolve(role + "-" + id + ".err");
+    }
+
+    /** Returns the file that collects the standard output of all starts. */
+    public Path outputFile() {
+        return out;
     }
 
     /**

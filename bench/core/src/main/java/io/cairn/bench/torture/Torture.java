@@ -49,6 +49,7 @@ public final class Torture {
     private final Consumer<String> progress;
     private final List<String> findings = new ArrayList<>();
     private final List<Operation> history = new ArrayList<>();
+    private String lockSummary;
     private volatile boolean isNemesisFinished;
     private volatile boolean isFinished;
 
@@ -56,6 +57,7 @@ public final class Torture {
      * The parameters of a torture run.
      *
      * @param clients the number of concurrent clients that write.
+     * @param contenders the number of processes that compete for a lock; they cannot use TLS.
      * @param rate the most operations per second of each client, or 0 for no limit.
      * @param seed random seed for faults and client operations. Thread and OS timing still make runs non-deterministic.
      * @param directory parent of the members' data directories and output files.
@@ -63,6 +65,7 @@ public final class Torture {
     public record Plan(
         int members,
         int clients,
+        int contenders,
         long rate,
         boolean usesTls,
         long durationNs,
@@ -83,6 +86,7 @@ public final class Torture {
      * @param progressChecks how many times clients were required to make progress while a fault lasted.
      * @param watchedCount the number of changes that the watch received.
      * @param digest the members' common final digest, or null if their digests differ.
+     * @param lockSummary what the contenders did, or null if there were none.
      */
     public record Report(
         List<String> findings,
@@ -93,7 +97,8 @@ public final class Torture {
         long longestOutageNs,
         int progressChecks,
         long watchedCount,
-        String digest) {
+        String digest,
+        String lockSummary) {
 
         /** Returns the number of operations with the given outcome. */
         public long count(final Outcome outcome) {
@@ -125,8 +130,14 @@ public final class Torture {
         final FaultSchedule schedule = new FaultSchedule(plan.seed(), () -> isNemesisFinished);
         final Thread watcher = start(watch, "torture-watch");
         String digest = null;
-        try {
+        try (Contenders contenders = new Contenders(plan, cluster, () -> isNemesisFinished)) {
+            final Thread locking = plan.contenders() == 0 ? null : start(contenders, "torture-contenders");
             torture(clients, check, new Nemesis(cluster, operator, plan.faults(), schedule, check));
+            if (locking != null) {
+                join(locking);
+                findings.addAll(contenders.findings());
+                lockSummary = contenders.summary();
+            }
             progress.accept("reading everything back");
             final long endIndex = writeMarker(cluster, "ended");
             watch.endAfter(endIndex);
@@ -149,7 +160,7 @@ public final class Torture {
         final long longestSilenceNs = clients.stream().mapToLong(client -> client.recorder().longestOutageNs()).max().orElse(0);
         return new Report(
             List.copyOf(findings), List.copyOf(history), verdict, schedule.counts(), List.copyOf(cluster.skipped()), longestSilenceNs,
-            check.duringFaultCount(), watch.successCount(), digest);
+            check.duringFaultCount(), watch.successCount(), digest, lockSummary);
     }
 
     private void torture(final List<TortureClient> clients, final ProgressCheck check, final Nemesis nemesis) {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * {@link #context}.
  */
 final class TortureCluster implements AutoCloseable {
-    private static final int IDS = 16;
+    static final int IDS = 16;
     private static final int BUFFER_LENGTH = 1 << 20;
     private static final long DISK_BYTES = 96L << 20;
 
@@ -197,7 +197,7 @@ final class TortureCluster implements AutoCloseable {
         return Stream.concat(Stream.of("--cluster", endpoints()), tls.stream()).toList();
     }
 
-    private String endpoints() {
+    String endpoints() {
         return ids().stream().map(this::endpoint).collect(Collectors.joining(","));
     }
 
@@ -224,6 +224,11 @@ final class TortureCluster implements AutoCloseable {
 
     Links links() {
         return links;
+    }
+
+    /** Returns separate links from client processes to the members. The clients have the ids from {@link #IDS} on. */
+    Links newClientLinks(final int clients) {
+        return new Links(plan.directory().resolve("client-links"), IDS + clients, port);
     }
 
     CertificateFiles certificates() {

@@ -4,6 +4,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ChangeStream;
 import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.history.Operation;
 
@@ -40,7 +41,12 @@ final class TortureWatch implements Runnable, ProgressCheck.Survivor {
 
     @Override
     public void run() {
-        final KeyValueChanges handler = new KeyValueChanges(this::onChange);
+        final KeyValueChanges handler = new KeyValueChanges(AsyncKeyValue.DEFAULT_TABLE, new byte[0], change -> {
+            // The contenders for the lock create tables of their own.
+            if (change.kind() != KeyValueChange.Kind.CREATE_TABLE) {
+                onChange(change);
+            }
+        });
         try (CairnClient client = CairnClient.connect(context); ChangeStream stream = client.subscribe(1)) {
             while (stream.nextIndex() <= endIndex) {
                 if (stream.poll(handler, POLL_LIMIT, POLL_TIMEOUT) < 0) {

@@ -38,7 +38,8 @@ final class TortureTest {
 
     private Torture.Report torture(final int members, final int clients, final long seconds, final long seed, final Set<FaultKind> faults) {
         final boolean usesTls = faults.contains(FaultKind.CERTIFICATES);
-        final Torture.Plan plan = new Torture.Plan(members, clients, usesTls ? 100 : 0, usesTls, TimeUnit.SECONDS.toNanos(seconds), seed, directory,
+        final Torture.Plan plan = new Torture.Plan(members, clients, faults.contains(FaultKind.KILL) && !usesTls ? 2 : 0, usesTls ? 100 : 0, usesTls,
+            TimeUnit.SECONDS.toNanos(seconds), seed, directory,
             List.of("--profile", "small", "--set", usesTls ? "durability=group" : "durability=os"),
             List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), faults);
 

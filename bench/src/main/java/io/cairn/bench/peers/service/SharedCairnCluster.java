@@ -35,6 +35,10 @@ final class SharedCairnCluster implements SharedStore {
         store = client.keyValueStore();
     }
 
+    CairnClient client() {
+        return client;
+    }
+
     @Override
     public Client newClient() {
         return new CairnCalls(store, store);

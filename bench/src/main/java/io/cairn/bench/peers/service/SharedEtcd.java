@@ -80,6 +80,10 @@ final class SharedEtcd implements SharedStore {
         }
     }
 
+    io.etcd.jetcd.Client client() {
+        return client;
+    }
+
     @Override
     public Client newClient() {
         return new EtcdCalls(client.getKVClient());

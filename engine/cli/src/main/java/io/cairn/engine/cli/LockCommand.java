@@ -99,12 +99,11 @@ final class LockCommand implements Callable<Integer> {
 
     /** A signal closes the lease, which ends the wait and leaves the queue at once. */
     private FencedLock acquire(final Lease lease, final Interruption interruption) throws InterruptedException {
-        final Thread waiter = Thread.currentThread();
         final Thread closer = new Thread(() -> {
             if (interruption.awaitRequest(Long.MAX_VALUE)) {
                 lease.close();
             }
-        }, waiter.getName() + "-signal");
+        }, "cairn-lock-signal");
         closer.setDaemon(true);
         closer.start();
         final FencedLock lock;

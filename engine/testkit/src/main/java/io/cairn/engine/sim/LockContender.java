@@ -24,7 +24,7 @@ import java.util.SplittableRandom;
 final class LockContender implements Workload {
     private static final byte[] PREFIX = QueueEntry.prefix("lock");
     private static final long THINK_MAX_NS = 40 * Timeline.MS;
-    private static final int WRITES_PER_PAUSE = 25;
+    private static final int WRITES_PER_PAUSE = 15;
 
     final SimulatedClient client;
 
@@ -172,7 +172,7 @@ final class LockContender implements Workload {
         } else if (step == Step.WRITE) {
             scenario.onWrite(index, token);
             if (random.nextInt(WRITES_PER_PAUSE) == 0) {
-                dueNs += random.nextLong(LeaseScenario.TTL_NS / 2, 2 * LeaseScenario.TTL_NS);
+                dueNs += random.nextLong(LeaseScenario.TTL_NS / 2, 3 * LeaseScenario.TTL_NS);
             } else if (random.nextInt(3) == 0) {
                 state = Step.RELEASE;
             }

@@ -25,6 +25,9 @@ final class SendingSocket extends SendChannelEndpoint {
     /** How many recent setup frames are kept, to be resent as soon as a ticket arrives. The driver resends any others after 100 ms. */
     private static final int RECENT_SETUPS_MAX = 4;
 
+    /** Null unless faults are injected. */
+    private static final DatagramLoss LOSS = DatagramLoss.configured();
+
     /** Writes admission tokens. Null if there is no shared secret. */
     private final AdmissionToken token;
     /** The socket to send through, or null if this endpoint uses its own. */
@@ -113,6 +116,11 @@ final class SendingSocket extends SendChannelEndpoint {
     }
 
     private int transmit(final ByteBuffer buffer) {
+        if (LOSS != null && LOSS.isLost(peer)) {
+            final int length = buffer.remaining();
+            buffer.position(buffer.limit());
+            return length;
+        }
         return shared == null ? super.send(buffer) : shared.sendTo(buffer, peer);
     }
 
