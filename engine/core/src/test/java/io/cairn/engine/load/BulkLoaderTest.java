@@ -269,6 +269,27 @@ final class BulkLoaderTest {
     }
 
     @Test
+    void shouldFailOnAFullDiskAndCompleteWhenRepeatedWithRoom() throws IOException {
+        final int rows = 30_000;
+        try (Cairn cairn = open(dir, "disk.max", "24m"); BulkLoader loader = cairn.bulkLoader(SMALL.withMemoryBytes(12 << 20))) {
+            assertRefused(ReplyStatus.NO_SPACE, () -> loadScattered(loader, cairn, rows));
+            assertEquals(List.of(), spillFiles());
+            assertTrue(cairn.count() > 0);
+            assertEquals(loader.progress().rowsWritten(), cairn.count());
+            cairn.scan(KeyRange.all()).forEach(row -> assertArrayEquals(valueOf(row.key()), row.value()));
+        }
+        try (Cairn cairn = open(dir); BulkLoader loader = cairn.bulkLoader()) {
+            loadScattered(loader, cairn, rows);
+            assertEquals(rows, cairn.count());
+        }
+    }
+
+    private static void loadScattered(final BulkLoader loader, final KeyValueTable table, final int rows) {
+        new SplittableRandom(1).longs(rows).mapToObj(StoreRig::bytes).forEach(key -> loader.put(table, key, valueOf(key)));
+        loader.finish();
+    }
+
+    @Test
     void shouldFinishAcrossAFailover() {
         try (StoreRig rig = StoreRig.remote(dir, 3); KeyValueStore store = rig.store();
             BulkLoader loader = store.bulkLoader(SMALL.withMemoryBytes(1 << 20))) {
