@@ -268,7 +268,7 @@ public final class Backup {
      * become a gap. The rate limit applies to snapshots, and {@link #allowStale} does not apply.
      */
     public BackupFollower follow(final CairnClient client) {
-        return follow(CommittedLog.ofCluster(client::backupSession), backup -> backup.take(client), client::isOpen);
+        return newFollower(CommittedLog.ofCluster(client::backupSession), backup -> backup.take(client), client::isOpen).start(client.historyId());
     }
 
     /** Like {@link #follow(CairnClient)}, for a node in this process. In invoker mode, another thread must be driving the engine. */
@@ -276,7 +276,9 @@ public final class Backup {
         final NodeSource node = engine.backupSource();
         final IoBudget budget = engine.storage().log().ioBudget();
         checkDistinct(NodeStorage.snapshotDirectory(node.settings()));
-        return follow(CommittedLog.ofNode(node, NodeSource::park), backup -> backup.takeFromNode(node, budget, NodeSource::park), engine::isServing);
+        return newFollower(
+            CommittedLog.ofNode(node, NodeSource::park), backup -> backup.takeFromNode(node, budget, NodeSource::park), engine::isServing)
+            .start(engine.historyId());
     }
 
     /**
@@ -291,17 +293,17 @@ public final class Backup {
         }
         final Path from = snapshots == null ? dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY) : snapshots;
         checkDistinct(from);
-        return follow(CommittedLog.ofDirectory(storageIo, dataDirectory), backup -> backup.take(dataDirectory, from), () -> true);
+        return newFollower(CommittedLog.ofDirectory(storageIo, dataDirectory), backup -> backup.take(dataDirectory, from), () -> true).start(0);
     }
 
-    private BackupFollower follow(final CommittedLog log, final Consumer<Backup> take, final BooleanSupplier isSourceOpen) {
+    private BackupFollower newFollower(final CommittedLog log, final Consumer<Backup> take, final BooleanSupplier isSourceOpen) {
         final LogFollower logFollower = new LogFollower(storageIo, directory, log, this::nowMs, BackupFollower.SNAPSHOT_BYTES_MIN);
         final Backup copy = following(logFollower);
         final Supplier<Report> snapshots = () -> {
             take.accept(copy);
             return copy.report();
         };
-        return new BackupFollower(logFollower, log, snapshots, isSourceOpen, BackupWriter.lock(options(null))).start();
+        return new BackupFollower(logFollower, log, snapshots, isSourceOpen, BackupWriter.lock(options(null)));
     }
 
     /** Returns a copy of this object that adds snapshots to the backup while the given follower copies the log. */

@@ -70,9 +70,14 @@ public final class BackupFollower implements AutoCloseable {
         return thread;
     }
 
-    /** Copies the first snapshot on the caller's thread, so that a wrong source or target fails at once. */
-    BackupFollower start() {
+    /**
+     * Copies the first snapshot on the caller's thread, so that a wrong source or target fails at once.
+     *
+     * @param historyId that of the source, or 0 if it is not known yet.
+     */
+    BackupFollower start(final long historyId) {
         try {
+            follower.resume(historyId);
             logThread.start();
             addFirstSnapshot();
             snapshotThread.start();
@@ -103,7 +108,7 @@ public final class BackupFollower implements AutoCloseable {
     }
 
     private void copyLog() {
-        boolean hasMore = false;
+        boolean hasMore = true;
         while (!awaitStop(hasMore ? 0 : POLL_MS)) {
             try {
                 hasMore = follower.poll();

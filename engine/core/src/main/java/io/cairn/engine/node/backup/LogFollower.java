@@ -41,7 +41,7 @@ public final class LogFollower {
     private final List<Written> recent = new ArrayList<>();
     private final NavigableMap<Long, BackupWriter.Gap> gaps = new TreeMap<>();
     private LogArchive archive;
-    /** The last entry that was copied durably, or null before the first snapshot is prepared. */
+    /** The last entry that was copied durably, or null until the backup is resumed or its first snapshot is prepared. */
     private LogPoint position;
     /** The content of {@code backup.info}; null while no durable snapshot leads to {@link #position}. */
     private BackupInfo info;
@@ -63,6 +63,20 @@ public final class LogFollower {
         this.source = source;
         this.clock = clock;
         this.snapshotBytesMin = snapshotBytesMin;
+    }
+
+    /** Continues a complete backup of the given history at once, without waiting for the source to take the first snapshot. */
+    public synchronized void resume(final long sourceHistoryId) {
+        final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
+        final BackupInfo last = BackupInfo.read(io, dir);
+        final boolean isOwn = last != null && last.historyId() == sourceHistoryId && last.index() > 0 && !catalog.snapshots().isEmpty();
+        if (isOwn && !catalog.end().isBefore(last.index(), last.term())) {
+            archive = catalog.log();
+            position = catalog.end();
+            info = last;
+            missCount = MISSES_MAX - 1;
+            isBroken = false;
+        }
     }
 
     /**

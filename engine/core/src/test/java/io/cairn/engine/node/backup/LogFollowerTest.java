@@ -53,6 +53,7 @@ final class LogFollowerTest {
             case SESSION -> CommittedLog.ofCluster(least -> BackupSession.open(EngineInternals.source(rig.engine), least, rig::step));
         };
         follower = new LogFollower(rig.io, BACKUP, log, () -> rig.timeMs, SNAPSHOT_BYTES);
+        follower.resume(rig.engine.historyId());
         addSnapshot();
     }
 
@@ -69,6 +70,7 @@ final class LogFollowerTest {
         start(value);
     }
 
+    @Tag("full")
     @ParameterizedTest
     @EnumSource(Source.class)
     void shouldRestoreToEveryFollowedEntryFromFewFiles(final Source value) {
@@ -84,6 +86,18 @@ final class LogFollowerTest {
         assertEquals(indexes.get(39), rig.verified(rig.backup()::restore));
         rig.assertRestores(indexes.get(3));
         assertEquals(1, rig.backup().ranges().size());
+    }
+
+    @Test
+    void shouldResumeBeforeItsFirstSnapshotButOnlyInTheSameHistory() {
+        launch(Source.ENGINE);
+        final long index = rig.put(2);
+        for (final long historyId : new long[] {rig.engine.historyId() + 1, rig.engine.historyId()}) {
+            follower = new LogFollower(rig.io, BACKUP, log, () -> rig.timeMs, SNAPSHOT_BYTES);
+            follower.resume(historyId);
+            follower.poll();
+            assertEquals(historyId == rig.engine.historyId(), rig.verified(rig.backup()::restore) == index);
+        }
     }
 
     @Test
