@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 final class CountersDescriptor {
     static final long MAGIC = 0x31_53_52_54_43_4e_52_43L;
     static final int VERSION = 1;
-    static final int COUNTERS_MAX = 192;
+    static final int COUNTERS_MAX = 128;
     static final int HEADER_LENGTH = HistogramRegion.HEADER_LENGTH;
     static final int NO_AGENT = -1;
 
