@@ -98,7 +98,8 @@ final class FullVolumeChecker {
         for (int id = 0; id < seenApplied.length; id++) {
             final StorageEngine engine = members.get(id).engine();
             final boolean isFollower = engine != null && !engine.isLeader();
-            final boolean needsSnapshot = isFollower && applied[id] > 0 && applied[id] < firstIndex - 1;
+            // A blank member must find room by itself. One whose snapshots were all damaged has applied nothing either, but still has its log.
+            final boolean needsSnapshot = isFollower && (applied[id] > 0 || engine.firstIndex() > 1) && applied[id] < firstIndex - 1;
             final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
             if (isHeldByFallback || isStuck) {
                 members.get(id).enlargeVolume();
