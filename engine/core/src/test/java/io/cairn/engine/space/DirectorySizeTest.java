@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.File;
@@ -70,6 +71,21 @@ final class DirectorySizeTest {
         try (Cairn store = open("false")) {
             assertEquals(ROWS, store.table("rows").count());
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"log.trailing.entries, 10000", "log.trailing.bytes, 64m"})
+    void shouldKeepATrailingLogThatWasAskedForAcrossAClose(final String key, final String value) {
+        for (int start = 0; start < 2; start++) {
+            try (Cairn store = Cairn.open(
+                new EngineContext().dataDirectory(scratch).set("durability", "os").set("snapshot.fallback", "false").set(key, value))) {
+                if (start == 0) {
+                    load(store.createTable("rows"));
+                }
+                assertEquals(1, store.engine().firstIndex());
+            }
+        }
+        assertTrue(sizeOf(scratch.resolve("snapshots").toFile()) > DATA_BYTES, "the close took a snapshot that covers the log");
     }
 
     @Test
