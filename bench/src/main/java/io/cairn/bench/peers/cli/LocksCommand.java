@@ -42,7 +42,7 @@ final class LocksCommand implements Callable<Integer> {
         description = "Length of a turn (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warmup", paramLabel = "TIME", defaultValue = "25s", converter = Converters.DurationNs.class,
+    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "25s", converter = Converters.DurationNs.class,
         description = "Unmeasured time of each product before the first turn (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 
