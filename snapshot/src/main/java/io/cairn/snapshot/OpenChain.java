@@ -1,6 +1,5 @@
 package io.cairn.snapshot;
 
-import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -34,7 +33,7 @@ final class OpenChain implements AutoCloseable {
 
     private final StorageIo io;
     private final Path dir;
-    private final SnapshotHolds holds;
+    private final SnapshotCopy.Holds holds;
     /** Guards the use of the open files. The node never waits for it, because a read may wait for the disk. */
     private final ReentrantLock lock = new ReentrantLock();
     /** The snapshots whose files are open, by name. Guarded by {@link #lock}. */
@@ -43,7 +42,7 @@ final class OpenChain implements AutoCloseable {
     private long uncheckedBytes;
     private volatile boolean isUrgent;
 
-    OpenChain(final StorageIo io, final Path dir, final SnapshotHolds holds) {
+    OpenChain(final StorageIo io, final Path dir, final SnapshotCopy.Holds holds) {
         this.io = io;
         this.dir = dir;
         this.holds = holds;
@@ -138,7 +137,7 @@ final class OpenChain implements AutoCloseable {
             if (deletedBytes > 0) {
                 isUrgent = true;
             }
-            if (deletedBytes > freeBytes && holds == SnapshotHolds.NONE) {
+            if (deletedBytes > freeBytes && holds == SnapshotCopy.Holds.NONE) {
                 revoke();
             }
         }

@@ -2,7 +2,6 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
-import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.NativeMemory;
@@ -46,7 +45,7 @@ public final class SnapshotCopy {
     private final Path target;
     private Progress progress = (name, copiedBytes, allBytes) -> { };
     private Target owner = incoming -> { };
-    private SnapshotHolds holds = SnapshotHolds.NONE;
+    private Holds holds = Holds.NONE;
     private CopyThrottle throttle;
     private boolean isThrottled;
     private int retain;
@@ -113,7 +112,7 @@ public final class SnapshotCopy {
      *
      * @hidden
      */
-    public SnapshotCopy holds(final SnapshotHolds value) {
+    public SnapshotCopy holds(final Holds value) {
         holds = value;
         return this;
     }
@@ -338,6 +337,24 @@ public final class SnapshotCopy {
         /** Called with a description of the damage after a snapshot in the target has been quarantined. */
         default void onDamaged(final String what) {
         }
+    }
+
+    /**
+     * Tells a running node which snapshot files a backup has open, because deleting them frees no disk space until they are closed. Thread-safe.
+     *
+     * @hidden
+     */
+    @FunctionalInterface
+    public interface Holds {
+        /** For a source that cannot be told: a directory that another process has open, or nobody. */
+        Holds NONE = (snapshot, bytes, revoke) -> () -> { };
+
+        /**
+         * Records open files until the result is closed.
+         *
+         * @param revoke closes the files without waiting for the disk. The node runs it on its own thread if its writers need the space.
+         */
+        AutoCloseable hold(String snapshot, long bytes, Runnable revoke);
     }
 
     /** Receives progress reports from a copy. */

@@ -1,7 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.storage.ClockFile;
-import io.cairn.snapshot.pace.SnapshotHolds;
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import java.nio.file.Path;
  */
 public record BackupSource(
     StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs,
-    SnapshotHolds holds) {
+    SnapshotCopy.Holds holds) {
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 
@@ -25,7 +25,7 @@ public record BackupSource(
     public BackupSource(
         final StorageIo io, final Path snapshots, final LogSource log, final DirectorySource directory, final long indexMin, final long currentAtMs,
         final long clockOffsetMs) {
-        this(io, snapshots, log, directory, indexMin, currentAtMs, clockOffsetMs, SnapshotHolds.NONE);
+        this(io, snapshots, log, directory, indexMin, currentAtMs, clockOffsetMs, SnapshotCopy.Holds.NONE);
     }
 
     /**

@@ -2,8 +2,8 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
@@ -30,7 +30,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     public static final Path ROOT = Path.of("snapshots");
 
     /** The member itself records which files it has opened for this reader. */
-    public static final SnapshotHolds HOLDS = (snapshot, bytes, revoke) -> () -> { };
+    public static final SnapshotCopy.Holds HOLDS = (snapshot, bytes, revoke) -> () -> { };
 
     private static final int PAUSES_PER_POLL = 20;
 

@@ -8,8 +8,8 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
@@ -111,7 +111,7 @@ public final class NodeSource {
         return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds());
     }
 
-    SnapshotHolds holds() {
+    SnapshotCopy.Holds holds() {
         return pipeline.positions().space.holders::hold;
     }
 

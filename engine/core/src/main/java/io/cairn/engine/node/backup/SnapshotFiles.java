@@ -1,8 +1,8 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.versions.Version;
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.pace.SnapshotHolds;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -66,18 +66,18 @@ public final class SnapshotFiles implements Version {
     private final StorageIo io;
     private final Path directory;
     private final Supplier<CompletableFuture<SnapshotManifest>> snapshots;
-    private final SnapshotHolds holds;
+    private final SnapshotCopy.Holds holds;
     private final Map<String, OpenFile> open = new HashMap<>();
     private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH_MAX]);
     private CompletableFuture<SnapshotManifest> pendingSnapshot;
     private String openManifest = "";
 
     public SnapshotFiles(final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots) {
-        this(io, directory, snapshots, SnapshotHolds.NONE);
+        this(io, directory, snapshots, SnapshotCopy.Holds.NONE);
     }
 
     SnapshotFiles(
-        final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots, final SnapshotHolds holds) {
+        final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots, final SnapshotCopy.Holds holds) {
         this.holds = holds;
         this.io = io;
         this.directory = directory;
@@ -134,7 +134,7 @@ public final class SnapshotFiles implements Version {
         if (open.size() == FILES_MAX && !open.containsKey(path)) {
             return failed("a snapshot of more than " + FILES_MAX + " files can only be copied on its own machine");
         }
-        return longAnswer(open.computeIfAbsent(path, name -> new OpenFile(name, isManifest ? SnapshotHolds.NONE : holds)).size);
+        return longAnswer(open.computeIfAbsent(path, name -> new OpenFile(name, isManifest ? SnapshotCopy.Holds.NONE : holds)).size);
     }
 
     static Answer longAnswer(final long value) {
@@ -198,7 +198,7 @@ public final class SnapshotFiles implements Version {
         private AutoCloseable hold;
         private boolean isClosed;
 
-        OpenFile(final String path, final SnapshotHolds registry) {
+        OpenFile(final String path, final SnapshotCopy.Holds registry) {
             file = io.open(directory.resolve(path), OpenMode.READ);
             size = file.size();
             lock.lock();
