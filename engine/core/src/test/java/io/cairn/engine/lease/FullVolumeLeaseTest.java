@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 @Tag("full")
 final class FullVolumeLeaseTest {
@@ -41,6 +42,18 @@ final class FullVolumeLeaseTest {
             assertEquals(ApplyStatus.NOT_FOUND, get(rig, -80));
             assertEquals(ApplyStatus.NOT_FOUND, command(rig, LeaseCommands.renew(LEASE)));
             rig.verify();
+        }
+    }
+
+    @Test
+    void shouldNotCountTheTimeForWhichCommandsWaitForSpace() {
+        try (VolumeRig rig = new VolumeRig(1, 4 << 20).launch()) {
+            assertEquals(ApplyStatus.OK, command(rig, LeaseCommands.grant(LEASE, 5 * TTL_MS)));
+            final long blockedUntilMs = rig.timeMs() + 10 * TTL_MS;
+            rig.isSnapshotterBlocked = () -> rig.timeMs() < blockedUntilMs;
+            rig.load(1_500);
+            assertTrue(rig.timeMs() >= blockedUntilMs, rig::describe);
+            assertEquals(ApplyStatus.OK, command(rig, LeaseCommands.renew(LEASE)));
         }
     }
 

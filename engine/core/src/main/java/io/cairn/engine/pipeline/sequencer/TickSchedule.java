@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.Position;
 import io.cairn.fsm.StateAdmission;
 
 /**
@@ -18,18 +19,25 @@ final class TickSchedule {
     /** The least time between ticks for expiry. Keys that expire close together share a tick; otherwise an idle node would write constantly. */
     private static final long SPACING_MS = 50;
     private static final long PAGE_WAIT_MS = 1_000;
+    /** Longer than the interval at which a waiting command is offered again. */
+    private static final long HOLD_MS = 100;
     private static final long NOT_WAITING = Long.MAX_VALUE;
 
     private final PipelinePositions positions;
     private final StateAdmission admission;
+    private final Position leaseCount;
     private final long intervalMs;
     /** The last entry and the term of the latest burst of ticks; 0 if there was none. */
     private long burstIndex;
     private long burstTerm;
     /** The log time until which commands wait for pages of a full state to be freed, or {@link #NOT_WAITING}. */
     private long pageWaitDeadlineMs = NOT_WAITING;
+    /** The total wait of commands for disk space as last seen, and the log time until which no idle tick is logged because of it. */
+    private long spaceWaitedNs;
+    private long heldUntilMs;
 
-    TickSchedule(final CommandPath path, final long intervalMs) {
+    TickSchedule(final CommandPath path, final Position leaseCount, final long intervalMs) {
+        this.leaseCount = leaseCount;
         this.intervalMs = intervalMs;
         positions = path.positions();
         admission = path.admission();
@@ -44,6 +52,9 @@ final class TickSchedule {
      * time from entries.
      */
     boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
+        if (areRenewalsBlocked(nowMs)) {
+            return false;
+        }
         final long sinceMs = nowMs - lastEntryMs;
         final long spacingMs = pageWaitDeadlineMs != NOT_WAITING && nowMs < pageWaitDeadlineMs ? 1 : SPACING_MS;
         final long timerMs = positions.nextTimerMs.get();
@@ -52,6 +63,17 @@ final class TickSchedule {
         final boolean isCovered = timerMs <= lastEntryMs && positions.applied.get() < lastIndex;
         final boolean isExpiryDue = sinceMs >= spacingMs && timerMs <= nowMs;
         return timerMs != PipelinePositions.NO_TIMER && !isCovered && (sinceMs >= intervalMs || isExpiryDue);
+    }
+
+    /** While a command waits for disk space, renewals wait behind it. Ticks would then expire the leases of live clients. */
+    private boolean areRenewalsBlocked(final long nowMs) {
+        final long waitedNs = positions.space.waitedNs;
+        if (waitedNs != spaceWaitedNs && leaseCount.get() > 0) {
+            heldUntilMs = nowMs + HOLD_MS;
+        }
+        spaceWaitedNs = waitedNs;
+        // Log time can go back between two terms of this leader.
+        return nowMs < heldUntilMs && heldUntilMs - nowMs <= HOLD_MS;
     }
 
     /**
