@@ -131,7 +131,8 @@ public final class SequencerAgent implements Agent {
         epochClock = settings.epochClock();
         nanoClock = settings.nanoClock();
         durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
-        ticks = new TickSchedule(path, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)));
+        ticks = new TickSchedule(
+            path, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)));
         final long storedOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
         clockKeeper = new ClockOffsetWriter(syncer, storedOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
