@@ -98,6 +98,24 @@ class SnapshotUpkeepTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"0, 5", "12, 13"})
+    void shouldLetTheChainOfALargeStateGrowAsFarAsIsAllowed(final int allowed, final int lengthMax) {
+        try (SnapshotStore store = new SnapshotStore(large().chainMax(4).fallback(false).conclude())) {
+            store.upkeep().allowLongChains(allowed);
+            append(2_000);
+            int longest = 0;
+            for (int index = 1; index <= 20; index++) {
+                append(500);
+                try (SnapshotLease lease = store.lease(take(store, state, index, true))) {
+                    longest = Math.max(longest, lease.manifests().size());
+                }
+            }
+            assertTrue(longest > lengthMax / 2 && longest <= lengthMax, "a chain of " + longest);
+        }
+        assertRestores(DIR);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void shouldNotRewriteALargeStateWhileClosing(final int format) {
         state.formatVersionMax(format);
