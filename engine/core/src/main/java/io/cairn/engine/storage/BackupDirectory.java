@@ -2,6 +2,7 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -21,7 +22,12 @@ public final class BackupDirectory {
     }
 
     private static boolean hasOnlySnapshots(final StorageIo io, final Path dir) {
-        return !io.exists(dir.resolve(NodeStorage.WAL_DIRECTORY)) && !new SnapshotVerifier(io).names(dir).isEmpty();
+        try {
+            return !io.exists(dir.resolve(NodeStorage.WAL_DIRECTORY)) && !new SnapshotVerifier(io).names(dir).isEmpty();
+        } catch (final StorageException unlistable) {
+            // Opening it as a store fails too, and names the cause.
+            return false;
+        }
     }
 
     /** Throws if an older release has created a store in a backup, whose file {@code log} is in the way of the backup's log. */

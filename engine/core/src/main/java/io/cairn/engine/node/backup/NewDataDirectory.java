@@ -37,11 +37,11 @@ record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String
      */
     <T> T create(final long historyId, final Supplier<T> content, final LongSupplier clockOffsetMs) {
         final List<Path> elsewhere = Stream.of(snapshots, wal).filter(location -> !isDefaultLocation(location) && !location.equals(dir)).toList();
+        io.createDirectories(dir);
         // Checked before the lock too, so that a mistaken name leaves no lock file in another program's directory.
-        if (io.exists(dir) && io.lockHolder(dir) == null) {
+        if (io.lockHolder(dir) == null) {
             checkEmpty();
         }
-        io.createDirectories(dir);
         io.overwriteInPlace(dir);
         final DirectoryLock lock = io.lock(dir);
         try (lock) {
