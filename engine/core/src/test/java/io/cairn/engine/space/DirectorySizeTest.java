@@ -1,6 +1,7 @@
 package io.cairn.engine.space;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
@@ -31,6 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 final class DirectorySizeTest {
     private static final int VALUE_BYTES = 32 << 10;
+    private static final int SEGMENTS_AHEAD = 2;
     private static final int ROWS = 1_500;
     private static final long DATA_BYTES = (long)ROWS * VALUE_BYTES;
     private static final long WAIT_NS = TimeUnit.SECONDS.toNanos(60);
@@ -134,6 +136,12 @@ final class DirectorySizeTest {
     void shouldStopOnceItsDirectoryIsGone(final boolean isReplaced) throws IOException, InterruptedException {
         final Cairn store = open("true");
         store.put(key(1), key(1));
+        // A segment that is still being prepared would stop the node first, with an error of its own.
+        final long openedNs = System.nanoTime();
+        while (EngineAccess.log(store.engine()).allocator().readyCount() < SEGMENTS_AHEAD) {
+            assertTrue(System.nanoTime() - openedNs < WAIT_NS);
+            LockSupport.parkNanos(1_000_000);
+        }
         if (isReplaced) {
             Files.move(scratch.resolve("data"), scratch.resolve("moved"));
             open("true").close();
@@ -149,7 +157,8 @@ final class DirectorySizeTest {
             }
         });
         assertFalse(store.engine().isServing());
-        assertTrue(!isReplaced || String.valueOf(store.engine().failure()).contains("was deleted, moved or replaced"));
+        final String cause = String.valueOf(store.engine().failure());
+        assertTrue(cause.contains("was deleted, moved or replaced"), cause);
         store.close();
     }
 }
