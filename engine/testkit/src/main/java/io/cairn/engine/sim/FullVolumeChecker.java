@@ -102,7 +102,8 @@ final class FullVolumeChecker {
             final boolean needsSnapshot = isFollower && (applied[id] > 0 || engine.firstIndex() > 1) && applied[id] < firstIndex - 1;
             final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
             if (isHeldByFallback || isStuck) {
-                members.get(id).enlargeVolume();
+                // As the manual says, all members get the same space. A leader with a larger volume would take the others' reserve.
+                members.forEach(SimulatedMember::enlargeVolume);
             }
         }
         seenProgress = filler.progressCount();
