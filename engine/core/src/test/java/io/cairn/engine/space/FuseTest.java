@@ -36,6 +36,26 @@ final class FuseTest {
         final Path disk = Files.createDirectory(dir.resolve("disk"));
         final Path mount = Files.createDirectory(dir.resolve("mount"));
         assumeTrue(succeeds("bindfs", "--no-allow-other", disk.toString(), mount.toString()), "needs bindfs and the right to mount with FUSE");
+        final Path output = dir.resolve("output");
+        Process process = null;
+        try {
+            process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-XX:TieredStopAtLevel=1", "-ea",
+                "-cp", System.getProperty("java.class.path"), FuseTest.class.getName(), mount.toString())
+                .redirectErrorStream(true).redirectOutput(output.toFile()).start();
+            final int status = process.waitFor();
+            assertEquals(0, status, Files.readString(output));
+        } finally {
+            if (process != null) {
+                process.destroyForcibly();
+            }
+            assertTrue(succeeds("fusermount", "-u", "-z", mount.toString()) || succeeds("umount", "-l", mount.toString()));
+        }
+    }
+
+    /** Runs in a JVM of its own, because every later engine of a process repeats the warning that fallocate was refused. */
+    public static void main(final String[] args) {
+        final Path mount = Path.of(args[0]);
         try (StorageEngine engine = StorageEngine.launch(
             new EngineContext().dataDirectory(mount.resolve("data")).profile("small").set("state.cache.size", "8m"));
             KeyValueStore store = engine.keyValueStore()) {
@@ -57,8 +77,6 @@ final class FuseTest {
             engine.takeSnapshot().join();
             Members.await(() -> !hasLeftovers(snapshots));
             assertEquals(0, engine.errorCount());
-        } finally {
-            assertTrue(succeeds("fusermount", "-u", "-z", mount.toString()) || succeeds("umount", "-l", mount.toString()));
         }
     }
 
