@@ -93,8 +93,21 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
 
     /** Returns a copy with an empty, incomplete index. */
     IndexRecord with(final Index<?, ?> index) {
-        final Recorded added = new Recorded(tableId, nextNumber, index.name(), index.isUnique(), index.keys().name(), false);
+        return with(index.name(), index.isUnique(), index.keys().name());
+    }
+
+    private IndexRecord with(final String name, final boolean isUnique, final String codecName) {
+        final Recorded added = new Recorded(tableId, nextNumber, name, isUnique, codecName, false);
         return new IndexRecord(tableId, tableName, nextNumber + 1, Stream.concat(indexes.stream(), Stream.of(added)).toList());
+    }
+
+    /** Returns a copy in which every index is replaced by an empty, incomplete one. */
+    IndexRecord emptied() {
+        IndexRecord emptied = this;
+        for (final Recorded index : indexes) {
+            emptied = emptied.without(index.name()).with(index.name(), index.isUnique(), index.codecName());
+        }
+        return emptied;
     }
 
     IndexRecord without(final String name) {

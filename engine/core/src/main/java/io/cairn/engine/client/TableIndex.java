@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * They throw {@link IllegalStateException} while the index is not complete. Thread-safe, except for the result of {@link #in}.
  *
  * <p>A lookup compares each row with its entry, and so never returns a row that does not match. It can miss a row that was written past the indexes:
- * through a raw table, a batch, an import, or a typed table that was opened while the table had no index. {@link #check} finds those, and
+ * through a raw table, a batch, or a typed table that was opened while the table had no index. {@link #check} finds those, and
  * {@link #rebuild} adds them.
  *
  * @param <K> the type of the table's keys.

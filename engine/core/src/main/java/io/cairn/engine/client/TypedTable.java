@@ -280,6 +280,17 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         return recorded != null && recorded.change(record -> record.without(name)).find(name) != null;
     }
 
+    /**
+     * Empties all recorded indexes and marks them incomplete, whether or not this table was opened with them. Call it around writes that bypass them.
+     * Lookups then throw until {@link TableIndex#build()}, or the next open with the indexes, has built them.
+     */
+    public void invalidateIndexes() {
+        final IndexCatalog<V> recorded = IndexCatalog.find(this);
+        if (recorded != null) {
+            recorded.change(IndexRecord::emptied);
+        }
+    }
+
     /** Returns null unless the table had indexes when it was opened. A codec that was taken from another table brings none along. */
     private IndexCatalog<V> catalog() {
         return values instanceof IndexedValues<V> indexed && indexed.catalog().table() == raw ? indexed.catalog() : null;

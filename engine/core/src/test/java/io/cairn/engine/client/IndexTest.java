@@ -197,6 +197,23 @@ final class IndexTest {
     }
 
     @Test
+    void shouldBuildTheIndexesOfATableAgainAfterAnImportIntoIt() throws IOException {
+        final TreeMap<Long, User> model = users(20);
+        IndexModel.open(cairn).putAll(model);
+        final ByteArrayOutputStream export = new ByteArrayOutputStream();
+        cairn.exportTo(export);
+        try (Cairn copy = Cairn.temporary()) {
+            final TypedTable<Long, User> before = IndexModel.open(copy);
+            assertThrows(IOException.class, () -> copy.importFrom(new ByteArrayInputStream(export.toByteArray(), 0, export.size() - 100), false));
+            assertFalse(before.by(AGE).isComplete());
+            IndexModel.open(copy);
+            copy.importFrom(new ByteArrayInputStream(export.toByteArray()), true);
+            assertThrows(IllegalStateException.class, () -> before.by(EMAIL).get("user7"));
+            IndexModel.assertMatches(model, IndexModel.open(copy));
+        }
+    }
+
+    @Test
     void shouldLookUpAfterAnImportAndWhenOpenedReadOnly() throws IOException {
         final TreeMap<Long, User> model = users(20);
         IndexModel.open(cairn).putAll(model);
