@@ -8,12 +8,15 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.TypedTable;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -30,8 +33,10 @@ public final class Importer implements ExportReader.Visitor {
     private final Runnable onRow;
     /** The codecs of the tables that are still to come, by table name. */
     private final Map<String, CodecRow> codecs = new HashMap<>();
+    private final List<KeyValueTable> importedTables = new ArrayList<>();
     private boolean isInCodecs;
     private int tables;
+    /** Null while rows are skipped. */
     private KeyValueTable table;
     /** Null until {@link #run}. */
     private BulkLoader loader;
@@ -66,17 +71,31 @@ public final class Importer implements ExportReader.Visitor {
                 CloseHelper.quietClose(opened::finish);
                 throw ex;
             }
-            return new ExportSummary(tables, count, opened.finish());
+            final long index = opened.finish();
+            // Again, because a program may have built an index meanwhile, from a part of the rows.
+            importedTables.forEach(Importer::invalidateIndexes);
+            return new ExportSummary(tables, count, index);
         }
+    }
+
+    /** Imported rows bypass a table's indexes, so those must be built again before a lookup uses them. */
+    private static void invalidateIndexes(final KeyValueTable table) {
+        new TypedTable<>(table, KeyCodec.BYTES, Codec.BYTES).invalidateIndexes();
     }
 
     /** Returns true if an existing table has keys that only a merge may replace. */
     public static boolean isNonEmpty(final KeyValueTable table) {
-        return !KeyValueStore.CODECS_TABLE.equals(table.name()) && !table.scan(KeyRange.all().atMost(1)).isEmpty();
+        return !List.of(KeyValueStore.CODECS_TABLE, KeyValueStore.INDEXES_TABLE).contains(table.name()) &&
+            !table.scan(KeyRange.all().atMost(1)).isEmpty();
     }
 
     @Override
     public void onTable(final String name) {
+        if (KeyValueStore.INDEXES_TABLE.equals(name)) {
+            // Only an older release exports this table, whose rows refer to the table ids of its own store.
+            table = null;
+            return;
+        }
         table = KeyValueStore.DEFAULT_TABLE.equals(name) ? store : store.createTable(name);
         if (isNonEmpty(table)) {
             onNonEmptyTable.accept(name);
@@ -85,6 +104,8 @@ public final class Importer implements ExportReader.Visitor {
         if (names != null) {
             store.table(name, KeyCodec.BYTES.named(names.keys()), Codec.BYTES.named(names.values()));
         }
+        invalidateIndexes(table);
+        importedTables.add(table);
         isInCodecs = KeyValueStore.CODECS_TABLE.equals(name);
         tables++;
     }
@@ -92,6 +113,9 @@ public final class Importer implements ExportReader.Visitor {
     @Override
     public void onRow(final Row row) {
         onRow.run();
+        if (table == null) {
+            return;
+        }
         final CodecRow names = isInCodecs && tables == 1 ? CodecRow.parse(row) : null;
         if (names != null) {
             codecs.put(new String(row.key(), StandardCharsets.UTF_8), names);
