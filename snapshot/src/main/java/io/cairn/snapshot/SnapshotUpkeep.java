@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -539,19 +540,15 @@ public final class SnapshotUpkeep {
 
     boolean removeOne() {
         final List<String> held = Stream.concat(inventory.leased.stream(), inventory.incomingBases.stream()).toList();
-        for (final SnapshotManifest expendable : inventory.catalog.deletable(retain(), context.fallback(), held)) {
-            if (!undeletable.contains(expendable.name())) {
-                remove(expendable.name());
-                return true;
-            }
-        }
-        for (final String name : inventory.damaged) {
-            if (isSuperseded(name) && !undeletable.contains(name)) {
-                remove(name);
-                return true;
-            }
-        }
-        return false;
+        return removeFirst(inventory.catalog.deletable(retain(), context.fallback(), held).stream().map(SnapshotManifest::name)) ||
+            removeFirst(inventory.damaged.stream().filter(this::isSuperseded));
+    }
+
+    /** Deletes the first of these snapshots whose deletion has not failed before, and returns false if there is none. */
+    private boolean removeFirst(final Stream<String> names) {
+        final Optional<String> first = names.filter(name -> !undeletable.contains(name)).findFirst();
+        first.ifPresent(this::remove);
+        return first.isPresent();
     }
 
     /**
@@ -560,13 +557,7 @@ public final class SnapshotUpkeep {
      * @return false if there was none to delete.
      */
     public boolean removeDamaged() {
-        for (final String name : inventory.damaged) {
-            if (!undeletable.contains(name)) {
-                remove(name);
-                return true;
-            }
-        }
-        return false;
+        return removeFirst(inventory.damaged.stream());
     }
 
     private static long indexOfDamaged(final String name) {
@@ -576,11 +567,7 @@ public final class SnapshotUpkeep {
     /** Returns true if a quarantined snapshot may be deleted, because at least the retained number of newer snapshots exist. */
     private boolean isSuperseded(final String name) {
         final long index = indexOfDamaged(name);
-        int newer = 0;
-        for (final SnapshotManifest manifest : inventory.catalog.withParts()) {
-            newer += manifest.index() > index ? 1 : 0;
-        }
-        return newer >= retain();
+        return inventory.catalog.withParts().stream().filter(manifest -> manifest.index() > index).count() >= retain();
     }
 
     private void remove(final String name) {
