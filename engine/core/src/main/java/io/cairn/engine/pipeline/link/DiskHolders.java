@@ -4,9 +4,9 @@ import io.cairn.wal.io.StorageException;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Tells the disk budget about space that other threads than the agents take: snapshot files that a backup has open, and a loader's spill files.
@@ -23,10 +23,9 @@ public final class DiskHolders {
     /** The size of the deleted snapshot files that views and backups keep open. Writer: Snapshotter. */
     public volatile long deletedOpenBytes;
 
-    private final List<Hold> holds = new CopyOnWriteArrayList<>();
     private final Runnable wakeSnapshotter;
-    /** The next three are written under this object's monitor. This one counts the changes of {@link #holds}. */
-    private volatile long holdChanges;
+    /** The next three are written under this object's monitor. The list is immutable, and replaced at each change. */
+    private volatile List<Hold> holds = List.of();
     /** The bytes ever reserved for spill files, and those of them that are not released yet. */
     private volatile long spilledTotalBytes;
     private volatile long spillBytes;
@@ -45,16 +44,11 @@ public final class DiskHolders {
      * @param bytes the size of the open files.
      * @param release asks the holder to close them, once writers have waited for that space. It runs on the Snapshotter, and may be repeated.
      */
-    public Hold hold(final String snapshot, final long bytes, final Runnable release) {
+    public synchronized Hold hold(final String snapshot, final long bytes, final Runnable release) {
         final Hold hold = new Hold(snapshot, bytes, release);
-        holds.add(hold);
-        onHoldsChanged();
-        return hold;
-    }
-
-    private synchronized void onHoldsChanged() {
-        holdChanges++;
+        holds = Stream.concat(holds.stream(), Stream.of(hold)).toList();
         wakeSnapshotter.run();
+        return hold;
     }
 
     /**
@@ -107,10 +101,6 @@ public final class DiskHolders {
         return holds;
     }
 
-    public long holdChanges() {
-        return holdChanges;
-    }
-
     /** Open files of one snapshot. Closing it again has no effect. */
     public final class Hold implements AutoCloseable {
         public final String snapshot;
@@ -125,8 +115,9 @@ public final class DiskHolders {
 
         @Override
         public void close() {
-            if (holds.remove(this)) {
-                onHoldsChanged();
+            synchronized (DiskHolders.this) {
+                holds = holds.contains(this) ? holds.stream().filter(other -> other != this).toList() : holds;
+                wakeSnapshotter.run();
             }
         }
     }

@@ -27,6 +27,7 @@ import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.StorageException;
 
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -87,9 +88,9 @@ final class DiskSpace {
     private long lastPinnedNs;
     /** The fallback is not dropped before this time, which follows the last attempt by {@link #VERIFY_RETRY_NS}. */
     private long nextVerifyNs;
-    /** The deleted files that backups hold, as of this many changes of the holds, and when the hard links were last counted. */
+    /** The deleted files that backups hold, as of these holds, and when the hard links were last counted. */
     private long heldByBackupsBytes;
-    private long seenHoldChanges;
+    private List<DiskHolders.Hold> seenHolds = List.of();
     private long linksCountedNs;
     /** When writers were last seen not to wait for files that a backup holds. */
     private long unblockedNs;
@@ -124,10 +125,6 @@ final class DiskSpace {
 
     DiskBudget.State state() {
         return budget.state();
-    }
-
-    boolean isFallbackDropped() {
-        return use.isFallbackDropped;
     }
 
     /**
@@ -211,9 +208,9 @@ final class DiskSpace {
 
     /** Measures what backups and checkpoints keep. Another process may make or delete a checkpoint, so links are polled while space is low. */
     private void measureCopies(final long nowNs, final boolean haveSnapshotsChanged) {
-        final boolean hasChanged = haveSnapshotsChanged || seenHoldChanges != ledger.holders.holdChanges();
+        final boolean hasChanged = haveSnapshotsChanged || seenHolds != ledger.holders.holds();
         if (hasChanged) {
-            seenHoldChanges = ledger.holders.holdChanges();
+            seenHolds = ledger.holders.holds();
             heldByBackupsBytes = deletedHolds().mapToLong(hold -> hold.bytes).sum();
             isSampleDue = true;
         }
@@ -224,7 +221,7 @@ final class DiskSpace {
     }
 
     private Stream<DiskHolders.Hold> deletedHolds() {
-        return ledger.holders.holds().stream().filter(hold -> upkeep.isRemoved(hold.snapshot));
+        return seenHolds.stream().filter(hold -> upkeep.isRemoved(hold.snapshot));
     }
 
     /** Returns true if writers wait for files that a backup holds. A backup that keeps them waiting is told to let go. */

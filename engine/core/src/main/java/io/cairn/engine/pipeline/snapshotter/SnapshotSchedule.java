@@ -4,7 +4,7 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.engine.storage.LogRetention;
@@ -25,7 +25,6 @@ import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.wal.platform.OpenFileLimit;
 
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * Connects the {@link Planner} to the node: in every duty cycle it collects the measurements, computes the plan and applies the plan's limits.
@@ -71,10 +70,9 @@ final class SnapshotSchedule {
     private long settledStateBytes;
     private long settledNs;
 
-    /** @param newSpace creates the owner of the node's disk space for the planner's budget. */
     SnapshotSchedule(
-        final NodeSettings settings, final NodeStorage storage, final Compaction compaction, final PipelinePositions positions,
-        final PipelineCounts counts, final Function<Planner, DiskSpace> newSpace) {
+        final NodeSettings settings, final NodeStorage storage, final Compaction compaction, final LogCompaction logCompaction,
+        final PipelinePositions positions, final AgentReports reports) {
         this.storage = storage;
         this.compaction = compaction;
         this.positions = positions;
@@ -83,7 +81,7 @@ final class SnapshotSchedule {
         planner = new Planner(limits);
         now = planner.now;
         plan = planner.plan;
-        space = newSpace.apply(planner);
+        space = new DiskSpace(planner, settings, storage, logCompaction, positions, reports);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
         idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
         exceedsRateToSaveMemory = isAuto(settings.configuration(), ConfigKeys.SNAPSHOT_RATE) &&
@@ -93,7 +91,7 @@ final class SnapshotSchedule {
         }
         shrinkBytesMin = settings.hooks().scaled(SHRINK_BYTES_MIN);
         lastActiveNs = settings.nanoClock().nanoTime();
-        replay = new ReplayEstimate(storage, positions, counts);
+        replay = new ReplayEstimate(storage, positions, reports.counts());
         history = new SnapshotHistory(BACKOFF_MIN_NS, BACKOFF_MAX_NS, lastActiveNs);
         final SnapshotManifest restored = storage.restoreReport().loaded().map(LoadedSnapshot::manifest).orElse(null);
         if (restored != null) {
@@ -136,7 +134,7 @@ final class SnapshotSchedule {
     void replan(
         final long nowNs, final long snapshotIndex, final LocalSnapshots snapshots, final boolean isClosing, final boolean isFollowing,
         final boolean isReceiving) {
-        compaction.update(nowNs, plan.continuesCompaction, space.isFallbackDropped());
+        compaction.update(nowNs, plan.continuesCompaction, planner.budget.use.isFallbackDropped);
         space.readLedger();
         final long logBytes = positions.appliedBytes.get();
         if (logBytes - activeLogBytes > idleLogBytesMax) {

@@ -144,9 +144,7 @@ public final class SnapshotterAgent implements Agent {
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
         logCompaction = new LogCompaction(configuration, log, store, syncer, logNeededFrom);
         compaction = new Compaction(storage, logCompaction);
-        schedule = new SnapshotSchedule(
-            settings, storage, compaction, positions, counts,
-            planner -> new DiskSpace(planner, settings, storage, logCompaction, positions, reports));
+        schedule = new SnapshotSchedule(settings, storage, compaction, logCompaction, positions, reports);
         space = schedule.space;
         readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
         history = schedule.history;
