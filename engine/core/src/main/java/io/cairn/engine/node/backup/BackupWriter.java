@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.storage.ForeignFiles;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
@@ -122,6 +123,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return source.directory() == null ? History.of(newest) : source.directory().historyId(newest);
     }
 
+    /** A follower's polls wait while the log is read here, so its rate limit applies only to snapshots. */
+    private ReadPace logPace() {
+        return follower == null ? options.throttle() : ReadPace.NONE;
+    }
+
     /** Returns the monitor that keeps a follower from changing the log files and {@code backup.info}. */
     private Object logGuard() {
         return follower == null ? this : follower;
@@ -178,9 +184,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (top.index() < source.indexMin()) {
             throw outdatedSnapshotError(top, source);
         }
-        existing = options.catalog();
+        existing = new BackupCatalog(io, dir, logPace());
         final LogPoint snapshot = LogPoint.of(top);
-        tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, options.throttle(), isSalvaging);
+        tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, logPace(), isSalvaging);
         previousInfo = checkHistory(incoming);
         if (tail != null && tail.end().isBefore(previousInfo.index(), previousInfo.term())) {
             throw new EngineException(dir + " already reaches entry " + previousInfo.index() + ", and the source's log is older: it ends at entry " +
@@ -331,7 +337,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         warnings.addAll(tail == null ? List.of() : tail.warnings());
         warnings.addAll(source.directory() == null ? List.of() : source.directory().warnings());
         synchronized (logGuard()) {
-            after = options.catalog();
+            after = new BackupCatalog(io, dir, logPace());
             end = after.end();
             // Log time has reached the last entry, so an older offset that puts it further back is outdated.
             final long leastMs = wallClock == null ? Long.MIN_VALUE : end.timestampMs() - wallClock.time();

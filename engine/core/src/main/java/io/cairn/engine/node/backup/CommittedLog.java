@@ -24,6 +24,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
      */
     abstract long confirm(LogPoint position);
 
+    /** Returns why acknowledged entries may have followed the index of the last {@link #confirm}, or null if none have. */
+    String doubt() {
+        return null;
+    }
+
     @Override
     public abstract void close();
 
@@ -93,6 +98,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
         checkSingleNode(io, dir);
         return new CommittedLog() {
             private DirectorySource files;
+            private String doubt;
 
             @Override
             long confirm(final LogPoint position) {
@@ -100,10 +106,17 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 checkSingleNode(io, dir);
                 files = new DirectorySource(io, dir);
                 try {
-                    return files.log().tail(position, ReadPace.NONE, false).end().index();
+                    final SegmentLogSource.Tail tail = files.log().tail(position, ReadPace.NONE, false);
+                    doubt = tail.isWhole() ? null : String.join("; ", tail.warnings());
+                    return tail.end().index();
                 } catch (final UnreadableTailException ex) {
                     return -1;
                 }
+            }
+
+            @Override
+            String doubt() {
+                return doubt;
             }
 
             @Override

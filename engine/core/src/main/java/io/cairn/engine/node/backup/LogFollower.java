@@ -24,8 +24,8 @@ import java.util.TreeMap;
  * <p>One thread polls. This object's monitor guards all mutable fields that are not volatile, the log directory and {@code backup.info}.
  */
 public final class LogFollower {
-    /** A poll copies about this much at most, and no file is merged beyond it, so that neither delays the next poll for long. */
-    private static final long FILE_BYTES_MAX = 32 << 20;
+    /** Bounds what one poll copies and what one merge writes, as a multiple of {@link #snapshotBytesMin}, so that neither takes long. */
+    private static final int FILE_BYTES_PER_SNAPSHOT_BYTE = 2;
     private static final int MERGED_FILES_MIN = 8;
     /** Without new entries, {@code backup.info} is still renewed this often, so that a restore until a recent time is not refused. */
     private static final long IDLE_INFO_MS = 5_000;
@@ -37,6 +37,7 @@ public final class LogFollower {
     private final CommittedLog source;
     private final EpochClock clock;
     private final long snapshotBytesMin;
+    private final long fileBytesMax;
     /** The consecutive files that end at {@link #position} and may be merged, oldest first. */
     private final List<Written> recent = new ArrayList<>();
     private final NavigableMap<Long, BackupWriter.Gap> gaps = new TreeMap<>();
@@ -50,6 +51,11 @@ public final class LogFollower {
     /** The consecutive polls that found no entry to continue with, and the bytes that the current poll has read. */
     private int missCount;
     private long polledBytes;
+    /** Every write acknowledged before this wall-clock time is at or before {@link #position}. */
+    private long copiedAtMs;
+    /** The oldest confirmed index that {@link #position} has not reached, or 0, and the time at which it was asked for. */
+    private long pendingIndex;
+    private long pendingAtMs;
     /** True while the source's log does not continue {@link #position}, so that only a snapshot helps. */
     private volatile boolean isBroken = true;
     /** The bytes of log to copy until the next snapshot is due. */
@@ -63,6 +69,7 @@ public final class LogFollower {
         this.source = source;
         this.clock = clock;
         this.snapshotBytesMin = snapshotBytesMin;
+        fileBytesMax = FILE_BYTES_PER_SNAPSHOT_BYTE * snapshotBytesMin;
     }
 
     /** Continues a complete backup of the given history at once, without waiting for the source to take the first snapshot. */
@@ -109,16 +116,19 @@ public final class LogFollower {
      */
     public void catchUp(final Runnable addSnapshot) {
         final long startMs = clock.time();
-        long checkedMs = Long.MIN_VALUE;
-        for (int attempt = 0; attempt < MISSES_MAX && checkedMs < startMs; attempt++) {
-            while (poll()) {
+        for (int attempt = 0; attempt < MISSES_MAX; attempt++) {
+            while (poll() && !hasCopied(startMs)) {
                 continue;
             }
-            checkedMs = isRestorable() ? progress.currentAtMs() : Long.MIN_VALUE;
+            if (hasCopied(startMs) && isRestorable()) {
+                return;
+            }
         }
-        if (checkedMs < startMs) {
-            addSnapshot.run();
-        }
+        addSnapshot.run();
+    }
+
+    private synchronized boolean hasCopied(final long timeMs) {
+        return copiedAtMs >= timeMs;
     }
 
     private synchronized boolean isRestorable() {
@@ -143,11 +153,30 @@ public final class LogFollower {
             return false;
         }
         missCount = 0;
+        final String doubt = source.doubt();
+        if (doubt == null) {
+            advanceTime(committedIndex, askedMs);
+        }
         if (info != null && !position.isBefore(info.index(), info.term())) {
-            publish(position.index() == committedIndex ? askedMs : progress.currentAtMs());
+            publish(copiedAtMs == 0 ? progress.currentAtMs() : copiedAtMs);
         }
         merge();
+        if (doubt != null) {
+            throw new EngineException(doubt);
+        }
         return position.index() < committedIndex;
+    }
+
+    /** A follower that never catches up with its source still gets past each confirmed index, so its lag stays meaningful. */
+    private void advanceTime(final long committedIndex, final long askedMs) {
+        if (position.index() == committedIndex) {
+            copiedAtMs = askedMs;
+            pendingIndex = 0;
+        } else if (position.index() >= pendingIndex) {
+            copiedAtMs = pendingIndex == 0 ? copiedAtMs : pendingAtMs;
+            pendingIndex = committedIndex;
+            pendingAtMs = askedMs;
+        }
     }
 
     private boolean append(final long committedIndex) {
@@ -165,7 +194,7 @@ public final class LogFollower {
     }
 
     private DirectBuffer read(final long fromIndex, final long toIndex) {
-        final DirectBuffer batch = (polledBytes < FILE_BYTES_MAX ? source : LogSource.NONE).read(fromIndex, toIndex);
+        final DirectBuffer batch = (polledBytes < fileBytesMax ? source : LogSource.NONE).read(fromIndex, toIndex);
         polledBytes += batch.capacity();
         return batch;
     }
@@ -187,7 +216,7 @@ public final class LogFollower {
         long bytes = 0;
         for (int i = recent.size() - 1; i >= 0; i--) {
             bytes += recent.get(i).bytes();
-            if (bytes > FILE_BYTES_MAX) {
+            if (bytes > fileBytesMax) {
                 // The run can only grow, so the older files are final.
                 first -= i + 1;
                 recent.subList(0, i + 1).clear();

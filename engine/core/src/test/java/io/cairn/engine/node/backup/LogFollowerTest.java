@@ -2,10 +2,13 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineInternals;
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.SimulatedStorageIo;
+import org.agrona.DirectBuffer;
+import org.agrona.collections.MutableInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,7 +26,9 @@ import static io.cairn.engine.node.backup.BackupRig.DATA;
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 /** Drives the two halves of a following backup by hand, on a simulated disk. */
 final class LogFollowerTest {
@@ -98,6 +103,64 @@ final class LogFollowerTest {
             follower.poll();
             assertEquals(historyId == rig.engine.historyId(), rig.verified(rig.backup()::restore) == index);
         }
+    }
+
+    @Tag("full")
+    @Test
+    void shouldCatchUpWithTheWritesBeforeTheCallAlthoughTheSourceStaysAhead() {
+        launch(Source.ENGINE);
+        final CommittedLog node = log;
+        final MutableInteger polls = new MutableInteger();
+        log = new CommittedLog() {
+            @Override
+            long confirm(final LogPoint position) {
+                assertTrue(polls.incrementAndGet() < 10, "it never ends");
+                rig.put(20, 4_000);
+                return node.confirm(position);
+            }
+
+            @Override
+            public DirectBuffer read(final long fromIndex, final long toIndex) {
+                return node.read(fromIndex, fromIndex);
+            }
+
+            @Override
+            public void close() {
+                node.close();
+            }
+        };
+        follower = new LogFollower(rig.io, BACKUP, log, () -> rig.timeMs, SNAPSHOT_BYTES);
+        follower.resume(rig.engine.historyId());
+        final long acknowledged = rig.put(1);
+        follower.catchUp(() -> fail("the log suffices"));
+        assertTrue(follower.progress().index() >= acknowledged && follower.progress().index() < rig.digests.lastKey());
+    }
+
+    @Test
+    void shouldNotClaimToBeCurrentIfTheEndOfAKilledNodesLogIsDamaged() {
+        launch(Source.DIRECTORY);
+        final long intact = rig.put(2);
+        final Path segment = rig.files(DATA.resolve("wal"), ".wal").get(0);
+        final int start = usedLength(rig.io.bytesOf(segment));
+        rig.put(1, 4_000);
+        try (SimulatedStorageIo killed = rig.io.afterProcessCrash(); CommittedLog files = CommittedLog.ofDirectory(killed, DATA)) {
+            for (int offset = start + 1_000; offset < start + 1_100; offset++) {
+                killed.damage(segment, offset, (byte)1);
+            }
+            follower = new LogFollower(killed, BACKUP, files, () -> rig.timeMs, SNAPSHOT_BYTES);
+            follower.resume(rig.engine.historyId());
+            assertThrows(EngineException.class, follower::poll);
+            assertEquals(intact, follower.progress().index());
+            assertEquals(0, follower.progress().currentAtMs());
+        }
+    }
+
+    private static int usedLength(final byte[] bytes) {
+        int length = bytes.length;
+        while (length > 0 && bytes[length - 1] == 0) {
+            length--;
+        }
+        return length;
     }
 
     @Test
