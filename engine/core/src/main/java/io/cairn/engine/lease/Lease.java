@@ -36,6 +36,7 @@ public final class Lease implements AutoCloseable {
 
     private static final int RENEWALS_PER_TTL = 4;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long RETRY_MAX_NS = TimeUnit.MINUTES.toNanos(1);
     private static final byte[] NO_VALUE = new byte[0];
 
     private final Leases leases;
@@ -196,9 +197,28 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    void deleteLater(final byte[] key, final Throwable failure) {
-        final boolean isTableGone = failure instanceof KeyValueException failed && failed.status() == ApplyStatus.UNKNOWN_TABLE;
-        if (failure != null && !isLost && !isTableGone) {
+    /**
+     * Deletes a key whose put has an unknown outcome. The put may still arrive after a delete, so that is repeated, less and less often, until it has
+     * found the key or this lease ends.
+     */
+    void deleteOnceWritten(final byte[] key) {
+        deleteOnceWritten(key, RETRY_NS);
+    }
+
+    private void deleteOnceWritten(final byte[] key, final long delayNs) {
+        leases.threads().send(() -> locksTable.deleteAsync(key).whenComplete((wasThere, failure) -> {
+            if (!isLost && !Boolean.TRUE.equals(wasThere) && !isTableGone(failure)) {
+                deleteOnceWritten(key, failure == null ? Math.min(2 * delayNs, RETRY_MAX_NS) : delayNs);
+            }
+        }), delayNs);
+    }
+
+    private static boolean isTableGone(final Throwable failure) {
+        return failure instanceof KeyValueException failed && failed.status() == ApplyStatus.UNKNOWN_TABLE;
+    }
+
+    private void deleteLater(final byte[] key, final Throwable failure) {
+        if (failure != null && !isLost && !isTableGone(failure)) {
             leases.threads().send(() -> locksTable.deleteAsync(key).whenComplete((wasThere, again) -> deleteLater(key, again)), RETRY_NS);
         }
     }

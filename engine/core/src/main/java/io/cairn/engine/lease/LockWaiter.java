@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.fsm.ApplyStatus;
@@ -136,8 +137,10 @@ final class LockWaiter {
         try {
             return backend.command(command);
         } catch (final KeyValueException ex) {
-            // The entry may be in the queue, but its token is unknown.
-            lease.deleteLater(tried.key(), ex);
+            if (ex.status() == ReplyStatus.UNKNOWN || ex.status() == ReplyStatus.RESULT_DROPPED) {
+                // The entry may be in the queue, now or later, but its token is unknown.
+                lease.deleteOnceWritten(tried.key());
+            }
             throw ex;
         }
     }

@@ -2,6 +2,7 @@ package io.cairn.engine.lease;
 
 import io.cairn.engine.Backup;
 import io.cairn.engine.Cairn;
+import io.cairn.engine.ChangeStream;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
@@ -9,6 +10,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.lease.queue.QueueEntry;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -159,6 +161,22 @@ final class LeasesTest {
         assertTrue(first.token() < tokens.get(0).get() && tokens.get(4).get() < tokens.get(5).get());
         assertEquals(List.of(0, 2, 4, 5), order);
         assertFalse(cairn.write(first.fence(new WriteBatch())).isApplied());
+    }
+
+    @Test
+    void shouldRemoveAnAbandonedEntryThatArrivesAfterItsDelete() throws InterruptedException {
+        final Lease lease = leases.grant(LONG);
+        final QueueEntry late = new QueueEntry(lease.locksTable().id(), QueueEntry.prefix("job"), 1, 1, lease.id());
+        final long index = cairn.engine().appliedIndex();
+        final List<Long> deletes = new ArrayList<>();
+        lease.deleteOnceWritten(late.key());
+        try (ChangeStream commands = cairn.engine().subscribe(index + 1)) {
+            while (deletes.isEmpty()) {
+                commands.poll((at, term, timeMs, command, offset, length) -> deletes.add(at), 10, Duration.ofSeconds(1));
+            }
+        }
+        assertTrue(cairn.write(late.enqueue(bytes(""))).isApplied());
+        assertNotNull(leases.grant(LONG).tryLock("job", Duration.ofMinutes(1)));
     }
 
     @Test
