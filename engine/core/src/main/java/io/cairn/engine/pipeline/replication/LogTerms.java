@@ -20,16 +20,23 @@ final class LogTerms implements RaftLog {
     private LogCursor cursor;
     /** The last entry of the latest snapshot installed since startup, or 0. Damage up to it is not reported. */
     private long coveredIndex;
+    /** The last entry of the snapshot that was restored or installed last. The log may begin right after it without knowing its term. */
+    private long snapshotIndex;
+    private long snapshotTerm;
 
-    LogTerms(final WriteAheadLog log, final Configurations configurations) {
+    LogTerms(final WriteAheadLog log, final Configurations configurations, final long snapshotIndex, final long snapshotTerm) {
+        this.snapshotIndex = snapshotIndex;
+        this.snapshotTerm = snapshotTerm;
         this.log = log;
         this.configurations = configurations;
         repairs = log.repairs();
     }
 
     /** Records that an installed snapshot includes the entries up to {@code index}, so damage among them needs no repair. */
-    void onSnapshotInstalled(final long index) {
+    void onSnapshotInstalled(final long index, final long term) {
         coveredIndex = index;
+        snapshotIndex = index;
+        snapshotTerm = term;
     }
 
     /**
@@ -71,12 +78,14 @@ final class LogTerms implements RaftLog {
 
     @Override
     public long termAt(final long index) {
-        return index == 0 ? 0 : log.termAt(index);
+        final long term = index == 0 ? 0 : log.termAt(index);
+        // If damage has erased the entry before the log's first, a leader could otherwise continue no follower's log, not even after a snapshot.
+        return term == UNKNOWN && index == snapshotIndex && index == firstIndex() - 1 ? snapshotTerm : term;
     }
 
     @Override
     public long termStart(final long index) {
-        return Math.max(log.termStart(index), firstIndex() - 1);
+        return index < firstIndex() ? firstIndex() - 1 : Math.max(log.termStart(index), firstIndex() - 1);
     }
 
     @Override

@@ -48,7 +48,7 @@ public final class MemberCore {
             // Either there is no peer to send a snapshot, or the missing entries added members, in which case this one must not elect itself.
             throw new EngineException(storage.describeGap() + "; if this member has peers, start it with an empty directory instead");
         }
-        logTerms = new LogTerms(log, configurations);
+        logTerms = new LogTerms(log, configurations, storage.appliedIndex(), storage.state().term());
         core = new RaftCore(settings.selfId(), settings.raftSettings(), logTerms);
         routes = new PeerRoutes(core, configurations, settings);
     }

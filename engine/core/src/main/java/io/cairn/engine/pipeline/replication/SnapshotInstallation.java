@@ -163,7 +163,7 @@ public final class SnapshotInstallation {
     }
 
     private int finish(final NodeState next) {
-        logTerms.onSnapshotInstalled(next.index());
+        logTerms.onSnapshotInstalled(next.index(), next.term());
         installed = next;
         handover.installed();
         return 1;
