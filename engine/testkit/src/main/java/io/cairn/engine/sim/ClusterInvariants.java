@@ -196,7 +196,8 @@ final class ClusterInvariants {
      */
     private void onCommittedByLeader(final int id, final long index, final long term) {
         final MemberStatus status = EngineAccess.control(engine(id)).status();
-        if (status.role() != Role.LEADER) {
+        // A candidate can install a snapshot and win in the same step. Its commit index then comes from that snapshot, and it has counted nothing.
+        if (status.role() != Role.LEADER || index == status.snapshotIndex()) {
             return;
         }
         if (term != status.term()) {
