@@ -28,6 +28,7 @@ import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.pipeline.replication.MemberSettings;
 import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftSettings;
 import io.cairn.engine.rpc.server.ClientGateway;
@@ -74,7 +75,8 @@ final class ClusterNetwork implements AutoCloseable {
     static ClusterNetwork singleNode() {
         return new ClusterNetwork(
             null, null, null, MemberTls.disabled(),
-            new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null));
+            new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null,
+                FeatureLevel.BASE));
     }
 
     static ClusterNetwork open(
@@ -283,7 +285,7 @@ final class ClusterNetwork implements AutoCloseable {
         final ClusterConfiguration list = cluster.initialConfiguration();
         final int id = cluster.memberId();
         if (!transport.carriesHellos()) {
-            return new MemberSettings(id, list, list.endpoint(id), 0, settings, transport, null, gateway);
+            return new MemberSettings(id, list, list.endpoint(id), 0, settings, transport, null, gateway, FeatureLevel.BASE);
         }
         settings.incarnation(storage.log().incarnation());
         final byte[] stored = storage.bootstrapFile().read();
@@ -296,13 +298,14 @@ final class ClusterNetwork implements AutoCloseable {
         }
         return new MemberSettings(
             id,
-            isFounder ? founding : list.withClusterId(founding.clusterId()),
+            isFounder ? founding.withFeatureLevel(FeatureLevel.BASE) : list.withClusterId(founding.clusterId()),
             list.endpoint(id),
             storage.log().incarnation(),
             settings,
             transport,
             isBlank ? newBootstrap(cluster, list, storage, founding.clusterId() != 0) : null,
-            gateway);
+            gateway,
+            isFounder ? founding.featureLevel() : FeatureLevel.BASE);
     }
 
     /** Returns true if the log has a configuration entry or the snapshot has a cluster id. A single node's directory has neither. */

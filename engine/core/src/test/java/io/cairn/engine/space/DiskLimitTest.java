@@ -11,6 +11,8 @@ import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -126,8 +128,9 @@ final class DiskLimitTest {
         assertEquals(List.of(), holders.holds());
     }
 
-    @Test
-    void shouldCompressInANewClusterThatLosesAFounderBeforeItsFirstElection() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCompressInANewClusterThatLosesAFounderBeforeItsFirstElection(final boolean doOthersRestart) {
         rig = new VolumeRig(3, VOLUME_BYTES);
         for (int id = 0; id < 3; id++) {
             rig.launch(id);
@@ -135,6 +138,10 @@ final class DiskLimitTest {
         rig.driveUntil("all have the first entry", () -> Arrays.stream(rig.members).allMatch(member -> member.appendedIndex() > 0));
         assertTrue(Arrays.stream(rig.members).noneMatch(member -> member.isLeader()));
         rig.stop(2);
+        for (int id = 0; doOthersRestart && id < 2; id++) {
+            rig.crash(id, false);
+            rig.launch(id);
+        }
         rig.cycle();
         rig.nowNs += 5_000_000_000L;
         final int leader = rig.leader();

@@ -94,10 +94,10 @@ public final class SyncerRequests {
         return wakeup;
     }
 
-    /** Submits a cluster's first configuration to {@link #bootstrap}, and keeps it for the Applier. Called by the Sequencer. */
-    public void requestBootstrap(final byte[] configuration) {
+    /** Keeps a cluster's first configuration for the Applier, and submits the form that is stored to {@link #bootstrap}. Called by the Sequencer. */
+    public void requestBootstrap(final byte[] configuration, final byte[] stored) {
         firstConfiguration = configuration;
-        bootstrap.submit(configuration);
+        bootstrap.submit(stored);
     }
 
     public byte[] firstConfiguration() {

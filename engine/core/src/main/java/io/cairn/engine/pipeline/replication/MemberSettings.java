@@ -15,6 +15,7 @@ import io.cairn.engine.raft.RaftSettings;
  * @param transport the connection to the other members; null for a single node.
  * @param bootstrap null unless the data directory belongs to no cluster yet.
  * @param remoteClients creates the request source for clients in other processes; null if they are not served.
+ * @param foundersLevel the feature level that all founders supported when this member bootstrapped the cluster, or the base level.
  */
 public record MemberSettings(
     int selfId,
@@ -24,5 +25,6 @@ public record MemberSettings(
     RaftSettings raftSettings,
     Transport transport,
     Bootstrap bootstrap,
-    RequestSource.Factory remoteClients) {
+    RequestSource.Factory remoteClients,
+    int foundersLevel) {
 }
