@@ -61,8 +61,8 @@ final class MembershipController {
     private final Readmission.PeerIncarnations settledIncarnations = this::settledIncarnation;
     /** Null once the data directory belongs to a cluster, and from then on. */
     private Bootstrap bootstrap;
-    /** The feature level that all founders supported when this process bootstrapped the cluster, or the base level if it did not. */
-    private int foundersLevel = FeatureLevel.BASE;
+    /** The feature level that all founders supported when this member bootstrapped the cluster, or the base level if it did not. */
+    private int foundersLevel;
     /** The first configuration of a new cluster, from when its write is requested; otherwise null. It is set at most once. */
     private ClusterConfiguration firstConfiguration;
     /** The id of the cluster that a member with an empty directory is joining. Raft messages from other clusters are dropped. */
@@ -97,6 +97,7 @@ final class MembershipController {
         selfId = member.settings.selfId();
         incarnation = member.settings.incarnation();
         bootstrap = member.settings.bootstrap();
+        foundersLevel = member.settings.foundersLevel();
         nowNs = member.startNs;
         final boolean isAlone = member.settings.initial().membership().members() == 1L << selfId;
         listening = new ListeningPeriod(isAlone && bootstrap != null && core.lastIndex() == 0, member.settings.endpoint());
@@ -257,7 +258,9 @@ final class MembershipController {
         }
         firstConfiguration = bootstrapped;
         foundersLevel = peerTable.commonLevel(bootstrapped.membership().members() & ~(1L << selfId), nowNs, Long.MAX_VALUE);
-        syncerRequests.requestBootstrap(ConfigurationCodec.encode(firstConfiguration));
+        // A release below level 4 would take a stored level for that of the first entry. It refuses a level that it does not know.
+        final ClusterConfiguration stored = foundersLevel >= FeatureLevel.LEASES ? bootstrapped.withFeatureLevel(foundersLevel) : bootstrapped;
+        syncerRequests.requestBootstrap(ConfigurationCodec.encode(bootstrapped), ConfigurationCodec.encode(stored));
         return 1;
     }
 
@@ -418,7 +421,8 @@ final class MembershipController {
     private int commonLevel(final long members) {
         final long peers = members & ~(1L << selfId);
         // A founder that is lost before the first election must not keep a new cluster at the base level, so what it said at bootstrap still counts.
-        final int founded = Math.min(foundersLevel, peerTable.commonLevel(peers, nowNs, Long.MAX_VALUE));
+        final long unheardFounders = core.configurationIndex() > 1 ? 0 : peerTable.silentMembers(configurations.current().membership().members());
+        final int founded = Math.min(foundersLevel, peerTable.commonLevel(peers & ~unheardFounders, nowNs, Long.MAX_VALUE));
         return incarnation == 0 ? FeatureLevel.CURRENT : Math.max(founded, peerTable.commonLevel(peers, nowNs, SETTLED_NS));
     }
 
