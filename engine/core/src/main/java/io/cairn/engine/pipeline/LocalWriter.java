@@ -63,6 +63,7 @@ public final class LocalWriter implements StoreWriter {
                 spinIfAlone(write);
             }
             if (!write.isDone()) {
+                window.onBlockingWrite();
                 arbiter.await(write, inFlight, scheduler);
             }
         } finally {

@@ -10,12 +10,16 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class WriteWindow {
     private static final long RETRY_MAX_MS = 128;
+    /** The most asynchronous writes in flight beside blocking ones, each of which waits until all writes ahead of it are applied. */
+    private static final int WRITES_BESIDE_BLOCKING_MAX = 2048;
 
     private final Permits free;
     private final int permitsMax;
     private final int bytesPerPermit;
     /** The permits of abandoned writes. They are taken without waiting, so {@link #free} may be negative. */
     private final AtomicInteger abandoned = new AtomicInteger();
+    /** That limit holds for this many more asynchronous writes. Any thread writes it; a lost update only moves the limit's end. */
+    private int limitedWrites;
 
     private static final class Permits extends Semaphore {
         private static final long serialVersionUID = 1;
@@ -44,7 +48,11 @@ public final class WriteWindow {
      * is made of short ones, because a semaphore wakes only its first waiter, which may be a virtual thread that gets no carrier.
      */
     public void acquire(final LocalWrite write) {
-        final int permits = permitsOf(write);
+        final boolean isLimited = limitedWrites > 0;
+        if (isLimited) {
+            limitedWrites--;
+        }
+        final int permits = Math.max(permitsOf(write), isLimited ? permitsMax / WRITES_BESIDE_BLOCKING_MAX : 1);
         boolean isAcquired = free.tryAcquire(permits);
         boolean isInterrupted = false;
         if (!isAcquired) {
@@ -61,6 +69,13 @@ public final class WriteWindow {
         write.permits = permits;
         if (isInterrupted) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Shortens the queue ahead of the blocking writes that follow this one. */
+    public void onBlockingWrite() {
+        if (limitedWrites != permitsMax) {
+            limitedWrites = permitsMax;
         }
     }
 
