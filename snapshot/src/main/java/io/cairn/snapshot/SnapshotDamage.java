@@ -73,7 +73,7 @@ public final class SnapshotDamage {
     /**
      * Sets the listeners for problems that the store's methods neither return nor throw.
      *
-     * @param onDamage receives damage found by cleaning, {@link SnapshotStore#restore} or {@link SnapshotStore#isWhole}.
+     * @param onDamage receives damage found by cleaning, {@link SnapshotStore#restore} or {@link SnapshotStore#isIntact}.
      * @param onError receives failed compactions, deletions and renames, starting with the most recent failure before this call.
      */
     public void reportTo(final Consumer<SnapshotFinding> onDamage, final Consumer<String> onError) {

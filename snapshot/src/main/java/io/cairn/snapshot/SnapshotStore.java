@@ -143,8 +143,14 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /** Runs {@link #verify} on a snapshot and its bases, and returns true if the whole chain is intact. */
-    public boolean isWhole(final SnapshotManifest manifest) {
+    public boolean isIntact(final SnapshotManifest manifest) {
         return damage.isIntact(manifest);
+    }
+
+    /** @deprecated use {@link #isIntact}. */
+    @Deprecated
+    public boolean isWhole(final SnapshotManifest manifest) {
+        return isIntact(manifest);
     }
 
     /**

@@ -78,7 +78,7 @@ class PageCacheTest {
                 final SnapshotManifest manifest = take(store, state, index, true);
                 assertEquals(TreeVerifier.verify(state.tables().arena(), state.tables().newest()).count(), manifest.pages().livePages());
                 settle(store);
-                while (state.tables().arena().tidy() > 0) {
+                while (state.tables().arena().reclaim() > 0) {
                     continue;
                 }
                 assertEquals(0, cache.dirtyBytes());
@@ -321,7 +321,7 @@ class PageCacheTest {
             assertTrue(roomy.usedBytes() > 7 << 20);
             tree.clear();
             for (int second = 0; second < 20; second++) {
-                while (arena.tidy() + store.doWork(TimeUnit.SECONDS.toNanos(second)) > 0) {
+                while (arena.reclaim() + store.doWork(TimeUnit.SECONDS.toNanos(second)) > 0) {
                     continue;
                 }
             }

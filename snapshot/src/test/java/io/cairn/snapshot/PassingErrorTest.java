@@ -91,7 +91,7 @@ final class PassingErrorTest {
             io.faults((number, operation, path) -> operation == failing && left[0]-- <= 0 ? StorageException.Kind.IO : null);
             try (SnapshotStore other = open()) {
                 assertRestoresIndex(other, 3);
-                assertTrue(other.isWhole(other.newest().orElseThrow()));
+                assertTrue(other.isIntact(other.newest().orElseThrow()));
             } catch (final StorageException passes) {
                 refusals++;
             }

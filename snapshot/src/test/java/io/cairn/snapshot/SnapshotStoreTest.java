@@ -600,7 +600,7 @@ final class SnapshotStoreTest {
     }
 
     @Test
-    void shouldAllocateNothingWhileThereIsNothingToTidy() {
+    void shouldAllocateNothingWhileThereIsNothingToReclaim() {
         final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
         try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             for (int index = 1; index <= 3; index++) {

@@ -138,7 +138,7 @@ final class StoreModelTest {
             store.removeExpendable();
         }
         take(store, state.formatVersionMax(format), log.size(), random.nextInt(30) != 0);
-        while (state.tables().arena().tidy() > 0) {
+        while (state.tables().arena().reclaim() > 0) {
             continue;
         }
     }

@@ -103,7 +103,7 @@ public final class LogCursor implements AutoCloseable {
         return (long)CURRENT_INDEX.getAcquire(this);
     }
 
-    /** Prefetches the pages that {@link #isAtHand} has requested. Runs on the allocator thread. */
+    /** Prefetches the pages that {@link #isResident} has requested. Runs on the allocator thread. */
     int prefetch() {
         return readAhead.prefetchSlice(pinned);
     }
@@ -116,7 +116,7 @@ public final class LogCursor implements AutoCloseable {
      * @param bytes the maximum number of bytes that the caller will read.
      * @return false while the prefetch is in progress; call again later.
      */
-    public boolean isAtHand(final int bytes) {
+    public boolean isResident(final int bytes) {
         Segment within = segment;
         int from = nextOffset;
         if (within != null && nextIndex > within.lastIndex()) {
@@ -127,6 +127,12 @@ public final class LogCursor implements AutoCloseable {
             return true;
         }
         return readAhead.requestRange(within, from, Math.min(within.limit(), from + Math.min(bytes, ReadAhead.WINDOW_LENGTH)));
+    }
+
+    /** @deprecated use {@link #isResident}. */
+    @Deprecated
+    public boolean isAtHand(final int bytes) {
+        return isResident(bytes);
     }
 
     /**

@@ -72,7 +72,7 @@ final class LogSyncer {
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
-        writesBehind = context.isPreparingGently();
+        writesBehind = context.isPreparationThrottled();
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
 

@@ -114,7 +114,7 @@ public final class SegmentAllocator implements Agent {
         removal = new GradualRemoval(storageIo, dir);
         sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
-        throttle = new PreparationThrottle(context.isPreparingGently(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
+        throttle = new PreparationThrottle(context.isPreparationThrottled(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
         factory = new SegmentFactory(context, clusterId, metadata, health, throttle, diskBytes, this::onDiskFull, this::onNoDescriptor);
     }
 
@@ -169,7 +169,7 @@ public final class SegmentAllocator implements Agent {
         work += preTouch.doWork();
         if (isShrinking && context.acknowledgesUnforced()) {
             // Delete at full speed, because a compaction is waiting for the space and no commit waits for an fsync.
-            removal.hurry();
+            removal.unthrottle();
         }
         work += freeDeleted();
         oversizedTail = findOversizedTail();
@@ -422,8 +422,14 @@ public final class SegmentAllocator implements Agent {
     }
 
     /** Finishes the segment in preparation without pauses, because the log is about to close. Any thread may call this. */
-    public void hurry() {
+    public void unthrottle() {
         throttle.unthrottle();
+    }
+
+    /** @deprecated use {@link #unthrottle}. */
+    @Deprecated
+    public void hurry() {
+        unthrottle();
     }
 
     AppendAlarm alarm() {
@@ -592,7 +598,7 @@ public final class SegmentAllocator implements Agent {
         file.close();
         diskBytes.addAndGet(-file.length());
         try {
-            if (context.isPreparingGently() && !closed) {
+            if (context.isPreparationThrottled() && !closed) {
                 removal.delete(path);
             } else {
                 storageIo.delete(path);

@@ -79,7 +79,7 @@ final class SegmentFactory {
         this.onNoDescriptor = onNoDescriptor;
         storageIo = context.storageIo();
         dir = context.dir();
-        isKeptClean = context.isPreparingGently() && !context.acknowledgesUnforced();
+        isKeptClean = context.isPreparationThrottled() && !context.acknowledgesUnforced();
         suitsLargeFolios = context.acknowledgesUnforced() || context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 

@@ -26,7 +26,7 @@ public final class WalContext {
     private int recycledMax = 8;
     private boolean singleMember = true;
     private boolean prepareInline;
-    private boolean preparingGently;
+    private boolean isPreparationThrottled;
     private boolean pollingWrites;
     private boolean acknowledgesUnforced;
     private long coveredIndex;
@@ -251,18 +251,30 @@ public final class WalContext {
     }
 
     /** Returns true if the allocator throttles the preparation of segments that are not needed yet. */
+    public boolean isPreparationThrottled() {
+        return isPreparationThrottled;
+    }
+
+    /** @deprecated use {@link #isPreparationThrottled}. */
+    @Deprecated
     public boolean isPreparingGently() {
-        return preparingGently;
+        return isPreparationThrottled();
     }
 
     /**
      * Sets whether the allocator pauses between the slices of a segment that is not needed yet. Enable this only if the allocator has its own thread,
      * because the calling thread waits out the pauses. It also makes {@link WriteAheadLog#forceFull} fsync a segment in parts. Off by default.
      */
-    public WalContext preparingGently(final boolean value) {
+    public WalContext throttlePreparation(final boolean value) {
         checkOpen();
-        this.preparingGently = value;
+        isPreparationThrottled = value;
         return this;
+    }
+
+    /** @deprecated use {@link #throttlePreparation}. */
+    @Deprecated
+    public WalContext preparingGently(final boolean value) {
+        return throttlePreparation(value);
     }
 
     /**

@@ -403,7 +403,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     /**
-     * Fsyncs and seals full segments, which every durability level needs. With {@link WalContext#preparingGently} it also fsyncs the last segment
+     * Fsyncs and seals full segments, which every durability level needs. With {@link WalContext#throttlePreparation} it also fsyncs the last segment
      * whenever a mebibyte has been appended. Syncer only.
      *
      * @return the number of entries that became durable.

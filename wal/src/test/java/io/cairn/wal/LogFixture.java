@@ -45,7 +45,7 @@ final class LogFixture {
             .forceMethod(method)
             .coveredIndex(coveredIndex)
             .prepareInline(true)
-            .preparingGently(true)
+            .throttlePreparation(true)
             .epochClockMs(() -> 1);
     }
 

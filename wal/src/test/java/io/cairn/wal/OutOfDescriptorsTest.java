@@ -38,7 +38,7 @@ final class OutOfDescriptorsTest {
         try (SimulatedStorageIo disk = new SimulatedStorageIo(1)) {
             final LogFixture fixture = new LogFixture(DIR, disk);
             try (WriteAheadLog log = new WriteAheadLog(fixture.context().segmentBytes(128 << 10).recordBytesMax(2000).sizingByLoad(true)
-                .segmentsAhead(2).preparingGently(false).epochClockMs(() -> nowMs).conclude())) {
+                .segmentsAhead(2).throttlePreparation(false).epochClockMs(() -> nowMs).conclude())) {
                 fixture.log = log;
                 fixture.appendAll(1, 2_000, 1);
                 log.force();

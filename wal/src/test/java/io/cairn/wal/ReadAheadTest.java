@@ -54,27 +54,27 @@ final class ReadAheadTest {
     }
 
     @Test
-    void shouldHaveOldEntriesBroughtInBeforeTheyAreCalledAtHandSegmentBySegment() {
+    void shouldHaveOldEntriesBroughtInBeforeTheyAreCalledResidentSegmentBySegment() {
         open(LogFixture.SEGMENT_BYTES, false);
         appendUntilSegment(4, 200);
         try (LogCursor cursor = log.newCursor()) {
-            assertTrue(cursor.isAtHand(RUN_LENGTH), "nobody can tell before it holds a segment");
+            assertTrue(cursor.isResident(RUN_LENGTH), "nobody can tell before it holds a segment");
             assertTrue(cursor.next());
-            assertFalse(cursor.isAtHand(RUN_LENGTH));
+            assertFalse(cursor.isResident(RUN_LENGTH));
             log.allocator().doWork();
-            assertTrue(cursor.isAtHand(RUN_LENGTH));
+            assertTrue(cursor.isResident(RUN_LENGTH));
             final long first = cursor.segmentId();
             final Segment held = cursor.pinned();
             while (cursor.nextIndex() <= held.lastIndex()) {
-                assertTrue(cursor.isAtHand(RUN_LENGTH), "the whole segment was touched");
+                assertTrue(cursor.isResident(RUN_LENGTH), "the whole segment was touched");
                 assertTrue(cursor.next());
             }
             assertEquals(first, cursor.segmentId());
-            assertFalse(cursor.isAtHand(RUN_LENGTH), "the next one was not");
+            assertFalse(cursor.isResident(RUN_LENGTH), "the next one was not");
             log.allocator().doWork();
-            assertTrue(cursor.isAtHand(RUN_LENGTH));
+            assertTrue(cursor.isResident(RUN_LENGTH));
             assertTrue(cursor.next());
-            assertTrue(cursor.isAtHand(RUN_LENGTH));
+            assertTrue(cursor.isResident(RUN_LENGTH));
         }
     }
 
@@ -86,10 +86,10 @@ final class ReadAheadTest {
             assertTrue(cursor.next());
             int waits = 0;
             while (cursor.nextIndex() <= cursor.pinned().lastIndex()) {
-                if (!cursor.isAtHand(LONG_LENGTH * 2)) {
+                if (!cursor.isResident(LONG_LENGTH * 2)) {
                     waits++;
                     assertEquals(1, cursor.prefetch());
-                    assertTrue(cursor.isAtHand(LONG_LENGTH * 2));
+                    assertTrue(cursor.isResident(LONG_LENGTH * 2));
                 }
                 assertTrue(cursor.next());
             }
@@ -97,13 +97,13 @@ final class ReadAheadTest {
         }
         try (LogCursor cursor = log.newCursor()) {
             assertTrue(cursor.next());
-            assertFalse(cursor.isAtHand(LONG_LENGTH));
+            assertFalse(cursor.isResident(LONG_LENGTH));
             int touched = 0;
             while (cursor.prefetch() > 0) {
                 touched++;
             }
             assertEquals(ReadAhead.WINDOW_LENGTH >> 20, touched, "no further than the window");
-            assertTrue(cursor.isAtHand(ReadAhead.WINDOW_LENGTH * 2), "who wants more than that waits for no more than that");
+            assertTrue(cursor.isResident(ReadAhead.WINDOW_LENGTH * 2), "who wants more than that waits for no more than that");
         }
     }
 
@@ -114,20 +114,20 @@ final class ReadAheadTest {
         try (LogCursor cursor = log.newCursor()) {
             assertTrue(cursor.seek(last - 3));
             while (cursor.next()) {
-                assertTrue(cursor.isAtHand(RUN_LENGTH));
+                assertTrue(cursor.isResident(RUN_LENGTH));
             }
             assertEquals(last + 1, cursor.nextIndex());
-            assertTrue(cursor.isAtHand(RUN_LENGTH));
+            assertTrue(cursor.isResident(RUN_LENGTH));
         }
     }
 
     @Test
-    void shouldSayThatAllIsAtHandWhereNobodyDrivesTheAllocator() {
+    void shouldSayThatAllIsResidentWhereNobodyDrivesTheAllocator() {
         open(LogFixture.SEGMENT_BYTES, true);
         appendUntilSegment(4, 200);
         try (LogCursor cursor = log.newCursor()) {
             assertTrue(cursor.next());
-            assertTrue(cursor.isAtHand(RUN_LENGTH));
+            assertTrue(cursor.isResident(RUN_LENGTH));
         }
     }
 
@@ -141,12 +141,12 @@ final class ReadAheadTest {
             while (cursor.nextIndex() <= held.lastIndex()) {
                 assertTrue(cursor.next());
             }
-            assertFalse(cursor.isAtHand(RUN_LENGTH));
+            assertFalse(cursor.isResident(RUN_LENGTH));
             log.force();
             log.releasePrefix(last);
             assertTrue(held.next().isRetired());
             log.allocator().doWork();
-            assertTrue(cursor.isAtHand(RUN_LENGTH));
+            assertTrue(cursor.isResident(RUN_LENGTH));
             assertFalse(cursor.next());
             assertTrue(cursor.isCompacted());
         }

@@ -26,7 +26,8 @@ final class SegmentAllocatorTest {
         try (SimulatedStorageIo disk = new SimulatedStorageIo(1).capacityBytes((long)diskSegments * SEGMENT_BYTES)) {
             final LogFixture fixture = new LogFixture(Path.of("/log"), disk);
             try (WriteAheadLog log = new WriteAheadLog(
-                fixture.context().segmentBytes(SEGMENT_BYTES).recycledMax(8).preparingGently(false).acknowledgesUnforced(isUnforced).conclude())) {
+                fixture.context().segmentBytes(SEGMENT_BYTES).recycledMax(8).throttlePreparation(false)
+                    .acknowledgesUnforced(isUnforced).conclude())) {
                 fixture.log = log;
                 log.allocator().spareMemory(true);
                 for (int index = 1; index < ENTRIES; index += GROUP) {
@@ -44,11 +45,11 @@ final class SegmentAllocatorTest {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    void shouldWriteBehindBeforeASegmentIsFullOnlyIfGentle(final boolean isGentle) {
+    void shouldWriteBehindBeforeASegmentIsFullOnlyIfThrottled(final boolean isThrottled) {
         try (SimulatedStorageIo disk = new SimulatedStorageIo(1)) {
             final LogFixture fixture = new LogFixture(Path.of("/log"), disk);
             try (WriteAheadLog log = new WriteAheadLog(
-                fixture.context().segmentBytes(4 << 20).preparingGently(isGentle).acknowledgesUnforced(true).conclude())) {
+                fixture.context().segmentBytes(4 << 20).throttlePreparation(isThrottled).acknowledgesUnforced(true).conclude())) {
                 fixture.log = log;
                 long forced = 0;
                 for (int index = 1; index <= 200; index++) {
@@ -57,7 +58,7 @@ final class SegmentAllocatorTest {
                     forced += log.forceFull();
                 }
 
-                assertEquals(isGentle ? (1 << 20) / RecordDescriptor.alignedLength(8_000) + 1 : 0, forced);
+                assertEquals(isThrottled ? (1 << 20) / RecordDescriptor.alignedLength(8_000) + 1 : 0, forced);
             }
         }
     }

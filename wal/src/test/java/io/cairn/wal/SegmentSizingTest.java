@@ -39,7 +39,7 @@ final class SegmentSizingTest {
 
     private void open(final boolean isUnforced) {
         log = new WriteAheadLog(fixture.context().segmentBytes(MAX).recordBytesMax(recordBytesMax).sizingByLoad(true).segmentsAhead(2)
-            .recycledMax(recycledMax).preparingGently(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
+            .recycledMax(recycledMax).throttlePreparation(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
         fixture.log = log;
         settle();
     }

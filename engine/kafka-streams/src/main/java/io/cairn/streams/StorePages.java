@@ -352,7 +352,7 @@ final class StorePages {
     /** Frees a few pages of dropped tables and old versions. Returns false if there was nothing to free. */
     synchronized boolean reclaimPages() {
         try {
-            return !isClosed && failure == null && arena().tidy() > 0;
+            return !isClosed && failure == null && arena().reclaim() > 0;
         } catch (final PageStateException ex) {
             throw fail(ex);
         }

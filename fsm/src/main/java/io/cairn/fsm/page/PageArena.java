@@ -441,7 +441,7 @@ public final class PageArena implements AutoCloseable {
      *
      * @return the amount of work done, or 0 if there was nothing to do.
      */
-    public int tidy() {
+    public int reclaim() {
         if (droppedHead == NULL_PAGE && reclaimer.count() == 0) {
             return 0;
         }
@@ -462,6 +462,12 @@ public final class PageArena implements AutoCloseable {
         }
         publishAvailable();
         return work;
+    }
+
+    /** @deprecated use {@link #reclaim}. */
+    @Deprecated
+    public int tidy() {
+        return reclaim();
     }
 
     private void freeUnreadable() {

@@ -99,9 +99,9 @@ public final class PageDecoder {
             if (encoding == PageRecord.PACKED) {
                 return ZeroRuns.unpack(address, length, page, pageSize);
             }
-            final boolean isWhole = Lz4.DECOMPRESSOR.decompress(scratch, 0, length, scratch, SIZE, pageSize) == pageSize;
+            final boolean isIntact = Lz4.DECOMPRESSOR.decompress(scratch, 0, length, scratch, SIZE, pageSize) == pageSize;
             UnsafeApi.copyMemory(address + SIZE, page, pageSize);
-            return isWhole;
+            return isIntact;
         } catch (final LZ4Exception | IndexOutOfBoundsException malformed) {
             return false;
         } finally {

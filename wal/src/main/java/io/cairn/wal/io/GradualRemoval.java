@@ -146,11 +146,17 @@ public final class GradualRemoval implements AutoCloseable {
     }
 
     /** Skips the pause before the next chunk and makes that chunk larger. Use this if the disk fills faster than it is being freed. */
-    public void hurry() {
+    public void unthrottle() {
         isUnthrottled = !files.isEmpty();
         if (pauseNs != POLL_INTERVAL_NS) {
             pauseNs = 0;
         }
+    }
+
+    /** @deprecated use {@link #unthrottle}. */
+    @Deprecated
+    public void hurry() {
+        unthrottle();
     }
 
     /**

@@ -463,7 +463,7 @@ public final class Pipeline implements AutoCloseable {
         } finally {
             try {
                 snapshotter.unthrottle();
-                storage.log().allocator().hurry();
+                storage.log().allocator().unthrottle();
             } finally {
                 stop();
             }

@@ -69,7 +69,7 @@ record Shutdown(
             return;
         }
         final long startNs = System.nanoTime();
-        final CompletableFuture<SnapshotManifest> taken = snapshotter.demandLast();
+        final CompletableFuture<SnapshotManifest> taken = snapshotter.requestFinal();
         while (!taken.isDone() && snapshotter.isWorthASnapshot() && !failure.isFailed() && System.nanoTime() - startNs < timeoutNs) {
             if (dutyCycle.getAsInt() == 0) {
                 LockSupport.parkNanos(POLL_NS);

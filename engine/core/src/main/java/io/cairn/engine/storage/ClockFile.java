@@ -50,9 +50,9 @@ public final class ClockFile {
         }
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            final boolean isWhole = file.size() == LENGTH && file.read(0, buffer, 0, LENGTH) == LENGTH &&
+            final boolean isIntact = file.size() == LENGTH && file.read(0, buffer, 0, LENGTH) == LENGTH &&
                 buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && buffer.getInt(CRC_OFFSET, LITTLE_ENDIAN) == Crc32c.compute(buffer, 0, CRC_OFFSET);
-            return isWhole ? buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN) : UNKNOWN;
+            return isIntact ? buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN) : UNKNOWN;
         }
     }
 

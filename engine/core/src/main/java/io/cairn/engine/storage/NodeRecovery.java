@@ -339,7 +339,7 @@ final class NodeRecovery {
      * user has explicitly enabled the fallback snapshot.
      */
     private void compactLogIfDiskFull() {
-        if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isWhole(state.get().manifest())) {
+        if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isIntact(state.get().manifest())) {
             log.relievePrefix(LogRetention.isFallbackRequired(configuration) ? snapshots.releasableIndex() : appliedIndex);
             log.allocator().doWork();
         }

@@ -161,7 +161,7 @@ public final class NodeStorage implements AutoCloseable {
             .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))
             .recycledMax(SPARE_SEGMENTS_MAX)
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
-            .preparingGently(settings.backgroundThreads())
+            .throttlePreparation(settings.backgroundThreads())
             .forceMethod(SyncMethods.of(configuration))
             .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
             .epochClockMs(settings.epochClock()::time);

@@ -333,7 +333,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private Outcome finish(final SnapshotCopy.Result result) {
         final BackupCatalog after;
         final LogPoint end;
-        final long currentAtMs = isTailSkipped || tail != null && !tail.isWhole() ? 0 : source.currentAtMs();
+        final long currentAtMs = isTailSkipped || tail != null && !tail.isComplete() ? 0 : source.currentAtMs();
         warnings.addAll(tail == null ? List.of() : tail.warnings());
         warnings.addAll(source.directory() == null ? List.of() : source.directory().warnings());
         synchronized (logGuard()) {

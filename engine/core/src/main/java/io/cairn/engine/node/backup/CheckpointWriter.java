@@ -118,7 +118,7 @@ public final class CheckpointWriter {
             warnings.add(target.dir() + ": the checkpoint keeps " + linkedBytes + " bytes in use as the source changes, more than the volume has " +
                 "free; delete it before the source runs out of space");
         }
-        return new Outcome(end.index(), end.timestampMs(), linkedBytes, source.currentAtMs() != 0 && tail.isWhole(), warnings);
+        return new Outcome(end.index(), end.timestampMs(), linkedBytes, source.currentAtMs() != 0 && tail.isComplete(), warnings);
     }
 
     private void writeLog(final SnapshotManifest snapshot, final LogPoint start, final LogPoint end) {

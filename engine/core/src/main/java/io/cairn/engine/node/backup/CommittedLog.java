@@ -107,7 +107,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 files = new DirectorySource(io, dir);
                 try {
                     final SegmentLogSource.Tail tail = files.log().tail(position, ReadPace.NONE, false);
-                    doubt = tail.isWhole() ? null : String.join("; ", tail.warnings());
+                    doubt = tail.isComplete() ? null : String.join("; ", tail.warnings());
                     return tail.end().index();
                 } catch (final UnreadableTailException ex) {
                     return -1;

@@ -35,7 +35,8 @@ final class NewLog implements AutoCloseable {
     NewLog(final NodeSettings settings, final Path dir, final long logId, final SnapshotCopy.Progress progress) {
         this.dir = dir;
         this.progress = progress;
-        log = new WriteAheadLog(NodeStorage.walContext(settings).dir(dir).singleMember(true).preparingGently(false).newClusterId(logId).conclude());
+        log = new WriteAheadLog(NodeStorage.walContext(settings).dir(dir).singleMember(true).throttlePreparation(false)
+            .newClusterId(logId).conclude());
     }
 
     /** Starts the log after a snapshot, if there is one. It is durable once the entry at {@code lastIndex} has been appended. */

@@ -116,9 +116,9 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     /**
      * The last entry of a log, and the index of its last command or configuration entry, ignoring ticks and session entries.
      *
-     * @param isWhole false if acknowledged entries may have followed; a warning then says so.
+     * @param isComplete false if acknowledged entries may have followed; a warning then says so.
      * @param warnings those of a writable open, or of the salvage.
      */
-    record Tail(LogPoint end, long lastWriteIndex, boolean isWhole, List<String> warnings) {
+    record Tail(LogPoint end, long lastWriteIndex, boolean isComplete, List<String> warnings) {
     }
 }

@@ -71,7 +71,7 @@ public final class ApplierAgent implements Agent {
      * need disk reads.
      */
     private static final Outlined<ApplierAgent> RECLAIM =
-        (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().tidy();
+        (applier, unused) -> applier.tables.arena().hasDroppedPages() ? 0 : applier.tables.arena().reclaim();
 
     private final NodeStorage storage;
     private final InstallHandover installs;
@@ -328,7 +328,7 @@ public final class ApplierAgent implements Agent {
     }
 
     private int freePages() {
-        final int work = tables.arena().tidy();
+        final int work = tables.arena().reclaim();
         if (work > 0) {
             counts.livePages.set(tables.arena().livePages());
         }

@@ -80,7 +80,7 @@ public final class Replicator implements Transport.Receiver {
     /** True from submitting a truncation to the Syncer until the Raft core has been told. Nothing is appended meanwhile. */
     private boolean isTruncating;
     private final LogClock logClock;
-    private final ClockOffsetWriter clockKeeper;
+    private final ClockOffsetWriter offsetWriter;
     /** The time of the last {@link #onTime}. */
     private long nowNs;
     /** The duty cycles in which the transport did more than {@link #BULK_WORK}. */
@@ -90,7 +90,7 @@ public final class Replicator implements Transport.Receiver {
      * @param unapplied fails the pending commands whose entries are truncated.
      * @param syncer performs truncations and repair writes.
      * @param logClock is advanced by the timestamps of received entries.
-     * @param clockKeeper can delay received entries until the clock offset is persisted.
+     * @param offsetWriter can delay received entries until the clock offset is persisted.
      */
     public Replicator(
         final MemberCore member,
@@ -100,12 +100,12 @@ public final class Replicator implements Transport.Receiver {
         final SyncerRequests syncer,
         final AgentReports reports,
         final LogClock logClock,
-        final ClockOffsetWriter clockKeeper) {
+        final ClockOffsetWriter offsetWriter) {
         this.durability = durability;
         this.unapplied = unapplied;
         this.positions = positions;
         this.logClock = logClock;
-        this.clockKeeper = clockKeeper;
+        this.offsetWriter = offsetWriter;
         core = member.core;
         log = member.log;
         syncBarrier = member.syncBarrier;
@@ -256,13 +256,13 @@ public final class Replicator implements Transport.Receiver {
      * erased from disk before any entry is appended, and the current one persisted before the log reaches the leader's commit index.
      */
     private boolean isClockOffsetStored(final Message message, final RecordRun records) {
-        final boolean isErased = clockKeeper.ensureErased(nowNs);
+        final boolean isErased = offsetWriter.ensureErased(nowNs);
         if (isErased && core.log().appendTo() < message.commitIndex) {
             return true;
         }
         final int newest = records.seek((int)(core.log().appendTo() - message.logIndex) - 1);
         final long entryMs = records.buffer().getLong(newest + RecordDescriptor.TIMESTAMP_OFFSET);
-        if (isErased && clockKeeper.ensureStored(entryMs - logClock.wallMs(), nowNs)) {
+        if (isErased && offsetWriter.ensureStored(entryMs - logClock.wallMs(), nowNs)) {
             return true;
         }
         core.log().onNoSpace(message);
@@ -397,7 +397,7 @@ public final class Replicator implements Transport.Receiver {
     /** Resets the log clock after this member has lost or discarded all its entries. The leader that next sends entries determines the log time. */
     public void resetLogTime() {
         logClock.markUnknown();
-        clockKeeper.discard();
+        offsetWriter.discard();
     }
 
     /** Applies the current configuration after a snapshot has been installed. */
@@ -521,7 +521,7 @@ public final class Replicator implements Transport.Receiver {
     }
 
     private boolean isInMemory(final LogCursor cursor, final int bytes) {
-        if (cursor.isAtHand(bytes)) {
+        if (cursor.isResident(bytes)) {
             return true;
         }
         counts.readWaits.set(counts.readWaits.getPlain() + 1);

@@ -77,7 +77,7 @@ public final class SequencerAgent implements Agent {
     private final Wakeup applierWakeup;
     private final RebuildHandover rebuild;
     private final LogClock logClock;
-    private final ClockOffsetWriter clockKeeper;
+    private final ClockOffsetWriter offsetWriter;
     private final EpochClock epochClock;
     private final NanoClock nanoClock;
     private final TickSchedule ticks;
@@ -134,12 +134,12 @@ public final class SequencerAgent implements Agent {
         ticks = new TickSchedule(
             path, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)));
         final long storedOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
-        clockKeeper = new ClockOffsetWriter(syncer, storedOffsetMs);
+        offsetWriter = new ClockOffsetWriter(syncer, storedOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
         if (isMember) {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
-            final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, clockKeeper);
+            final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, offsetWriter);
             final SnapshotInstallation installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
             final MemberHealth health = new MemberHealth(settings, member, replicator, syncer, positions, counts);
             control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
@@ -236,7 +236,7 @@ public final class SequencerAgent implements Agent {
         if (installed != null) {
             requests.machine(installed.machine());
             logClock.onSnapshotInstalled(installed.timestampMs());
-            clockKeeper.ensureStored(logClock.timestampMs() - lastPollMs, lastPollNs);
+            offsetWriter.ensureStored(logClock.timestampMs() - lastPollMs, lastPollNs);
             tail.refresh();
             durablePosition = -1;
         }
@@ -300,7 +300,7 @@ public final class SequencerAgent implements Agent {
         publishHasPeers();
         counts.monotonicOffsetMs.set(logClock.monotonicOffsetMs());
         counts.clockOffsetMs.set(logClock.reportedOffsetMs());
-        clockKeeper.onTime(logClock.offsetMs(), lastPollNs);
+        offsetWriter.onTime(logClock.offsetMs(), lastPollNs);
         if (core.isNoOpDue()) {
             work += appendNoOp();
         } else if (core.acceptsCommands() && control.isDigestMarkDue()) {
@@ -317,7 +317,7 @@ public final class SequencerAgent implements Agent {
 
     /** Appends the first entry of a term, which establishes log time. A member stores its clock offset first. */
     private int appendNoOp() {
-        final boolean isReady = !isMember || clockKeeper.ensureStored(tail.timestampMs() - lastPollMs, lastPollNs);
+        final boolean isReady = !isMember || offsetWriter.ensureStored(tail.timestampMs() - lastPollMs, lastPollNs);
         final int work = isReady ? upgrades.appendNoOp() : 0;
         if (work > 0) {
             counts.leaderSinceMs.set(lastPollMs);

@@ -393,7 +393,7 @@ final class DiskSpace {
         nextVerifyNs = nowNs + VERIFY_RETRY_NS;
         try {
             final SnapshotManifest newest = store.newest().orElse(null);
-            if (newest != null && !lacksFallback() && !store.isWhole(newest)) {
+            if (newest != null && !lacksFallback() && !store.isIntact(newest)) {
                 return false;
             }
         } catch (final StorageException ex) {

@@ -86,7 +86,7 @@ public final class SnapshotterAgent implements Agent {
     private final ReceivedSnapshots received;
 
     /** Null unless the node runs on the system clock. */
-    private final SuspendDetector sleepWatch;
+    private final SuspendDetector suspendDetector;
 
     /** True from offering a rebuilt state until the Applier and the Sequencer have both switched to it. */
     private boolean isRebuilding;
@@ -96,7 +96,7 @@ public final class SnapshotterAgent implements Agent {
     private long nextMaintenanceNs;
     /** True while the log does not continue the state, so that a snapshot from a peer is needed. */
     private volatile boolean hasLogGap;
-    /** Set by {@link #demandLast}, {@link #unthrottle} and {@link #onClose}, respectively. None of the three is ever cleared. */
+    /** Set by {@link #requestFinal}, {@link #unthrottle} and {@link #onClose}, respectively. None of the three is ever cleared. */
     private volatile boolean isClosing;
     private volatile boolean isStopping;
     private volatile boolean isClosed;
@@ -136,7 +136,7 @@ public final class SnapshotterAgent implements Agent {
         nextMaintenanceNs = nanoClock.nanoTime();
         scrubber = new Scrubber(
             log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
-        sleepWatch = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, counts.sleptNs) : null;
+        suspendDetector = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, counts.sleptNs) : null;
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
@@ -225,7 +225,7 @@ public final class SnapshotterAgent implements Agent {
      * Like {@link #takeSnapshot()}, for the final snapshot of a closing engine. Compactions stop, and the rate limit is lifted. Any thread may call
      * this.
      */
-    public CompletableFuture<SnapshotManifest> demandLast() {
+    public CompletableFuture<SnapshotManifest> requestFinal() {
         isClosing = true;
         if (hasCustomMachine) {
             handover.expectFinal();
@@ -274,8 +274,8 @@ public final class SnapshotterAgent implements Agent {
     @Override
     public int doWork() {
         final long nowNs = nanoClock.nanoTime();
-        if (sleepWatch != null) {
-            sleepWatch.doWork(nowNs);
+        if (suspendDetector != null) {
+            suspendDetector.doWork(nowNs);
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
@@ -322,7 +322,7 @@ public final class SnapshotterAgent implements Agent {
         }
         if (plan.isUnthrottled) {
             backgroundPacer.reset();
-            storage.snapshotRemoval().hurry();
+            storage.snapshotRemoval().unthrottle();
         }
         if (isClosing) {
             store.upkeep().onClosing();
@@ -449,7 +449,7 @@ public final class SnapshotterAgent implements Agent {
             readAhead.close();
             scrubber.close();
             outcomes.close();
-            CloseHelper.close(sleepWatch);
+            CloseHelper.close(suspendDetector);
             received.dropAssembly();
             if (transfers != null) {
                 transfers.close();
