@@ -39,9 +39,13 @@ final class ReleasedDataTest {
     private Path dir;
 
     private void unpack(final String release) throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("/io/cairn/engine/released/" + release + ".zip"))) {
+        unpack(release, dir);
+    }
+
+    static void unpack(final String release, final Path into) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(ReleasedDataTest.class.getResourceAsStream("/io/cairn/engine/released/" + release + ".zip"))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                final Path path = dir.resolve(entry.getName());
+                final Path path = into.resolve(entry.getName());
                 if (entry.isDirectory()) {
                     Files.createDirectories(path);
                 } else {
@@ -77,14 +81,15 @@ final class ReleasedDataTest {
         "199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed",
         "c1a055e0, node", "c1a055e0, killed", "ac0424c9, killed", "ac0424c9, chain", "ac0424c9, compacted",
         "a68ef3c3, killed", "a68ef3c3, chain", "a68ef3c3, compacted", "8968940e, killed", "8968940e, chain", "1416d4e0, killed",
-        "1416d4e0, chain", "1416d4e0, compacted", "b3c22e5c, killed", "b3c22e5c, chain", "b3c22e5c, compacted"})
+        "1416d4e0, chain", "1416d4e0, compacted", "b3c22e5c, killed", "b3c22e5c, chain", "b3c22e5c, compacted", "81781d08, killed",
+        "81781d08, chain", "81781d08, compacted"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException {
         unpack(release);
         checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c"})
+    @ValueSource(strings = {"199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08"})
     @Tag("full")
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
@@ -110,7 +115,8 @@ final class ReleasedDataTest {
     @ParameterizedTest
     @CsvSource({
         "7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome",
-        "a68ef3c3, node, 42, Rome", "8968940e, node, 42, Rome", "1416d4e0, node, 42, Rome", "b3c22e5c, node, 42, Rome"})
+        "a68ef3c3, node, 42, Rome", "8968940e, node, 42, Rome", "1416d4e0, node, 42, Rome", "b3c22e5c, node, 42, Rome",
+        "81781d08, node, 42, Rome"})
     @Tag("full")
     void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
@@ -122,7 +128,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"199df4d, node", "7fa6afe, killed", "ac0424c9, chain", "b3c22e5c, node"})
+    @CsvSource({"199df4d, node", "7fa6afe, killed", "ac0424c9, chain", "b3c22e5c, node", "81781d08, node"})
     @Tag("full")
     void shouldCheckpointTheDirectoryOfARelease(final String release, final String name) throws IOException {
         unpack(release);
@@ -192,7 +198,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c"})
+    @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08"})
     @Tag("full")
     void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
@@ -206,7 +212,7 @@ final class ReleasedDataTest {
     @ParameterizedTest
     @CsvSource({
         "7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster", "a68ef3c3, cluster", "8968940e, cluster",
-        "1416d4e0, cluster", "b3c22e5c, cluster"})
+        "1416d4e0, cluster", "b3c22e5c, cluster", "81781d08, cluster"})
     @Tag("full")
     void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
         unpack(release);
