@@ -25,7 +25,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * session in a shell runs and answers as shown, and what they link to is there.
  */
 final class DocumentationTest {
-    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)[^)]*\\)");
+    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)#?([^)]*)\\)");
     private static final Pattern POM_FLAGS = Pattern.compile("<cairn.jvm.flags>(.*)</cairn.jvm.flags>");
     private static final String PROMPT = "$ ";
     /** Stands for what differs from run to run: within a line for any characters, alone for any lines. */
@@ -128,13 +128,17 @@ final class DocumentationTest {
 
     @ParameterizedTest
     @MethodSource("pages")
-    void shouldLinkToWhatIsThere(final Page page) {
+    void shouldLinkToWhatIsThere(final Page page) throws IOException {
         final Matcher matcher = LINK.matcher(page.text());
         while (matcher.find()) {
             final String link = matcher.group(1);
-            if (!link.isEmpty() && !link.contains("://")) {
-                assertTrue(Files.exists(page.file().resolveSibling(link)), page + " links to " + link);
+            final String anchor = matcher.group(2);
+            if (link.contains("://")) {
+                continue;
             }
+            final Path target = link.isEmpty() ? page.file() : page.file().resolveSibling(link);
+            assertTrue(Files.exists(target), page + " links to " + link);
+            assertTrue(anchor.isEmpty() || Page.of(target.toString()).anchors().contains(anchor), page + " links to " + link + "#" + anchor);
         }
     }
 

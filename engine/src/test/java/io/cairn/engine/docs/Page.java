@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class Page {
     private static final Pattern COMMENT = Pattern.compile("<!-- (.*) -->");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
     private static final String FENCE = "```";
 
     /**
@@ -83,6 +85,13 @@ final class Page {
 
     String text() {
         return text;
+    }
+
+    /** The names by which a link can point to the headings. */
+    List<String> anchors() {
+        return HEADING.matcher(text).results()
+            .map(heading -> heading.group(1).toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
+            .toList();
     }
 
     List<Block> blocks() {
