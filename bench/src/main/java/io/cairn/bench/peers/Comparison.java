@@ -5,7 +5,6 @@ import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
-import io.cairn.bench.report.Spread;
 import io.cairn.bench.report.Summary;
 
 import java.util.ArrayList;
@@ -69,8 +68,7 @@ public final class Comparison {
         final Result sample = cairn.get(0);
         final List<Latency> groupCommits = Baseline.groupCommitRuns(baselines, sample, null);
         lines.add(new SeriesComparison(series, product(sample), product(peer.get(0)), (String) sample.extraFields().get(DURABILITY), figures.stream()
-            .map(figure -> MetricComparison.ofAlternatingRuns(figure, Spread.summarize(cairn, figure), Spread.summarize(peer, figure)).withBaseline(
-            groupCommits)).toList()));
+            .map(figure -> MetricComparison.of(figure, cairn, peer, groupCommits, MetricComparison.TOLERANCE_IN_TURNS_PERCENT)).toList()));
     }
 
     /** Returns the main metric by which a series is judged, followed by its tail latency metrics, if any. */

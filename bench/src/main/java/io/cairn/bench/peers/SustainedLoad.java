@@ -1,5 +1,6 @@
 package io.cairn.bench.peers;
 
+import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import org.HdrHistogram.Histogram;
@@ -17,7 +18,7 @@ public final class SustainedLoad {
     private static final String MODE = "sustained";
     private static final long PAUSE_MAX_NS = 3_600_000_000_000L;
 
-    private final Histogram pauses = new Histogram(PAUSE_MAX_NS, 3);
+    private final Histogram pauses = IntervalHistogram.create(PAUSE_MAX_NS);
     private final long startNs = System.nanoTime();
     private long lastNs = startNs;
 

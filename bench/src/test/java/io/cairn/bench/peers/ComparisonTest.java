@@ -85,7 +85,7 @@ final class ComparisonTest {
     private static Result pause(final String peer, final long ms) {
         final Map<String, Object> more = SnapshotPause.fields(1_024, ms * 10_000_000, ms * 1_000);
         more.put(Result.VARIANT, peer);
-        return new Result("put", "open", 10_000L, 10_000, 1_000, latency(1, 5_000_000, ms * 1_000_000), null, more);
+        return new Result("put", "open", 10_000L, 10_000, 10_000, latency(1, 5_000_000, ms * 1_000_000), null, more);
     }
 
     @Test
@@ -111,7 +111,7 @@ final class ComparisonTest {
         for (final String cairn : List.of("a", "b")) {
             final List<String> table = table(runs, List.of(cairn));
             assertTrue(table.get(0).endsWith("slower in 0 of 1, in the tail alone in 0, undecided in 1"), table.get(0));
-            assertTrue((table.get(2) + table.get(3)).matches(".* undecided, .*112 ns – 133 ns.* p99 +undecided, .*"), table::toString);
+            assertTrue((table.get(2) + table.get(3)).matches("[^×]* undecided [^×]*112 ns – 133 ns.* p99 +undecided [^×]*"), table::toString);
         }
     }
 

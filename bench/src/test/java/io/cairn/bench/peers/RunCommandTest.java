@@ -50,6 +50,7 @@ final class RunCommandTest {
         "2|--runs 1|give a workload file, or one of tail-fsync",
         "1|tails|neither a file nor a built-in workload",
         "2|tail --duration 5|--duration 5: expected a time with its unit",
+        "1|tail --keys 10m --variant profile=small|state.memory.max is 1.00 GiB",
         "2|tail --peers oracle|there are rocksdb, lmdb",
         "1|tail --peers lmdb --durability interval|no counterpart",
         "2|tail --variant threading.mode=../a|write it like",

@@ -153,10 +153,8 @@ final class LatencyCommand implements Callable<Integer> {
         for (final String key : baselineRuns.isEmpty() ? List.<String>of() : List.of("p50", "p90", "p99")) {
             final Spread own = Spread.summarize(puts, key);
             final Spread baseline = Spread.summarize(baselineRuns.stream().mapToDouble(run -> run.percentile(key)));
-            findings.add(
-                puts.get(0).label() + ": " + key + " is " + Figures.ratio(own.median() / baseline.median()) + " that of a plain group commit ("
-                + Figures.nanos(own.median()) + " to " + Figures.nanos(baseline.median()) + ", medians of the runs); ranges "
-                + MetricComparison.ofAlternatingRuns(key, own, baseline).ranges());
+            final MetricComparison comparison = MetricComparison.ofAlternatingRuns(key, own, baseline, MetricComparison.fewestCalls(puts.stream()));
+            findings.add(puts.get(0).label() + ": " + key + " is " + comparison.describeAgainst("of a plain group commit"));
         }
         return findings;
     }

@@ -3,10 +3,11 @@ package io.cairn.bench.cli;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.HistogramFiles;
 import io.cairn.bench.report.HtmlReport;
+import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.TextReport;
-import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
@@ -29,18 +30,19 @@ public final class OutputOptions {
         description = "Write HdrHistogram's percentile distributions: the first series to FILE, every other one beside it.")
     Path hgrm;
 
-    @Option(names = "--hlog", paramLabel = "FILE", description = "Write an HdrHistogram log, with a tag for each series and all runs together.")
+    @Option(names = "--hlog", paramLabel = "FILE", description = "Write an HdrHistogram log, with a tag for each series and one interval a second.")
     Path hlog;
 
     private String loadWarning;
 
-    /** Checks before the benchmark starts that the output files are writable, and records whether the machine is already busy. */
+    /** Checks before the benchmark starts that the output files are writable, notes whether the machine is busy, and starts the interval log. */
     public void check() {
         loadWarning = MachineFacts.loadWarning();
         check("--json", json);
         check("--html", html);
         check("--hgrm", hgrm);
         check("--hlog", hlog);
+        IntervalHistogram.setLogging(hlog != null);
     }
 
     /** Throws if the file is not writable. A null file is ignored. */
@@ -62,6 +64,7 @@ public final class OutputOptions {
 
     /** Prints the text report and writes the requested files. */
     public void write(final PrintWriter out, final Document measured) {
+        IntervalHistogram.setLogging(false);
         final Document document = loadWarning == null ? measured : measured.withCaveat(loadWarning);
         out.print(TextReport.render(document));
         if (json != null || html != null || hgrm != null || hlog != null) {
@@ -75,7 +78,7 @@ public final class OutputOptions {
         out.flush();
     }
 
-    private void writeHistograms(final PrintWriter out, final Map<String, Histogram> histograms) {
+    private void writeHistograms(final PrintWriter out, final Map<String, Latency> histograms) {
         if (histograms.isEmpty()) {
             out.println("no histograms were written, because this command records none");
             return;

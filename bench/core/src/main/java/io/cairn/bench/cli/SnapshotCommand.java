@@ -11,8 +11,6 @@ import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
-import io.cairn.bench.report.Spread;
-import io.cairn.bench.report.Summary;
 import org.agrona.IoUtil;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -158,16 +156,14 @@ final class SnapshotCommand implements Callable<Integer> {
 
     private static List<String> findings(final List<Phase> phases, final List<SnapshotLoop> loops, final List<List<Result>> byRun) {
         final List<String> findings = new ArrayList<>();
-        final List<Summary> summaries = Summary.summarize(byRun);
         for (int i = 1; i < phases.size(); i++) {
             final Phase phase = phases.get(i);
             final SnapshotLoop loop = loops.get(i - 1);
+            final int series = i;
             for (final String key : List.of("p50", "p90", "p99", "p99.9", "max")) {
-                final Spread without = summaries.get(0).spread(key);
-                final Spread during = summaries.get(i).spread(key);
-                findings.add(key + " " + phase.name() + " is " + Figures.ratio(during.median() / Math.max(1, without.median())) + " that without ("
-                    + Figures.nanos(during.median()) + " to " + Figures.nanos(without.median()) + ", medians of the runs); ranges "
-                    + MetricComparison.ofAlternatingRuns(key, during, without).ranges());
+                final MetricComparison comparison = MetricComparison.of(key, byRun.stream().map(run -> run.get(series)).toList(),
+                    byRun.stream().map(run -> run.get(0)).toList(), List.of(), MetricComparison.TOLERANCE_IN_TURNS_PERCENT);
+                findings.add(key + " " + phase.name() + " is " + comparison.describeAgainst("without"));
             }
             findings.add(loop.count() + (i == 1 ? " snapshots of " : " backups of ") + Figures.bytes(loop.bytesMean()) + " in "
                 + Figures.nanos(loop.durationMsMean() * 1e6) + " each, on average");

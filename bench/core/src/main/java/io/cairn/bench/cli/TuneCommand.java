@@ -10,6 +10,7 @@ import io.cairn.bench.tune.TunedFile;
 import io.cairn.bench.tune.WorkloadTurns;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
+import io.cairn.bench.workload.WorkloadLimits;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
@@ -114,6 +115,9 @@ final class TuneCommand implements Callable<Integer> {
         workload = workload(defaults);
         final TunePlan plan = workload == null ? defaults : WorkloadTurns.plan(workload, defaults);
         final EffectiveConfiguration configuration = configuration();
+        if (workload != null) {
+            WorkloadLimits.check(workload, configuration);
+        }
         final List<Tunable> tunables = tunables(configuration, plan);
         output.check();
         checkFile();

@@ -2,6 +2,7 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.report.Caveats;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
@@ -128,6 +129,9 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     /** Returns warnings that the results may be unreliable or may not apply in another environment. */
     private List<String> warnings() {
         final List<String> caveats = new ArrayList<>();
+        if (plan.runs() < Caveats.RUNS_MIN) {
+            caveats.add(Caveats.FEW_RUNS);
+        }
         if (isQuick) {
             caveats.add("only a first look (--quick): run it without before you rely on the outcome");
         }

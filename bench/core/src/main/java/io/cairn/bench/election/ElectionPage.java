@@ -1,16 +1,23 @@
 package io.cairn.bench.election;
 
+import io.cairn.bench.report.Axis;
+import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.Html;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Renders the election experiment as a self-contained HTML page without scripts. It shows the two panels of the Raft paper's figure 16, with each
  * measured curve next to the paper's, followed by tables.
  */
 public final class ElectionPage {
+    private static final int CHART_HEIGHT = 360;
+    private static final Axis SHARES = new Axis(0, 100, CHART_HEIGHT - 46, 14, false,
+        IntStream.rangeClosed(0, 5).mapToObj(fifth -> new Axis.Tick(20 * fifth, 20 * fifth + " %", false)).toList());
+
     private final List<ElectionSeries> series;
     private final Map<String, Object> facts;
     private final StringBuilder out = new StringBuilder(1 << 16);
@@ -55,14 +62,26 @@ public final class ElectionPage {
             + (isPreVote ? ", with PreVote" : ", without PreVote")
             + (isEngine ? ", real engines" : ", virtual time");
         out.append("<section class=\"panel\">\n<h2>").append(title).append("</h2>\n<div class=\"legend\">");
-        final List<CumulativeChart.Curve> curves = new ArrayList<>();
+        final List<Map.Entry<String, List<List<Number>>>> curves = new ArrayList<>();
         for (int i = 0; i < shown.size(); i++) {
             final String colour = "c" + i % Html.PALETTE;
-            curves.add(new CumulativeChart.Curve(colour + " dotted", paper(shown.get(i).range())));
-            curves.add(new CumulativeChart.Curve(colour, shown.get(i).leaderless().curve()));
+            curves.add(Map.entry(colour + " dotted", paper(shown.get(i).range())));
+            curves.add(Map.entry(colour, shown.get(i).leaderless().curve()));
             out.append("<label><span class=\"key ").append(colour).append("\"></span>").append(shown.get(i).range().label()).append(" ms</label>");
         }
-        out.append("</div>\n<div class=\"scroll\">").append(new CumulativeChart(curves).draw(title)).append("</div>\n</section>\n");
+        out.append("</div>\n<div class=\"scroll\">").append(chart(title, curves)).append("</div>\n</section>\n");
+    }
+
+    /** Draws the share of finished trials over logarithmic time. Each curve has its CSS classes, and ascending pairs of percent and nanoseconds. */
+    private static String chart(final String title, final List<Map.Entry<String, List<List<Number>>>> curves) {
+        final double[] logs = curves.stream().flatMap(curve -> curve.getValue().stream()).mapToDouble(point -> point.get(1).doubleValue())
+            .map(nanos -> Math.log10(Math.max(1, nanos))).sorted().toArray();
+        final Axis time = Axis.logTime(logs[0] - 0.05, logs[logs.length - 1] + 0.05, 60, Chart.WIDTH - 20);
+        final Chart chart = new Chart("chart", title, CHART_HEIGHT, "", time, SHARES);
+        chart.axes(SHARES.from(), "time without a leader");
+        curves.forEach(curve -> chart.curve(
+            curve.getKey(), curve.getValue().stream().map(point -> chart.point(point.get(1).doubleValue(), point.get(0).doubleValue())).toList()));
+        return chart.finish();
     }
 
     private static List<List<Number>> paper(final TimeoutRange range) {

@@ -1,6 +1,6 @@
 package io.cairn.bench.load;
 
-import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.timeline.LatencyTrace;
 import io.cairn.bench.timeline.TracedOperation;
 import org.HdrHistogram.Histogram;
@@ -29,7 +29,7 @@ public final class LatencyRecorder {
 
     /** Creates a fixed-size histogram with the range and precision that all benchmarks use: 1 ns to 10 minutes, three digits. */
     public static Histogram newHistogram() {
-        return new Histogram(1, HIGHEST_NS, Latency.DIGITS);
+        return IntervalHistogram.create(HIGHEST_NS);
     }
 
     void record(final int operation, final long startNs, final long endNs) {

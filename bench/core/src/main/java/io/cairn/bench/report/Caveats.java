@@ -9,12 +9,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Collects the reasons not to rely on a document's figures. Reports show them above the figures. */
-final class Caveats {
+public final class Caveats {
     /** The field of {@link Document#extraFields} that lists them. */
     static final String FIELD = "caveats";
     /** With fewer runs, ranges are too often apart by chance. */
-    private static final int RUNS_MIN = 3;
-    private static final String FEW_RUNS = "too few runs to tell a difference from chance; use --runs " + RUNS_MIN + " or more";
+    public static final int RUNS_MIN = 3;
+    /** The warning for a comparison of fewer runs. */
+    public static final String FEW_RUNS = "too few runs to tell a difference from chance; use --runs " + RUNS_MIN + " or more";
 
     private Caveats() {
     }
@@ -32,7 +33,7 @@ final class Caveats {
             .ifPresent(result -> caveats.add(String.format(Locale.ROOT,
                 "compilation had not settled: it took %.0f %% of a core during %s; lengthen the warm-up", 100 * compilerCores(result),
                 result.label())));
-        if (document.runs().size() < RUNS_MIN && !SeriesComparison.readAll(document).isEmpty()) {
+        if (document.runs().size() < RUNS_MIN && ("tune".equals(document.command()) || !SeriesComparison.readAll(document).isEmpty())) {
             caveats.add(FEW_RUNS);
         }
         return List.copyOf(caveats);

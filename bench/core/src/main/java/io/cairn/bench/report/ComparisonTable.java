@@ -64,7 +64,7 @@ public final class ComparisonTable {
     private static String figures(final MetricComparison metric, final String durability) {
         return String.format(Locale.ROOT, "%-5s  %-14s %-20s", metric.name(), metric.verdictText(),
             '(' + metric.format(metric.ownSpread().median()) + ", " + metric.format(metric.otherSpread().median()) + ')')
-            + durability + (metric.verdict() == Verdict.SINGLE_RUN ? "  no range" : "  ranges " + metric.ranges())
-            + (metric.baseline() == null ? "" : "; " + metric.baselineRange());
+            + durability + (metric.hasRanges() ? "  ranges " + metric.ranges() : "  no range")
+            + (metric.baseline() == null ? "" : "; " + metric.baselineRange()) + (metric.shortfall().isEmpty() ? "" : "; " + metric.shortfall());
     }
 }

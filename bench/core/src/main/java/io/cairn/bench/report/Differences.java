@@ -107,8 +107,8 @@ public record Differences(List<Document> documents, List<String> names, double t
                 .filter(result -> result.key().equals(base.key()) && result.rate() != null).findFirst()
                 .map(result -> "measured at " + Figures.count(result.rate()) + "/s, so not comparable").orElse("not in this document"));
         }
-        final List<Result> baseRuns = runsOf(documents.get(0), base);
-        final List<Result> otherRuns = runsOf(document, other);
+        final List<Result> baseRuns = documents.get(0).runsOf(base);
+        final List<Result> otherRuns = document.runsOf(other);
         final List<String> figures = new ArrayList<>();
         if (baseRuns.stream().allMatch(run -> run.latency() != null) && otherRuns.stream().allMatch(run -> run.latency() != null)) {
             figures.addAll(PERCENTILES);
@@ -116,16 +116,8 @@ public record Differences(List<Document> documents, List<String> names, double t
         figures.add(Summary.RATE);
         final List<Latency> groupCommits = Stream.of(documents.get(0), document)
             .flatMap(one -> Baseline.groupCommitRuns(one.baselines(), base, one.durability()).stream()).toList();
-        return new Pair(base.label(), name, figures.stream().map(figure ->
-            new MetricComparison(
-            figure, Spread.summarize(otherRuns, figure), Spread.summarize(baseRuns, figure), null, tolerancePercent).withBaseline(groupCommits))
-            .toList(), null);
-    }
-
-    /** Returns the per-run results of a series, or only the aggregate result if the document lists no runs. */
-    private static List<Result> runsOf(final Document document, final Result result) {
-        final List<Result> runs = document.runs().stream().flatMap(List::stream).filter(result::isSameSeries).toList();
-        return runs.isEmpty() ? List.of(result) : runs;
+        return new Pair(base.label(), name,
+            figures.stream().map(figure -> MetricComparison.of(figure, otherRuns, baseRuns, groupCommits, tolerancePercent)).toList(), null);
     }
 
     /** Returns the legend that explains the ranges and when a comparison is a tie. */
@@ -136,6 +128,7 @@ public record Differences(List<Document> documents, List<String> names, double t
     static String rule(final double tolerancePercent) {
         return "Medians of the runs, with the lowest and highest. A tie: the medians are within "
             + Figures.threeDigits(tolerancePercent).replaceFirst("\\.0+$", "")
-            + " %. Undecided: the ranges overlap, or a plain group commit had as long a tail.";
+            + " %. Undecided: the ranges overlap, or a plain group commit had as long a tail. Too few calls: a run had under "
+            + MetricComparison.CALLS_ABOVE_MIN + " above the percentile.";
     }
 }

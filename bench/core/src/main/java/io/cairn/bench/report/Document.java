@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -47,7 +48,7 @@ public record Document(
         json.put("durability", durability);
         json.put("configuration", configuration);
         json.put("machine", machine);
-        json.put("results", results.stream().map(result -> result.toJson(true)).toList());
+        json.put("results", results.stream().map(Result::toJson).toList());
         final Map<String, Object> baselineMap = new LinkedHashMap<>();
         baselines.forEach(baseline -> baselineMap.put(baseline.name(), baseline.toJson()));
         json.put("floors", baselineMap);
@@ -55,7 +56,7 @@ public record Document(
         for (int i = 0; i < runs.size(); i++) {
             final Map<String, Object> run = new LinkedHashMap<>();
             run.put("run", i + 1);
-            run.put("results", runs.get(i).stream().map(result -> result.toJson(false)).toList());
+            run.put("results", runs.get(i).stream().map(Result::toJson).toList());
             runList.add(run);
         }
         json.put("runs", runList);
@@ -125,6 +126,24 @@ public record Document(
         final boolean hasMedians = extraFields.containsKey(SeriesComparison.FIELD) && !extraFields.containsKey(Caveats.FIELD)
             && results.stream().allMatch(result -> result.latency() == null || result.latency().encoded() == null);
         return runs.size() < 2 ? "" : (hasMedians ? "medians of " + runs.size() + " runs" : "all " + runs.size() + " runs together");
+    }
+
+    /** Returns each run of a series, or only the given result if the document lists none. */
+    List<Result> runsOf(final Result series) {
+        final List<Result> found = runs.stream().flatMap(List::stream).filter(series::isSameSeries).toList();
+        return found.isEmpty() ? List.of(series) : found;
+    }
+
+    /** Returns the latency of a series as the medians of its runs. Headlines and curves both use it, so that they agree. */
+    Latency medianLatency(final Result series) {
+        final List<Latency> latencies = runsOf(series).stream().map(Result::latency).filter(Objects::nonNull).toList();
+        return latencies.size() < 2 ? series.latency() : Latency.median(latencies);
+    }
+
+    /** Returns the command, followed by its workload or suite if it has one. */
+    String title() {
+        final Object subject = configuration.getOrDefault("workload", configuration.get("suite"));
+        return command + (subject == null ? "" : ": " + subject.toString().replaceFirst(" \\(.*\\)$", ""));
     }
 
     /** Returns a copy with one field of {@link #extraFields} added or replaced. */

@@ -22,6 +22,11 @@ public final class Figures {
         return (unit == 0 ? String.format(Locale.ROOT, isWhole ? "%.0f" : "%.1f", value) : threeDigits(value)) + ' ' + TIME_UNITS[unit];
     }
 
+    /** Formats a duration without trailing zeros, such as {@code 1.5 ms} or {@code 1 s}. */
+    static String roundNanos(final double nanos) {
+        return nanos(nanos).replaceFirst("(\\.\\d*[1-9])0+ |\\.0+ ", "$1 ");
+    }
+
     /** Formats a time offset within a run, such as {@code 12.345 s}. */
     static String seconds(final long nanos) {
         return String.format(Locale.ROOT, "%.3f s", nanos / 1e9);

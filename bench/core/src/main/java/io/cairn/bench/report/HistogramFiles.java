@@ -1,5 +1,6 @@
 package io.cairn.bench.report;
 
+import io.cairn.bench.report.IntervalHistogram.Interval;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogWriter;
 
@@ -15,8 +16,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
-/** Writes a document's histograms, each of all runs together, in the two formats that HdrHistogram's tools read. */
+/** Writes a document's histograms in the two formats that HdrHistogram's tools read. */
 public final class HistogramFiles {
     private static final int TICKS_PER_HALF_DISTANCE = 10;
     private static final double NANOS_PER_MICRO = 1000.0;
@@ -24,49 +28,52 @@ public final class HistogramFiles {
     private HistogramFiles() {
     }
 
-    /** Returns the histograms in nanoseconds by label: the series, then the baselines. A document that was read from JSON has none. */
-    public static Map<String, Histogram> byLabel(final Document document) {
+    /** Returns the latencies that have a histogram, by label: the series, then the baselines. A document that was read from JSON has none. */
+    public static Map<String, Latency> byLabel(final Document document) {
         final Map<String, Latency> latencies = new LinkedHashMap<>();
         document.results().forEach(result -> latencies.put(result.label(), result.latency()));
         document.baselines().forEach(baseline -> latencies.put(baseline.label(), baseline.latency()));
-        final Map<String, Histogram> histograms = new LinkedHashMap<>();
-        latencies.forEach((label, latency) -> {
-            if (latency != null && latency.encoded() != null) {
-                histograms.put(label, latency.histogram());
-            }
-        });
-        return histograms;
+        latencies.values().removeIf(latency -> latency == null || latency.encoded() == null);
+        return latencies;
     }
 
-    /** Returns a histogram log with one interval for each histogram, tagged with its name. Values are in nanoseconds. */
-    public static String formatLog(final Map<String, Histogram> histograms) {
+    /** Returns a histogram log in the order of time, with one interval for each label and each second in which it has values. */
+    public static String formatLog(final Map<String, Latency> latencies) {
+        final SortedMap<Long, Map<String, List<Interval>>> bySecond = new TreeMap<>();
+        latencies.forEach((label, latency) -> latency.intervals().forEach(interval -> bySecond
+            .computeIfAbsent(interval.second(), second -> new LinkedHashMap<>()).computeIfAbsent(label, tag -> new ArrayList<>()).add(interval)));
+        final long first = bySecond.isEmpty() ? 0 : bySecond.firstKey();
         final ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (PrintStream print = new PrintStream(text, false, StandardCharsets.UTF_8)) {
             final HistogramLogWriter writer = new HistogramLogWriter(print);
             writer.outputLogFormatVersion();
-            writer.outputComment("[One interval for each tag, with all runs together. Values are nanoseconds.]");
+            writer.outputComment("[One interval for each tag and second. Values are nanoseconds.]");
+            writer.outputStartTime(TimeUnit.SECONDS.toMillis(first));
+            writer.outputBaseTime(TimeUnit.SECONDS.toMillis(first));
             writer.outputLegend();
-            histograms.forEach((name, histogram) -> {
-                histogram.setTag(slug(name));
-                writer.outputIntervalHistogram(0, 1, histogram);
-            });
+            bySecond.forEach((second, tags) -> tags.forEach((label, parts) -> {
+                final Histogram histogram = parts.get(0).decode();
+                parts.stream().skip(1).forEach(part -> histogram.add(part.decode()));
+                histogram.setTag(slug(label));
+                writer.outputIntervalHistogram(second - first, second - first + 1, histogram);
+            }));
         }
         return text.toString(StandardCharsets.UTF_8);
     }
 
     /**
-     * Writes each percentile distribution, in microseconds, to a file of its own, and returns the paths.
+     * Writes the percentile distribution of all runs of each series, in microseconds, to a file of its own, and returns the paths.
      *
      * @param file the path for the first series. The others insert their name before its extension.
-     * @param histograms latencies in nanoseconds by series name, in output order.
+     * @param latencies the latencies by label, in output order.
      * @throws IOException if a file cannot be written.
      */
-    public static List<Path> writePercentiles(final Path file, final Map<String, Histogram> histograms) throws IOException {
+    public static List<Path> writePercentiles(final Path file, final Map<String, Latency> latencies) throws IOException {
         final List<Path> written = new ArrayList<>();
-        for (final Map.Entry<String, Histogram> entry : histograms.entrySet()) {
+        for (final Map.Entry<String, Latency> entry : latencies.entrySet()) {
             final Path path = written.isEmpty() ? file : siblingFile(file, entry.getKey());
             try (OutputStream out = Files.newOutputStream(path); PrintStream print = new PrintStream(out, false, StandardCharsets.UTF_8)) {
-                entry.getValue().outputPercentileDistribution(print, TICKS_PER_HALF_DISTANCE, NANOS_PER_MICRO);
+                entry.getValue().histogram().outputPercentileDistribution(print, TICKS_PER_HALF_DISTANCE, NANOS_PER_MICRO);
                 if (print.checkError()) {
                     throw new IOException("writing " + path + " failed");
                 }

@@ -38,8 +38,9 @@ final class HtmlCharts {
     String render() {
         final StringBuilder out = new StringBuilder();
         measured.stream().map(this::chartName).distinct().forEach(name -> out.append(chart(name)));
-        return out.isEmpty() ? "" : Html.panel("Latency by percentile", "<p class=\"note\">Each curve has the operations of all runs. Each step to "
-            + "the right is ten times rarer; the time axis is logarithmic. Dashed and grey: baselines of the machine, measured in "
+        return out.isEmpty() ? "" : Html.panel("Latency by percentile", "<p class=\"note\">Each curve is the median of the runs, as in the "
+            + "headlines. Each step to the right is ten times rarer; the time axis is logarithmic. Dashed and grey: baselines of "
+            + "the machine, with all runs together, measured in "
             + (documents.size() > 1 ? Html.escape(names.get(0)) : "the same run") + ".</p>\n" + out);
     }
 
@@ -51,7 +52,8 @@ final class HtmlCharts {
                     final int colour = colours.indexOf(curveName(result));
                     final String style = " c" + colour % Html.PALETTE + LINE_STYLES.get((i + colour / Html.PALETTE) % LINE_STYLES.size());
                     final String label = (documents.size() > 1 ? names.get(i) + ": " : "") + (curveName(result).isEmpty() ? name : curveName(result));
-                    curves.add(new PercentileChart.Series(label, "s" + curves.size() + style, result.latency(), result.count()));
+                    final long count = MetricComparison.fewestCalls(documents.get(i).runsOf(result).stream());
+                    curves.add(new PercentileChart.Series(label, "s" + curves.size() + style, documents.get(i).medianLatency(result), count));
                 }
             }
         }
@@ -68,7 +70,7 @@ final class HtmlCharts {
         }
         return out.append("</div>\n<div class=\"scroll\">").append(new PercentileChart(curves).draw())
             .append("</div>\n<script type=\"application/json\">")
-            .append(Json.writeCompact(curves.stream().map(one -> one.latency().curve()).toList())).append("</script></div>\n").toString();
+            .append(Json.writeCompact(curves.stream().map(one -> one.latency().points()).toList())).append("</script></div>\n").toString();
     }
 
     /** The disk's baselines belong beside fsynced writes. The others would crowd a chart of several products, so only the table has them there. */

@@ -1,20 +1,10 @@
 package io.cairn.bench.report;
 
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Renders what a reader needs first: whether the figures can be trusted, who is ahead, and by how much. */
 final class HtmlOverview {
-    /** One metric of one series. */
-    private record Item(SeriesComparison comparison, MetricComparison metric) {
-    }
-
     private HtmlOverview() {
     }
 
@@ -25,51 +15,35 @@ final class HtmlOverview {
 
     /** Renders one card for each pair of products or files. */
     static String renderCards(final List<SeriesComparison> comparisons) {
-        final Map<List<String>, List<Item>> byPair = new LinkedHashMap<>();
-        comparisons.forEach(one -> one.metrics().forEach(metric ->
-            byPair.computeIfAbsent(List.of(one.ownName(), one.otherName()), pair -> new ArrayList<>()).add(new Item(one, metric))));
-        final StringBuilder out = new StringBuilder("<section class=\"cards leaders\">\n");
-        byPair.forEach((pair, items) -> out.append(card(pair.get(0), pair.get(1), items)));
-        return out.append("</section>\n").toString();
+        return Standing.ofPairs(comparisons).stream().map(HtmlOverview::card)
+            .collect(Collectors.joining("", "<section class=\"cards leaders\">\n", "</section>\n"));
     }
 
-    private static String card(final String own, final String other, final List<Item> items) {
-        final List<Item> ahead = select(items, verdict -> verdict == Verdict.BETTER);
-        final List<Item> behind = select(items, verdict -> verdict == Verdict.WORSE);
-        final List<Item> open = select(items, Verdict::isInconclusive);
-        final String headline;
-        if (ahead.isEmpty() && behind.isEmpty()) {
-            headline = own + " against " + other + (open.isEmpty() ? ": a tie" : ": undecided");
-        } else if (ahead.isEmpty() || behind.isEmpty()) {
-            headline = (behind.isEmpty() ? own + " is ahead of " + other : other + " is ahead of " + own) + " in "
-                + (ahead.size() + behind.size()) + " of " + items.size() + " figures";
-        } else {
-            headline = own + " is ahead in " + ahead.size() + " of " + items.size() + " figures, " + other + " in " + behind.size();
+    private static String card(final Standing pair) {
+        final StringBuilder out = new StringBuilder("<div class=\"card\"><p class=\"headline\">" + Html.escape(pair.headline()) + "</p>");
+        pair.largest(Verdict.BETTER).ifPresent(item -> out.append(lead("better", pair.own() + byUpTo(item), item)));
+        pair.largest(Verdict.WORSE).ifPresent(item -> out.append(lead("worse", pair.other() + byUpTo(item), item)));
+        if (pair.count(Verdict.BETTER) + pair.count(Verdict.WORSE) == 0) {
+            pair.largest(Verdict.UNDECIDED).or(() -> pair.largest(Verdict.SINGLE_RUN)).ifPresent(item -> out.append(lead("undecided",
+                "the largest difference favours " + (item.metric().advantage() > 1 ? pair.own() : pair.other()) + ", but is not proven", item)));
         }
-        final StringBuilder out = new StringBuilder("<div class=\"card\"><p class=\"headline\">").append(Html.escape(headline)).append("</p>");
-        largestDifference(ahead).ifPresent(item -> out.append(renderHeadline("better", own + " by up to ", item, own, other)));
-        largestDifference(behind).ifPresent(item -> out.append(renderHeadline("worse", other + " by up to ", item, own, other)));
-        if (ahead.isEmpty() && behind.isEmpty()) {
-            largestDifference(open).ifPresent(item -> out.append(renderHeadline("undecided", "largest difference, not proven: ", item, own, other)));
-        }
-        return out.append("<p class=\"small\">").append(open.size()).append(" undecided, ")
-            .append(items.size() - ahead.size() - behind.size() - open.size()).append(" tied. By the medians of the runs.</p></div>\n").toString();
+        return out.append("<p class=\"small\">").append(pair.inconclusiveCount()).append(" undecided, ").append(pair.count(Verdict.TIE))
+            .append(" tied. By the medians of the runs.</p></div>\n").toString();
     }
 
-    private static List<Item> select(final List<Item> items, final Predicate<Verdict> verdict) {
-        return items.stream().filter(item -> verdict.test(item.metric.verdict())).toList();
+    private static String byUpTo(final Standing.Item item) {
+        return " by up to " + Figures.ratio(item.metric().factor());
     }
 
-    private static Optional<Item> largestDifference(final List<Item> items) {
-        return items.stream().max(Comparator.comparingDouble(item -> item.metric.factor()));
+    private static String lead(final String styleClass, final String words, final Standing.Item item) {
+        return "<p class=\"lead\"><b class=\"" + styleClass + "\">" + Html.escape(words) + "</b>"
+            + range(item.metric().name() + " of " + item.comparison().series() + ": " + medians(item.comparison(), item.metric())) + "</p>";
     }
 
-    private static String renderHeadline(final String styleClass, final String words, final Item item, final String own, final String other) {
-        final MetricComparison metric = item.metric;
-        return "<p class=\"lead\"><b class=\"" + styleClass + "\">" + Html.escape(words + Figures.ratio(metric.factor())) + "</b>"
-            + range(metric.name() + " of " + item.comparison.series() + ": " + own + ' ' + metric.format(
-            metric.ownSpread().median()) + ", " + other + ' '
-                + metric.format(metric.otherSpread().median())) + "</p>";
+    /** Returns both medians with their owners, such as {@code cairn 1.80 µs, rocksdb 1.00 µs}. */
+    private static String medians(final SeriesComparison comparison, final MetricComparison metric) {
+        return comparison.ownName() + ' ' + metric.format(metric.ownSpread().median()) + ", "
+            + comparison.otherName() + ' ' + metric.format(metric.otherSpread().median());
     }
 
     /** Renders every comparison as a row, which wraps on a narrow screen. */
@@ -79,10 +53,12 @@ final class HtmlOverview {
             out.append("<div class=\"compared\"><p><b>").append(Html.escape(comparison.series())).append("</b>")
                 .append(range(comparison.ownName() + " against " + comparison.otherName())).append("</p>");
             for (final MetricComparison metric : comparison.metrics()) {
-                out.append("<p><b class=\"").append(metric.verdict().name().toLowerCase(Locale.ROOT)).append("\">")
-                    .append(Html.escape(metric.name() + ": " + metric.verdictText())).append("</b>").append(range(metric.medians()))
-                    .append(metric.verdict() == Verdict.SINGLE_RUN ? "" : range(metric.ranges())).append(range(metric.baselineRange()))
-                    .append("</p>");
+                final Verdict verdict = metric.verdict();
+                final String subject = verdict.isInconclusive() || verdict == Verdict.TIE ? "" : comparison.ownName() + " is ";
+                out.append("<p><b class=\"").append(verdict.isInconclusive() ? "undecided" : verdict).append("\">")
+                    .append(Html.escape(metric.name() + ": " + subject + metric.verdictText())).append("</b>")
+                    .append(range(medians(comparison, metric))).append(metric.hasRanges() ? range(metric.ranges()) : "")
+                    .append(range(metric.baselineRange())).append(range(metric.shortfall())).append("</p>");
             }
             out.append("</div>\n");
         }

@@ -74,7 +74,8 @@ public final class HtmlReport {
     }
 
     private String title() {
-        return "Cairn " + documents.get(0).command() + (documents.size() > 1 ? ", " + documents.size() + " files compared" : "");
+        return "Cairn " + (isShared(Document::title) ? documents.get(0).title() : documents.get(0).command())
+            + (documents.size() > 1 ? ", " + documents.size() + " files compared" : "");
     }
 
     private void chips(final Document document) {
@@ -84,7 +85,7 @@ public final class HtmlReport {
         if (document.durability() != null && isShared(Document::durability)) {
             chip("durability", document.durability());
         }
-        for (final String key : List.of("threading", "keys", "keyBytes", "valueBytes")) {
+        for (final String key : List.of("mix", "threads", "rate", "threading", "keys", "keyBytes", "valueBytes", "value.size")) {
             if (document.configuration().get(key) != null && isShared(one -> show(one.configuration().get(key)))) {
                 chip(splitCamelCase(key), show(document.configuration().get(key)));
             }
@@ -110,10 +111,10 @@ public final class HtmlReport {
         }
         out.append("<section class=\"cards\">\n");
         for (final Result result : measured) {
+            final Latency median = document.medianLatency(result);
             out.append("<div class=\"card\"><h2>").append(escape(result.label())).append("</h2><p class=\"big\">")
-                .append(figure(result.latency().p50())).append(" <span>median</span></p><p class=\"small\">p99 ")
-                .append(escape(Figures.nanos(result.latency().p99()))).append(" · max ").append(escape(Figures.nanos(result.latency().max())))
-                .append("</p></div>\n");
+                .append(figure(median.p50())).append(" <span>median</span></p><p class=\"small\">p99 ").append(Figures.nanos(median.p99()))
+                .append(" · slowest of all runs ").append(Figures.nanos(result.latency().max())).append("</p></div>\n");
         }
         out.append("</section>\n");
     }

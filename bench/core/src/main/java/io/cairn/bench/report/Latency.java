@@ -1,5 +1,6 @@
 package io.cairn.bench.report;
 
+import io.cairn.bench.report.IntervalHistogram.Interval;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
@@ -9,6 +10,8 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.DoubleStream;
 import java.util.zip.DataFormatException;
 
 /**
@@ -16,24 +19,33 @@ import java.util.zip.DataFormatException;
  *
  * @param curve ascending pairs of percentile and nanoseconds; may be empty.
  * @param encoded the compressed histogram, or null if only the percentiles are known. It is not part of the JSON.
+ * @param intervals the same latencies second by second, if they were logged. They are not part of the JSON either.
  */
-public record Latency(long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve, byte[] encoded) {
+public record Latency(
+    long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve, byte[] encoded, List<Interval> intervals) {
+
     /** The JSON names of the percentiles, in ascending order. */
     public static final List<String> KEYS = List.of("p50", "p90", "p99", "p99.9", "p99.99", "max");
     /** The precision of all histograms of latencies, in significant decimal digits. */
     public static final int DIGITS = 3;
 
+    /** The percentile of each of the {@link #KEYS}. */
+    private static final List<Double> LEVELS = List.of(50.0, 90.0, 99.0, 99.9, 99.99, 100.0);
     private static final int TICKS_PER_HALF_DISTANCE = 6;
     private static final Histogram RESOLUTION = new Histogram(DIGITS);
 
     /** Creates a summary of which only the percentiles are known. */
     public Latency(
         final long p50, final long p90, final long p99, final long p999, final long p9999, final long max, final List<List<Number>> curve) {
-        this(p50, p90, p99, p999, p9999, max, curve, null);
+        this(p50, p90, p99, p999, p9999, max, curve, null, List.of());
     }
 
     /** Summarizes a histogram of nanoseconds. All percentiles are 0 if it is empty. */
     public static Latency fromHistogram(final Histogram histogram) {
+        return fromHistogram(histogram, histogram instanceof final IntervalHistogram logged ? logged.intervals() : List.of());
+    }
+
+    private static Latency fromHistogram(final Histogram histogram, final List<Interval> intervals) {
         final List<List<Number>> curve = new ArrayList<>();
         for (final HistogramIterationValue value : histogram.percentiles(TICKS_PER_HALF_DISTANCE)) {
             curve.add(List.of(value.getPercentileLevelIteratedTo(), value.getValueIteratedTo()));
@@ -46,7 +58,8 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
             histogram.getValueAtPercentile(99.99),
             histogram.getMaxValue(),
             curve,
-            encode(histogram));
+            encode(histogram),
+            intervals);
     }
 
     /** Returns a latency as a histogram reports it, so that one operation has the same value everywhere in a report. */
@@ -73,7 +86,32 @@ public record Latency(long p50, long p90, long p99, long p999, long p9999, long 
         final Histogram total = runs.get(0).histogram();
         total.setAutoResize(true);
         runs.stream().skip(1).forEach(run -> total.add(run.histogram()));
-        return fromHistogram(total);
+        return fromHistogram(total, runs.stream().flatMap(run -> run.intervals.stream()).toList());
+    }
+
+    /** Returns the median of the runs at every percentile, which is the statistic that verdicts use. */
+    static Latency median(final List<Latency> runs) {
+        final List<List<List<Number>>> curves = runs.stream().map(Latency::points).toList();
+        final List<List<Number>> curve = curves.stream().flatMap(List::stream).map(point -> point.get(0).doubleValue()).distinct().sorted()
+            .map(level -> List.<Number>of(level, medianNs(curves.stream().mapToDouble(points -> valueAt(points, level))))).toList();
+        final long[] ns = KEYS.stream().mapToLong(key -> medianNs(runs.stream().mapToDouble(run -> run.percentile(key)))).toArray();
+        return new Latency(ns[0], ns[1], ns[2], ns[3], ns[4], ns[5], curve);
+    }
+
+    private static long medianNs(final DoubleStream runs) {
+        return Math.round(Spread.summarize(runs).median());
+    }
+
+    private static double valueAt(final List<List<Number>> points, final double level) {
+        return points.stream().filter(point -> point.get(0).doubleValue() >= level).findFirst().orElseThrow().get(1).doubleValue();
+    }
+
+    /** Returns the points of the curve and the six percentiles, as ascending pairs of percentile and nanoseconds. */
+    List<List<Number>> points() {
+        final Map<Double, Number> points = new TreeMap<>(Map.of(0.0, p50));
+        curve.forEach(point -> points.put(point.get(0).doubleValue(), point.get(1)));
+        KEYS.forEach(key -> points.put(LEVELS.get(KEYS.indexOf(key)), percentile(key)));
+        return points.entrySet().stream().map(point -> List.of(point.getKey(), point.getValue())).toList();
     }
 
     /** Returns the six percentiles in nanoseconds, in the order of {@link #KEYS}. */

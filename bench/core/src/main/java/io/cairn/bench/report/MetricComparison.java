@@ -3,6 +3,7 @@ package io.cairn.bench.report;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Compares one metric of two sets of runs. Every command that says better, worse or tie gets its answer from {@link #verdict}.
@@ -10,21 +11,32 @@ import java.util.Map;
  * @param metric the metric's name. More is better for {@link Summary#RATE}, and less for every other.
  * @param baseline the same percentile of the plain group commit if the metric is the tail of fsynced writes, and otherwise null.
  * @param tolerancePercent the distance from the other's median, within which the own median is a tie.
+ * @param calls the fewest calls in any run of either side.
  */
-public record MetricComparison(String metric, Spread ownSpread, Spread otherSpread, Spread baseline, double tolerancePercent) {
+public record MetricComparison(String metric, Spread ownSpread, Spread otherSpread, Spread baseline, double tolerancePercent, long calls) {
     /** The tolerance for runs that took turns, and so met the same machine. */
     public static final int TOLERANCE_IN_TURNS_PERCENT = 3;
+    /** A tail is judged only if each run had this many calls above it: p99 needs 1,000 calls, and p99.9 needs 10,000. */
+    static final int CALLS_ABOVE_MIN = 10;
+
+    private static final Map<String, Integer> CALLS_PER_CALL_ABOVE = Map.of("p90", 10, "p99", 100, "p99.9", 1_000, "p99.99", 10_000);
 
     /** Compares runs that took turns, without a baseline. */
-    public static MetricComparison ofAlternatingRuns(final String metric, final Spread ownSpread, final Spread otherSpread) {
-        return new MetricComparison(metric, ownSpread, otherSpread, null, TOLERANCE_IN_TURNS_PERCENT);
+    public static MetricComparison ofAlternatingRuns(final String metric, final Spread ownSpread, final Spread otherSpread, final long calls) {
+        return new MetricComparison(metric, ownSpread, otherSpread, null, TOLERANCE_IN_TURNS_PERCENT, calls);
     }
 
-    /** Returns a copy that is judged beside the given runs of the plain group commit, if there are any and the metric is a tail. */
-    public MetricComparison withBaseline(final List<Latency> groupCommits) {
-        return groupCommits.isEmpty() || !isTail(metric) ? this :
-            new MetricComparison(
-            metric, ownSpread, otherSpread, Spread.summarize(groupCommits.stream().mapToDouble(run -> run.percentile(metric))), tolerancePercent);
+    /** Compares the runs of two series. A tail is judged beside the given runs of the plain group commit, if there are any. */
+    public static MetricComparison of(
+        final String metric, final List<Result> own, final List<Result> other, final List<Latency> groupCommits, final double tolerancePercent) {
+        final Spread baseline =
+            groupCommits.isEmpty() || !isTail(metric) ? null : Spread.summarize(groupCommits.stream().mapToDouble(run -> run.percentile(metric)));
+        return new MetricComparison(metric, Spread.summarize(own, metric), Spread.summarize(other, metric), baseline, tolerancePercent,
+            fewestCalls(Stream.concat(own.stream(), other.stream())));
+    }
+
+    public static long fewestCalls(final Stream<Result> runs) {
+        return runs.mapToLong(Result::recordedCount).min().orElse(Long.MAX_VALUE);
     }
 
     static boolean isTail(final String metric) {
@@ -32,7 +44,10 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
     }
 
     public Verdict verdict() {
-        if (ownSpread.runs() < 2 || otherSpread.runs() < 2) {
+        if (calls < callsNeeded()) {
+            return Verdict.TOO_FEW_CALLS;
+        }
+        if (!hasRanges()) {
             return Verdict.SINGLE_RUN;
         }
         if (isWithinTolerance()) {
@@ -42,6 +57,14 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
             return Verdict.UNDECIDED;
         }
         return advantage() > 1 ? Verdict.BETTER : Verdict.WORSE;
+    }
+
+    private long callsNeeded() {
+        return (long) CALLS_ABOVE_MIN * CALLS_PER_CALL_ABOVE.getOrDefault(metric, 0);
+    }
+
+    boolean hasRanges() {
+        return ownSpread.runs() > 1 && otherSpread.runs() > 1;
     }
 
     boolean isWithinTolerance() {
@@ -76,21 +99,23 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         return Summary.RATE.equals(metric) ? Figures.count(value) + "/s" : isSize() ? Figures.bytes(value) : Figures.nanos(value);
     }
 
-    /** Returns the verdict in words, such as {@code 1.80 × slower} or {@code undecided, 2.00 × faster}. */
+    /** Returns the verdict in words, such as {@code 1.80 × slower}. An inconclusive one has no factor, because readers would take it as proven. */
     String verdictText() {
-        final boolean isAhead = advantage() > 1;
-        final String difference = isWithinTolerance() ? (isSize() ? "as large" : "as fast") :
-            Figures.ratio(factor()) + (isSize() ? (isAhead ? " smaller" : " larger") : (isAhead ? " faster" : " slower"));
-        return verdict().isInconclusive() ? verdict() + ", " + difference : difference;
+        return switch (verdict()) {
+            case BETTER -> Figures.ratio(factor()) + (isSize() ? " smaller" : " faster");
+            case WORSE -> Figures.ratio(factor()) + (isSize() ? " larger" : " slower");
+            case TIE -> isSize() ? "as large" : "as fast";
+            default -> verdict().toString();
+        };
     }
 
-    /** Returns both medians, such as {@code 1.80 µs against 1.00 µs}. */
-    String medians() {
-        return format(ownSpread.median()) + " against " + format(otherSpread.median());
+    /** Says how many calls the percentile lacks, or returns an empty string if it has enough. */
+    String shortfall() {
+        return calls >= callsNeeded() ? "" : "a run had " + Figures.count(calls) + " calls, and " + metric + " needs " + Figures.count(callsNeeded());
     }
 
     /** Returns both ranges, and says if they leave the comparison undecided. */
-    public String ranges() {
+    String ranges() {
         return ownSpread.range(this::format) + " against " + otherSpread.range(this::format)
             + (verdict() == Verdict.UNDECIDED && ownSpread.overlaps(otherSpread) ? ": runs overlap" : "");
     }
@@ -98,6 +123,12 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
     /** Returns the range of the plain group commit, or an empty string if the metric has no baseline. */
     String baselineRange() {
         return baseline == null ? "" : "plain group commit " + baseline.range(this::format) + (isCoveredByBaseline() ? ", which covers both" : "");
+    }
+
+    /** Returns the ratio with both medians and ranges, such as {@code 2.00 × that without (2 ms to 1 ms, medians of the runs); ranges ...}. */
+    public String describeAgainst(final String other) {
+        return ratio() + " that " + other + " (" + format(ownSpread.median()) + " to " + format(otherSpread.median())
+            + ", medians of the runs); ranges " + ranges() + (shortfall().isEmpty() ? "" : "; " + shortfall());
     }
 
     /** Returns the metric and the ratio of its medians, such as {@code p99 2.10 ×}. */
@@ -111,15 +142,17 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
 
     /** Returns the lowest and highest ratio between any two runs, or an empty string if there is no such range. */
     String ratioRange() {
-        return verdict() == Verdict.SINGLE_RUN || otherSpread.min() <= 0 ? "" :
+        return !hasRanges() || otherSpread.min() <= 0 ? "" :
             Figures.ratio(ownSpread.min() / otherSpread.max()).replace(" ×", "") + " – " + Figures.ratio(ownSpread.max() / otherSpread.min());
     }
 
     /** The field {@code verdict} has only three values. An undecided comparison is a tie there, and a single run keeps its direction. */
     Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
-        json.put("verdict", isWithinTolerance() || verdict() == Verdict.UNDECIDED ? "tie" : advantage() > 1 ? "win" : "loss");
+        final boolean isOpen = verdict() == Verdict.UNDECIDED || verdict() == Verdict.TOO_FEW_CALLS;
+        json.put("verdict", isWithinTolerance() || isOpen ? "tie" : advantage() > 1 ? "win" : "loss");
         json.put("undecided", verdict().isInconclusive());
+        json.put("calls", calls);
         json.put("cairn", ownSpread.toJson());
         json.put("peer", otherSpread.toJson());
         if (baseline != null) {
@@ -128,8 +161,9 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         return json;
     }
 
-    static MetricComparison fromJson(final String metric, final Map<?, ?> json, final int runs) {
+    static MetricComparison fromJson(final String metric, final Map<?, ?> json, final int runs, final long calls) {
         return new MetricComparison(metric, Spread.fromJson(json.get("cairn"), runs), Spread.fromJson(json.get("peer"), runs),
-            json.containsKey(Baseline.GROUP_COMMIT) ? Spread.fromJson(json.get(Baseline.GROUP_COMMIT), runs) : null, TOLERANCE_IN_TURNS_PERCENT);
+            json.containsKey(Baseline.GROUP_COMMIT) ? Spread.fromJson(json.get(Baseline.GROUP_COMMIT), runs) : null, TOLERANCE_IN_TURNS_PERCENT,
+            calls);
     }
 }

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 
@@ -81,6 +80,11 @@ public record Result(
         return "group".equals(extraFields.getOrDefault("durability", otherwise)) && !READS.matcher(operation).matches();
     }
 
+    /** Returns the number of latencies that were recorded, including those of calls that were due but never made. */
+    public long recordedCount() {
+        return count + (extraFields.get("unsent") instanceof final Number unsent ? unsent.longValue() : 0);
+    }
+
     /** Returns the display name for tables and charts: the {@link #series} and the variant. */
     public String label() {
         return extraFields.get(VARIANT) instanceof final String variant ? series() + ", " + variant : series();
@@ -124,8 +128,8 @@ public record Result(
             List.of(label() + ": only " + Figures.count(achievedRate) + "/s were achieved, so latency is mostly queueing");
     }
 
-    /** Returns the JSON fields of this result, including the chart's curve if {@code isWithCurve} is true. */
-    public Map<String, Object> toJson(final boolean isWithCurve) {
+    /** Returns the JSON fields of this result. */
+    public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         json.put("operation", operation);
         json.put("mode", mode);
@@ -135,7 +139,7 @@ public record Result(
         json.put("latencyNs", latency == null ? null : latency.toJson());
         json.put("allocatedBytesPerOperation", allocatedBytesPerOperation);
         json.putAll(extraFields);
-        if (isWithCurve && latency != null) {
+        if (latency != null) {
             json.put("curve", latency.curve());
         }
         return json;
@@ -144,7 +148,7 @@ public record Result(
     /** Parses the output of {@link #toJson}. */
     public static Result fromJson(final Map<String, Object> json) {
         final Map<String, Object> more = new LinkedHashMap<>(json);
-        more.keySet().removeAll(new TreeMap<>(new Result("", "", null, 0, 0, null, null, Map.of()).toJson(false)).keySet());
+        more.keySet().removeAll(new Result("", "", null, 0, 0, null, null, Map.of()).toJson().keySet());
         more.remove("curve");
         return new Result(
             String.valueOf(json.get("operation")),

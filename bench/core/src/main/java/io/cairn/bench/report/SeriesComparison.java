@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Compares one series of two products, or of two files.
@@ -22,7 +23,8 @@ public record SeriesComparison(String series, String ownName, String otherName, 
      * @throws IllegalArgumentException if one is malformed.
      */
     public static List<SeriesComparison> readAll(final Document document) {
-        return document.extraFields().get(FIELD) instanceof final List<?> list ? list.stream().map(SeriesComparison::fromJson).toList() : List.of();
+        return document.extraFields().get(FIELD) instanceof final List<?> list ?
+            list.stream().map(item -> fromJson(item, document)).toList() : List.of();
     }
 
     public Map<String, Object> toJson() {
@@ -38,14 +40,17 @@ public record SeriesComparison(String series, String ownName, String otherName, 
         return json;
     }
 
-    private static SeriesComparison fromJson(final Object value) {
+    private static SeriesComparison fromJson(final Object value, final Document document) {
         if (!(value instanceof final Map<?, ?> json) || !(json.get("runs") instanceof final Number runs)
             || !(json.get("figures") instanceof final Map<?, ?> figures) || figures.isEmpty()
             || !figures.values().stream().allMatch(Map.class::isInstance)) {
             throw new IllegalArgumentException(FIELD + ": each needs runs and figures");
         }
+        // The calls are counted in the runs, because files of earlier releases do not have them here.
+        final long calls = MetricComparison.fewestCalls(document.runs().stream().flatMap(List::stream).filter(run ->
+            Stream.of("cairn", "peer").anyMatch(side -> run.label().equals(json.get("series") + ", " + json.get(side)))));
         final List<MetricComparison> metrics = new ArrayList<>();
-        figures.forEach((name, figure) -> metrics.add(MetricComparison.fromJson(name.toString(), (Map<?, ?>) figure, runs.intValue())));
+        figures.forEach((name, figure) -> metrics.add(MetricComparison.fromJson(name.toString(), (Map<?, ?>) figure, runs.intValue(), calls)));
         return new SeriesComparison(String.valueOf(json.get("series")), String.valueOf(json.get("cairn")), String.valueOf(json.get("peer")),
             Objects.toString(json.get("durability"), null), metrics);
     }

@@ -40,6 +40,7 @@ public final class TextReport {
     private String renderSingle(final Document document) {
         appendTitle(document);
         warnings(Caveats.collect(document));
+        headlines(SeriesComparison.readAll(document));
         document.results().forEach(result -> widen(result.label()));
         document.baselines().forEach(baseline -> widen("  " + baseline.label()));
         if (document.results().stream().allMatch(Result::isMicrobenchmark)) {
@@ -75,6 +76,11 @@ public final class TextReport {
         out.append(caveats.isEmpty() ? "" : "\n");
     }
 
+    private void headlines(final List<SeriesComparison> comparisons) {
+        Standing.ofPairs(comparisons).forEach(pair -> out.append(pair.headline()).append('\n'));
+        out.append(comparisons.isEmpty() ? "" : "\n");
+    }
+
     private void scores(final List<Result> results) {
         name("");
         cell("each", FIGURE_WIDTH);
@@ -104,7 +110,7 @@ public final class TextReport {
     }
 
     private void appendTitle(final Document document) {
-        out.append("cairn-bench ").append(document.command());
+        out.append("cairn-bench ").append(document.title());
         if (document.profile() != null) {
             out.append(" · profile ").append(document.profile());
         }
@@ -147,7 +153,7 @@ public final class TextReport {
         final List<String> names = differences.names();
         for (int i = 0; i < documents.size(); i++) {
             final Document document = documents.get(i);
-            out.append(names.get(i)).append(": ").append(document.command());
+            out.append(names.get(i)).append(": ").append(document.title());
             if (document.profile() != null) {
                 out.append(" · ").append(document.profile()).append(" · ").append(document.durability());
             }
@@ -158,6 +164,7 @@ public final class TextReport {
         settings(differences);
         out.append('\n');
         warnings(Caveats.collect(differences));
+        headlines(differences.comparisons());
         header("");
         for (final Result result : documents.get(0).results()) {
             row(result.label(), result);
@@ -200,7 +207,7 @@ public final class TextReport {
         for (final Differences.Pair pair : differences.pairs()) {
             rows.add(List.of("  " + pair.series() + ": " + pair.name() + (pair.skipReason() == null ? "" : " (" + pair.skipReason() + ')')));
             for (final MetricComparison metric : pair.metrics()) {
-                final boolean hasRanges = metric.verdict() != Verdict.SINGLE_RUN;
+                final boolean hasRanges = metric.hasRanges();
                 rows.add(List.of("    " + metric.name(), withRange(metric.otherSpread(), metric::format, hasRanges),
                     "to " + withRange(metric.ownSpread(), metric::format, hasRanges),
                     metric.ratio() + (metric.ratioRange().isEmpty() ? "" : " (" + metric.ratioRange() + ')'),

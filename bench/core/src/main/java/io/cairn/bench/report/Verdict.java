@@ -9,7 +9,9 @@ public enum Verdict {
     /** The medians differ, but chance or the disk could have caused that. */
     UNDECIDED("undecided"),
     /** One side has no range, so nothing can be decided. */
-    SINGLE_RUN("single run");
+    SINGLE_RUN("single run"),
+    /** A run had too few calls to measure the percentile. */
+    TOO_FEW_CALLS("too few calls");
 
     private final String text;
 
@@ -18,7 +20,7 @@ public enum Verdict {
     }
 
     boolean isInconclusive() {
-        return this == UNDECIDED || this == SINGLE_RUN;
+        return this != BETTER && this != WORSE && this != TIE;
     }
 
     @Override

@@ -105,7 +105,7 @@ public final class EngineTurns implements TuneRun.Turns {
         check(outcome, target);
         listener.onOutcome(tunable, value, run, outcome);
         final Histogram latency = outcome.histogram(LoadOperation.PUT);
-        return new Sample(latency.getValueAtPercentile(50), latency.getValueAtPercentile(99), cores);
+        return new Sample(latency.getValueAtPercentile(50), latency.getValueAtPercentile(99), latency.getTotalCount(), cores);
     }
 
     /** Returns the CPU time of all threads except the generator thread, which busy-spins to send on schedule. */

@@ -7,6 +7,7 @@ import io.cairn.bench.report.Verdict;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * All measurements of one value of a setting. Immutable.
@@ -26,9 +27,9 @@ public record Measurements(String value, List<Sample> samples) {
 
     /** Returns true if this value is better at p50 or p99, and worse at neither. */
     boolean isBetterThan(final Measurements other) {
-        final List<Verdict> verdicts =
-            List.of(MetricComparison.ofAlternatingRuns("p50", p50(), other.p50()).verdict(), MetricComparison.ofAlternatingRuns(
-            "p99", p99(), other.p99()).verdict());
+        final long calls = Stream.concat(samples.stream(), other.samples.stream()).mapToLong(Sample::calls).min().orElseThrow();
+        final List<Verdict> verdicts = List.of(MetricComparison.ofAlternatingRuns("p50", p50(), other.p50(), calls).verdict(),
+            MetricComparison.ofAlternatingRuns("p99", p99(), other.p99(), calls).verdict());
         return verdicts.contains(Verdict.BETTER) && !verdicts.contains(Verdict.WORSE);
     }
 

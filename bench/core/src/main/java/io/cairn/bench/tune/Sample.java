@@ -5,5 +5,5 @@ package io.cairn.bench.tune;
  *
  * @param cores the engine's CPU time divided by elapsed time, excluding the generator thread.
  */
-public record Sample(long p50Ns, long p99Ns, double cores) {
+public record Sample(long p50Ns, long p99Ns, long calls, double cores) {
 }

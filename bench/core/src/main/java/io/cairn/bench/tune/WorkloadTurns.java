@@ -1,7 +1,7 @@
 package io.cairn.bench.tune;
 
 import io.cairn.bench.embedded.EngineSettings;
-import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Result;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.Workload;
@@ -80,8 +80,8 @@ public final class WorkloadTurns implements TuneRun.Turns {
         if (run == 0) {
             return null;
         }
-        final Latency latency = outcome.total("", Map.of()).latency();
-        final Sample sample = new Sample(latency.p50(), latency.p99(), outcome.cores());
+        final Result total = outcome.total("", Map.of());
+        final Sample sample = new Sample(total.latency().p50(), total.latency().p99(), total.recordedCount(), outcome.cores());
         listener.onOutcome(tunable, value, run, outcome);
         return sample;
     }

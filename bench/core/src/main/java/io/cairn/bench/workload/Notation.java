@@ -26,6 +26,9 @@ final class Notation {
     private static final Pattern AMBIGUOUS = Pattern.compile("[1-9]\\d{0,2}\\.\\d{3}");
     private static final Pattern SHARE_LAST = Pattern.compile("(.*?)[ :=(]+(\\d{1,3}(?:\\.\\d{1,2})?) ?%\\)?");
     private static final Pattern SHARE_FIRST = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,2})?) ?%[ :=]*(.+)");
+    /** Without a comma, an item ends after its percentage, or before the next one if percentages come first. */
+    private static final Pattern AFTER_SHARE = Pattern.compile("(?:(?<=%)(?!\\))|(?<=%\\))) ?(?:and |[/+&] ?)?(?=.)");
+    private static final Pattern BEFORE_SHARE = Pattern.compile("(?: ?[/+&] ?| and | )(?=\\d{1,3}(?:\\.\\d{1,2})? ?%)");
     private static final Map<String, Long> COUNTS = Map.of("", 1L, "k", 1_000L, "m", 1_000_000L);
     private static final Map<String, Long> SIZES = Map.ofEntries(
         Map.entry("", 1L), Map.entry("b", 1L), Map.entry("byte", 1L), Map.entry("bytes", 1L),
@@ -93,10 +96,11 @@ final class Notation {
         return value.longValue();
     }
 
-    /** Parses a list of items whose percentages add up to 100, or a single item without a percentage. */
+    /** Parses a list of items whose percentages add up to 100, with or without commas, or a single item without a percentage. */
     static List<Share> shares(final String text, final String example) {
         require(!text.matches(".*\\d,\\d.*"), "write numbers without commas, such as " + example);
-        final String[] items = text.split(" ?[,;] ?");
+        final List<String> items = Stream.of(text.split(" ?[,;] ?"))
+            .flatMap(part -> (SHARE_FIRST.matcher(part).matches() ? BEFORE_SHARE : AFTER_SHARE).splitAsStream(part)).toList();
         final List<Share> shares = new ArrayList<>();
         for (final String item : items) {
             final Matcher last = SHARE_LAST.matcher(item);
@@ -106,7 +110,7 @@ final class Notation {
             } else if (first.matches()) {
                 shares.add(new Share(first.group(2), parts(first.group(1))));
             } else {
-                require(items.length == 1 && !item.contains("%"), "give each item a percentage, such as " + example);
+                require(items.size() == 1 && !item.contains("%"), "give each item a percentage, such as " + example);
                 shares.add(new Share(item, HUNDRED_PERCENT));
             }
         }

@@ -49,6 +49,13 @@ public final class ValueSizes {
             Stream.of(ranges).mapToLong(range -> (long) range.parts * (range.minBytes + range.maxBytes)).sum() / (2 * Notation.HUNDRED_PERCENT));
     }
 
+    /** Returns the standard deviation of the lengths. */
+    double deviationBytes() {
+        final double meanSquare = Stream.of(ranges).mapToDouble(range -> range.parts *
+            (Math.pow(range.minBytes + range.maxBytes, 2) / 4 + Math.pow(range.maxBytes - range.minBytes, 2) / 12)).sum() / Notation.HUNDRED_PERCENT;
+        return Math.sqrt(Math.max(0, meanSquare - Math.pow(meanBytes(), 2)));
+    }
+
     /** Returns an upper bound on the length of any value, random or JSON. */
     public int boundBytes() {
         int maxBytes = 0;

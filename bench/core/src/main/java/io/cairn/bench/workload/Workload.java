@@ -2,6 +2,7 @@ package io.cairn.bench.workload;
 
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.engine.config.Durability;
+import io.cairn.fsm.Limits;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -119,7 +120,7 @@ public final class Workload {
             case "distribution" -> distribution = Notation.choice(text, Access.values());
             case "mix" -> mix = Mix.parse(text);
             case "scan.rows" -> scanRows = (int) Notation.count(text, 1, ROWS_MAX);
-            case "batch.size" -> batchPuts = (int) Notation.count(text, 1, ROWS_MAX);
+            case "batch.size" -> batchPuts = (int) Notation.count(text, 1, Limits.BATCH_OPERATIONS_MAX);
             case "ttl" -> timeToLiveNs = text.matches("none|0 ?[a-z]*") ? 0 : Notation.durationNs(text, DURATION_NS_MIN, TIME_TO_LIVE_NS_MAX);
             case "threads" -> threads = parseThreads(text);
             case "writers" -> writers = (int) Notation.count(text, 0, THREADS_MAX);

@@ -8,9 +8,9 @@ import java.util.List;
 
 /** Loads a workload's keys into an open store, and reads them back. */
 public final class WorkloadLoader {
-    private static final int BATCH_ROWS_MAX = 500;
+    static final int BATCH_ROWS_MAX = 500;
     /** Size limit of a batch, well below Cairn's default limit for a command. */
-    private static final int BATCH_BYTES_MAX = 512 << 10;
+    static final int BATCH_BYTES_MAX = 512 << 10;
     private static final int PAGE_BYTES_MAX = 16 << 20;
 
     private WorkloadLoader() {

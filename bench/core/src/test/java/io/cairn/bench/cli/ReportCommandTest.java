@@ -59,7 +59,7 @@ final class ReportCommandTest {
 
         assertTrue(output.contains("p99 110 µs (100 µs – 120 µs) to 220 µs (200 µs – 240 µs) 2.00 × (1.67 – 2.40 ×) worse"), output);
         final String page = Files.readString(html);
-        for (final String expected : List.of("<td>100</td><td>4,096</td>", "p99: 2.00 × slower", "a is ahead of b in 1 of 4",
+        for (final String expected : List.of("<td>100</td><td>4,096</td>", "p99: b is 2.00 × slower", "a is ahead of b in 1 of 4",
             "\"curve s0 c0\"", "\"curve s1 c0 dotted\"")) {
             assertTrue(page.contains(expected), expected);
         }

@@ -3,6 +3,7 @@ package io.cairn.bench.report;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -11,7 +12,7 @@ import java.util.stream.Collectors;
 
 /** A Markdown table of measured figures, as {@code bench/figures/tables.txt} defines it. */
 record FigureTable(String name, String heading, List<Column> columns, List<Row> rows) {
-    /** An undecided row whose medians are further apart than this says so. */
+    /** An undecided row whose medians are further apart than this says whom they favour. */
     private static final double NOTABLE = 1.5;
 
     /** The first column is judged against the others, except those whose title starts with "Cairn". */
@@ -36,7 +37,7 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
         return tables;
     }
 
-    /** Renders the medians. A detailed table also has the ranges, and starts with the commands and commits that measured it. */
+    /** Renders the medians and names their commits. A detailed table also has the ranges, and starts with the commands that measured it. */
     String render(final MeasuredRuns runs, final boolean isDetailed) {
         final StringBuilder out = new StringBuilder();
         if (isDetailed) {
@@ -62,13 +63,32 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             }
             if (hasPeers) {
                 final Spread baseline = baseline(products, figure.metric());
-                final String verdict = verdict(products, figure.metric(), baseline);
+                final String verdict = verdict(products, figure.metric(), baseline, runs.fewestCalls(figure));
                 out.append(verdict.isEmpty() ? " |" : " | " + verdict)
                     .append(baseline == null ? "" : "; plain group commit " + text(baseline, figure.metric(), true));
             }
             out.append(" |\n");
         }
+        if (!isDetailed) {
+            out.append(commits(runs));
+        }
         return out.toString();
+    }
+
+    /** Names the commit of most rows, and the rows of each other commit by their numbers. */
+    private String commits(final MeasuredRuns runs) {
+        final Map<String, List<String>> rowsByCommit = new LinkedHashMap<>();
+        final List<Row> shown = rows.stream().filter(row -> runs.find(row.figure).isPresent()).toList();
+        for (int i = 0; i < shown.size(); i++) {
+            final MeasuredRuns.Source source = runs.sources.get(shown.get(i).figure.benchmark());
+            if (source != null) {
+                rowsByCommit.computeIfAbsent(source.commit(), commit -> new ArrayList<>()).add(Integer.toString(i + 1));
+            }
+        }
+        final List<String> commits = rowsByCommit.keySet().stream().sorted(Comparator.comparingInt(one -> -rowsByCommit.get(one).size())).toList();
+        return commits.isEmpty() ? "" : "\nMeasured on " + commits.get(0) + commits.stream().skip(1).map(commit ->
+            (rowsByCommit.get(commit).size() == 1 ? "; row " : "; rows ") + String.join(", ", rowsByCommit.get(commit)) + " on " + commit)
+            .collect(Collectors.joining()) + ".\n";
     }
 
     private static boolean isPeer(final Column column) {
@@ -86,12 +106,12 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             cell(products, new Column(MeasuredRuns.GROUP_COMMIT, "")) : null;
     }
 
-    /** A loss against any peer is a loss, and a win must hold against all. The factor is that of the peer with the best median. */
-    private String verdict(final Map<String, List<Double>> products, final String metric, final Spread baseline) {
+    /** A loss against any peer is a loss, and a win must hold against all. Only those have a factor: that of the peer with the best median. */
+    private String verdict(final Map<String, List<Double>> products, final String metric, final Spread baseline, final long calls) {
         final Spread cairn = cell(products, columns.get(0));
         final List<MetricComparison> peers = columns.stream().skip(1).filter(FigureTable::isPeer).map(column -> cell(products, column))
             .filter(Objects::nonNull)
-            .map(peer -> new MetricComparison(metric, cairn, peer, baseline, MetricComparison.TOLERANCE_IN_TURNS_PERCENT)).toList();
+            .map(peer -> new MetricComparison(metric, cairn, peer, baseline, MetricComparison.TOLERANCE_IN_TURNS_PERCENT, calls)).toList();
         if (peers.isEmpty() || MeasuredRuns.BACKGROUND.equals(metric)) {
             return "";
         }
@@ -103,13 +123,17 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
         if (peers.stream().anyMatch(peer -> peer.verdict() == Verdict.WORSE)) {
             return "**loss**, " + factor;
         }
+        if (best.verdict() == Verdict.TOO_FEW_CALLS) {
+            return "undecided, too few calls";
+        }
         if (best.isWithinTolerance()) {
             return "tie";
         }
+        final String direction = best.advantage() > 1 ? "ahead" : "**behind**";
         if (best.verdict() == Verdict.SINGLE_RUN) {
-            return (best.advantage() > 1 ? "ahead" : "**behind**") + " in one run, " + factor;
+            return direction + " in one run";
         }
-        return "undecided" + (best.factor() <= NOTABLE ? "" : (best.advantage() > 1 ? ", ahead by " : ", **behind** by ") + factor);
+        return "undecided" + (best.factor() <= NOTABLE ? "" : ", median " + direction);
     }
 
     /** Formats a cell with the unit that suits its median, such as {@code 1.70 ms (1.30–39.0)}. */

@@ -20,7 +20,7 @@ final class HtmlEscapingTest {
     private static Document report(final String name) {
         final Latency latency = new Latency(1, 2, 3, 4, 5, 6, List.of());
         final List<Result> results = List.of(new Result(name, name, null, 1, 1, latency, null, Map.of(Result.VARIANT, name)));
-        final Map<String, Object> facts = Map.of(name, name, "threading", name, "keys", List.of(name), "finishedAt", name, "method", name,
+        final Map<String, Object> facts = Map.of(name, name, "workload", name, "keys", List.of(name), "finishedAt", name, "method", name,
             "transport", name, "threads", name, "rate", name, "durabilityMeaning", name, "findings", List.of(name));
         final List<Baseline> floors = Stream.of(name, Baseline.FSYNC, Baseline.AERON_ROUND_TRIP, Baseline.CONCURRENT_FSYNC, Baseline.RING_AT_RATE)
             .map(floor -> new Baseline(floor, latency, facts)).toList();
@@ -31,7 +31,7 @@ final class HtmlEscapingTest {
             .withField(Timeline.FIELD, List.of(timeline.toJson())).withCaveat(name)
             .withField(Document.ENGINE_SETTINGS, Map.of(name, Map.of(name, name)))
             .withField(SeriesComparison.FIELD, List.of(new SeriesComparison(name, name, name, name,
-                List.of(MetricComparison.ofAlternatingRuns(name, new Spread(1, 1, 1, 3), new Spread(2, 2, 2, 3)))).toJson()));
+                List.of(MetricComparison.ofAlternatingRuns(name, new Spread(1, 1, 1, 3), new Spread(2, 2, 2, 3), 1))).toJson()));
         return Document.fromJson(Json.read(Json.write(document.toJson())));
     }
 

@@ -26,6 +26,8 @@ final class MeasuredRuns {
     static final String RATIO = "ratio";
     /** The metric that counts Cairn's snapshots and RocksDB's flushes. */
     static final String BACKGROUND = "background";
+    /** The metric that counts the latencies of a run. It is stored for every series of which a percentile is published. */
+    static final String CALLS = "calls";
     /** The product under which the runs of the plain group commit are stored. */
     static final String GROUP_COMMIT = "group-commit";
 
@@ -64,9 +66,11 @@ final class MeasuredRuns {
 
     void write(final Path file, final Predicate<Figure> isUsed) throws IOException {
         final List<String> lines = new ArrayList<>();
+        final Predicate<Figure> isNeeded = isUsed.or(figure -> CALLS.equals(figure.metric())
+            && Latency.KEYS.stream().anyMatch(key -> isUsed.test(new Figure(figure.benchmark(), figure.series(), key))));
         sources.forEach((benchmark, source) -> {
             lines.add(String.join("\t", benchmark, source.commit(), source.command()));
-            values.keySet().stream().filter(figure -> figure.benchmark().equals(benchmark)).filter(isUsed).forEach(figure ->
+            values.keySet().stream().filter(figure -> figure.benchmark().equals(benchmark)).filter(isNeeded).forEach(figure ->
                 values.get(figure).forEach((product, runs) -> lines.add(String.join("\t", benchmark, figure.series(), figure.metric(), product,
                     runs.stream().map(MeasuredRuns::text).collect(Collectors.joining(" "))))));
         });
@@ -79,6 +83,12 @@ final class MeasuredRuns {
 
     Optional<Figure> find(final Figure pattern) {
         return values.keySet().stream().filter(figure -> pattern.match(figure).isPresent()).findFirst();
+    }
+
+    /** Returns the fewest calls in any run of the figure's series. Without a count, no verdict is withheld. */
+    long fewestCalls(final Figure figure) {
+        return values.getOrDefault(new Figure(figure.benchmark(), figure.series(), CALLS), Map.of()).values().stream().flatMap(List::stream)
+            .mapToLong(Double::longValue).min().orElse(Long.MAX_VALUE);
     }
 
     /** Returns the runs of each product. */
@@ -145,6 +155,7 @@ final class MeasuredRuns {
             final String series = result.series();
             add(benchmark, series, Summary.RATE, product, result.achievedRate());
             if (result.latency() != null) {
+                add(benchmark, series, CALLS, product, result.recordedCount());
                 Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().percentile(key)));
             }
             FIELDS.stream().filter(result.extraFields()::containsKey).forEach(

@@ -79,6 +79,27 @@ class PublishedFiguresTest {
     }
 
     @Test
+    void shouldHaveThreeRunsBehindEveryCellOfTheReadme() {
+        tables.stream().filter(table -> table.name().startsWith("readme")).flatMap(table -> table.rows().stream())
+            .flatMap(row -> runs.find(row.figure()).stream())
+            .forEach(figure -> runs.of(figure).forEach((product, values) -> assertTrue(values.size() >= 3, figure + " of " + product)));
+    }
+
+    @Test
+    void shouldGiveNoVerdictOnAPercentileOfTooFewCalls() {
+        final MeasuredRuns sample = new MeasuredRuns();
+        for (final int run : List.of(1, 2, 3)) {
+            sample.add("kv", "get", "p99", "cairn", run);
+            sample.add("kv", "get", "p99", "a", 100 * run);
+            sample.add("kv", "get", MeasuredRuns.CALLS, "a", 998 + run);
+        }
+
+        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A", "  get | kv | get | p99")).get(0).render(sample, false);
+
+        assertTrue(table.endsWith(" | undecided, too few calls |\n"), table);
+    }
+
+    @Test
     void shouldDrawTheChartFromTheMeasuredRun() throws IOException {
         assertEquals(chart(), Files.readString(CHART), "the chart is generated: run bench/figures/measure --pages");
     }
@@ -93,7 +114,7 @@ class PublishedFiguresTest {
         final String table = FigureTable.parse(List.of("t | tail | cairn=Cairn | a=A", "  at * | tail | all, open */s | p99",
             "  snapshots | tail | all, open */s | background")).get(0).render(sample, false);
 
-        assertTrue(table.endsWith("| at 500 | 4.50 ms | 1.50 ms | undecided, **behind** by 3.00 ×; plain group commit 5.00 ms (1.00–9.00) |\n"
+        assertTrue(table.endsWith("| at 500 | 4.50 ms | 1.50 ms | undecided, median **behind**; plain group commit 5.00 ms (1.00–9.00) |\n"
             + "| snapshots | 2–3 | | |\n"), table);
     }
 
@@ -101,10 +122,10 @@ class PublishedFiguresTest {
     @CsvSource(delimiter = ';', value = {
         "achievedRate; 200 210 220; 100 105 110; 50 60 70; win, 2.00 ×",
         "p99; 200 210 220; 100 105 110; 500 600 700; **loss**, 2.00 ×",
-        "achievedRate; 200 210 220; 100 105 110; 50 60 205; undecided, ahead by 2.00 ×",
-        "p99; 100 210 220; 100 105 110; 500 600 700; undecided, **behind** by 2.00 ×",
+        "achievedRate; 200 210 220; 100 105 110; 50 60 205; undecided, median ahead",
+        "p99; 100 210 220; 100 105 110; 500 600 700; undecided, median **behind**",
         "p99; 102 102 102; 100 100 100; 500 600 700; tie",
-        "sizeBytes; 200; 100; 300; **behind** in one run, 2.00 ×"})
+        "sizeBytes; 200; 100; 300; **behind** in one run"})
     void shouldJudgeCairnAgainstEveryPeer(final String metric, final String cairn, final String first, final String second, final String verdict) {
         final MeasuredRuns sample = new MeasuredRuns();
         Map.of("cairn", cairn, "a", first, "b", second).forEach((product, values) ->
@@ -136,6 +157,7 @@ class PublishedFiguresTest {
         document.baselines().forEach(floor ->
             curves.add(new PercentileChart.Series(floor.label(), "floor", floor.latency(), ((Number) floor.extraFields().get("count")).longValue())));
         return new PercentileChart(curves).draw().replaceFirst("<svg ", "<svg xmlns=\"http://www.w3.org/2000/svg\" ")
-            .replaceFirst("\\R", '\n' + STYLE);
+            .replaceFirst("\\R", '\n' + STYLE).replace("</svg>", "<text class=\"tick\" text-anchor=\"end\" x=\"990\" y=\"494\">measured on "
+            + runs.sources.get("latency").commit() + "</text>\n</svg>");
     }
 }

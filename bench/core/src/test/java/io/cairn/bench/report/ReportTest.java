@@ -1,13 +1,9 @@
 package io.cairn.bench.report;
 
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.HistogramLogReader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -167,26 +163,15 @@ final class ReportTest {
 
     @Test
     void shouldWriteOneFileForEachSeriesInHdrFormat() throws IOException {
-        final Map<String, Histogram> histograms = new LinkedHashMap<>();
-        histograms.put("put, open 20,000/s", Samples.histogram(1, 1_000, 0.2));
-        histograms.put("get, closed", Samples.histogram(2, 1_000, 0.2));
+        final Map<String, Latency> histograms = new LinkedHashMap<>();
+        histograms.put("put, open 20,000/s", Latency.fromHistogram(Samples.histogram(1, 1_000, 0.2)));
+        histograms.put("get, closed", Latency.fromHistogram(Samples.histogram(2, 1_000, 0.2)));
         final List<Path> written = HistogramFiles.writePercentiles(directory.resolve("out.hgrm"), histograms);
 
         assertEquals(List.of(directory.resolve("out.hgrm"), directory.resolve("out.get-closed.hgrm")), written);
         for (final Path path : written) {
             final String text = Files.readString(path);
             assertTrue(text.contains("TotalCount") && text.contains("#[Mean"));
-        }
-    }
-
-    @Test
-    void shouldWriteALogThatHdrHistogramReads() {
-        final byte[] log = HistogramFiles.formatLog(HistogramFiles.byLabel(document)).getBytes(StandardCharsets.UTF_8);
-
-        try (HistogramLogReader reader = new HistogramLogReader(new ByteArrayInputStream(log))) {
-            final Histogram first = (Histogram) reader.nextIntervalHistogram();
-            assertEquals("put-open-20-000-s", first.getTag());
-            assertEquals(document.results().get(0).latency().percentiles(), Latency.fromHistogram(first).percentiles());
         }
     }
 

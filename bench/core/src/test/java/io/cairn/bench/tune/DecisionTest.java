@@ -22,7 +22,7 @@ final class DecisionTest {
 
     /** Turns with these medians, and ten times as much as the 99th percentile of each. */
     private static Measurements turns(final String value, final long... mediansNs) {
-        return new Measurements(value, LongStream.of(mediansNs).mapToObj(nanos -> new Sample(nanos, 10 * nanos, 0.5)).toList());
+        return new Measurements(value, LongStream.of(mediansNs).mapToObj(nanos -> new Sample(nanos, 10 * nanos, 1_000, 0.5)).toList());
     }
 
     @Test
@@ -67,16 +67,28 @@ final class DecisionTest {
 
     @Test
     void shouldLookAtTheTailWhenTheMediansAreAlike() {
-        final Measurements present = new Measurements("false", List.of(new Sample(100, 900, 1), new Sample(102, 910, 1), new Sample(104, 920, 1)));
-        final Measurements calm = new Measurements("true", List.of(new Sample(101, 300, 1), new Sample(102, 310, 1), new Sample(103, 320, 1)));
+        final Measurements present = new Measurements("false",
+            List.of(new Sample(100, 900, 1_000, 1), new Sample(102, 910, 1_000, 1), new Sample(104, 920, 1_000, 1)));
+        final Measurements calm = new Measurements("true",
+            List.of(new Sample(101, 300, 1_000, 1), new Sample(102, 310, 1_000, 1), new Sample(103, 320, 1_000, 1)));
 
         assertEquals("true", Decision.choose(HUGE, List.of(present, calm)).value());
     }
 
     @Test
+    void shouldNotChooseByATailOfTooFewCalls() {
+        final Measurements present = new Measurements("false", List.of(new Sample(100, 900, 60, 1), new Sample(102, 910, 60, 1)));
+        final Measurements calm = new Measurements("true", List.of(new Sample(101, 300, 60, 1), new Sample(102, 310, 60, 1)));
+
+        assertEquals("false", Decision.choose(HUGE, List.of(present, calm)).value());
+    }
+
+    @Test
     void shouldKeepThePresentValueWhenAShorterMedianIsPaidForWithTheTail() {
-        final Measurements present = new Measurements("false", List.of(new Sample(100, 300, 1), new Sample(102, 310, 1), new Sample(104, 320, 1)));
-        final Measurements jumpy = new Measurements("true", List.of(new Sample(50, 900, 1), new Sample(51, 910, 1), new Sample(52, 920, 1)));
+        final Measurements present = new Measurements("false",
+            List.of(new Sample(100, 300, 1_000, 1), new Sample(102, 310, 1_000, 1), new Sample(104, 320, 1_000, 1)));
+        final Measurements jumpy = new Measurements("true",
+            List.of(new Sample(50, 900, 1_000, 1), new Sample(51, 910, 1_000, 1), new Sample(52, 920, 1_000, 1)));
 
         assertEquals("false", Decision.choose(HUGE, List.of(present, jumpy)).value());
     }
@@ -92,7 +104,7 @@ final class DecisionTest {
         final List<String> seen = new ArrayList<>();
         final TuneRun run = new TuneRun(2, (question, value, settings, turn) -> {
             seen.add(turn + ":" + settings.get("idle.sequencer") + '/' + settings.get("state.huge.pages"));
-            return turn == 0 ? null : new Sample("yield".equals(value) ? 10 : 100, 1_000, 0);
+            return turn == 0 ? null : new Sample("yield".equals(value) ? 10 : 100, 1_000, 1_000, 0);
         });
 
         final List<Decision> decisions = run.decide(List.of(

@@ -1,5 +1,6 @@
 package io.cairn.bench.workload;
 
+import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ValueType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -63,6 +65,9 @@ final class WorkloadFileTest {
         "keys\u00A0=\t2 000|keys|2000",
         "VALUE_SIZE = \"4 KiB\"|value.size|4096",
         "valueSize = 25% 1k to 2k; 75% 100 bytes|value.size|1024-2048 25%, 100 75%",
+        "value.size = 100 90% 1k-4k 10%|value.size|100 90%, 1024-4096 10%",
+        "value.size = 90% 100 10% 1k|value.size|100 90%, 1024 10%",
+        "batch.size = 4,096|keys|1000000",
         "rate = 40k calls/s|rate|40000/s",
         "rate = MAX // closed loop|rate|max",
         "duration = 1.5 min|duration|90s",
@@ -82,6 +87,9 @@ final class WorkloadFileTest {
         "threads 4|expected key = value",
         "Scan.Rows = 5|already set in line 1",
         "threads =|expected a whole number",
+        "batch.size = 5000|between 1 and 4,096",
+        "mix = get 95% put|give each item a percentage",
+        "mix = get put|expected get, scan",
         "threads = 0|between 1 and 1,024",
         "threads = 1,024|a comma separates thread counts",
         "threads = 2.5|expected a whole number",
@@ -117,6 +125,37 @@ final class WorkloadFileTest {
     @ValueSource(strings = {"9000000ns", "5000us", "5ms", "5 s", "5m", "5M", "5min", "5h", "5d"})
     void shouldReadADurationAsAConfigurationFileDoes(final String text) {
         assertEquals(ValueType.DURATION.parseLong(text), WorkloadFile.parse("w", "mix = batches\nttl = " + text).timeToLive().toNanos());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "get 95% put 5%", "95% get 5% put", "get 95 % put 5 %", "get=95% put=5%", "get (95%) put (5%)", "get 95% and put 5%", "95% gets / 5% puts",
+        "get 95%+put 5%", "get 95%put 5%", "get 95%, put 5%,", "scan 0% get 95%; put 5%"})
+    void shouldReadAMixWithOrWithoutCommas(final String mix) {
+        assertEquals("get 95%, put 5%", WorkloadFile.parse("w", "mix = " + mix).settings().get("mix"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "batch.size = 100;value.size = 64k|wal.record.max=1570k|'batch.size = 100': a batch takes up to 6.26 MiB, and wal.record.max is 1.53 MiB",
+        "batch.size = 100;value.size = 64k|wal.record.max=9m|",
+        "batch.size = 4096|wal.record.max=1570k|lower batch.size",
+        "batch.size = 3000|wal.record.max=1570k|",
+        "value.size = 100 99%, 1m 1%|wal.record.max=1570k|lower batch.size",
+        "batch.size = 1;value.size = 1m|wal.record.max=1570k|",
+        "batch.size = 1;value.size = 1m|wal.record.max=1m|lower value.size",
+        "keys = 10m|state.memory.max=1g|'keys = 10000000': the data takes up to"
+    })
+    void shouldRefuseWhatTheConfigurationCannotHold(final String lines, final String limit, final String words) {
+        final Workload workload = WorkloadFile.parse("w", "mix = batch\n" + lines.replace(';', '\n'));
+        final EffectiveConfiguration configuration = EffectiveConfiguration.builder().set(limit.split("=")[0], limit.split("=")[1]).conclude();
+
+        if (words == null) {
+            assertDoesNotThrow(() -> WorkloadLimits.check(workload, configuration));
+        } else {
+            final String message = assertThrows(IllegalArgumentException.class, () -> WorkloadLimits.check(workload, configuration)).getMessage();
+            assertTrue(message.startsWith("w: ") && message.contains(words), message);
+        }
     }
 
     @Test

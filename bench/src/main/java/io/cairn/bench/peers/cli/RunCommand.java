@@ -55,7 +55,7 @@ import java.util.stream.Stream;
         "  distribution = uniform               # or zipfian, sequential, oldest",
         "  mix = get 90%%, put 9%%, scan 1%%       # also batch, transaction, delete",
         "  scan.rows = 50",
-        "  batch.size = 10                      # puts in one atomic batch",
+        "  batch.size = 10                      # puts in one atomic batch, at most 4,096",
         "  ttl = 30m                            # time to live of every write; by default none",
         "  threads = 16                         # or several counts, such as 1, 16",
         "  writers = 0                          # more threads, which put as fast as they can",
@@ -129,6 +129,7 @@ final class RunCommand implements Callable<Integer> {
         DataOptions.require(commandLine, runs <= RUNS_MAX, "--runs " + runs + " is more than " + RUNS_MAX);
         selection.check(commandLine);
         final Workload given = overridden(WorkloadFile.read(workloadName));
+        selection.checkLimits(given);
         if (isPrint) {
             return print(given.settings().entrySet().stream().map(setting -> setting.getKey() + " = " + setting.getValue()));
         }

@@ -8,6 +8,7 @@ import io.cairn.bench.workload.RemoteCairn;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
+import io.cairn.bench.workload.WorkloadLimits;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
@@ -101,6 +102,14 @@ final class RunStores {
         final Map<String, String> keys = new LinkedHashMap<>();
         Stream.of(variant.split(",")).map(pair -> pair.split("=")).forEach(pair -> keys.put(pair[0], pair[1]));
         return keys;
+    }
+
+    /** Rejects a workload that exceeds a limit of one of the embedded Cairns. The limits of a cluster are not known here. */
+    void checkLimits(final Workload workload) {
+        if (!isRemote()) {
+            Stream.concat(Stream.of(Map.<String, String>of()), variants.stream().map(RunStores::keys))
+                .forEach(variant -> WorkloadLimits.check(workload, configuration(settings(workload, variant))));
+        }
     }
 
     /** Returns the workload with its durability filled in from Cairn's configuration, unless it specifies its own. */
