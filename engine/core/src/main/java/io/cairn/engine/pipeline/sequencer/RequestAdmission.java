@@ -40,11 +40,14 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.ControlledMessageHandler;
 
 /**
- * Admits or refuses each request. A command is validated and appended, and a query is forwarded to the Applier. The handlers return false if a
- * request cannot be accepted yet and must be offered again. Owner: the Sequencer.
+ * Admits or refuses each request. A command is validated and appended, and a query is forwarded to the Applier. Each handler returns an outcome:
+ * {@link #ADMITTED}, {@link #WAIT}, or the status with which the request is refused. Owner: the Sequencer.
  */
 final class RequestAdmission implements ControlledMessageHandler, RequestSource.Sink {
     private static final int NO_CLIENT = -1;
+    private static final long ADMITTED = ApplyStatus.OK;
+    /** The request cannot be accepted yet and must be offered again. It is no {@code int}, because a state machine may refuse with any status. */
+    private static final long WAIT = Long.MIN_VALUE;
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -71,8 +74,6 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private StateMachine machine;
     /** A lower bound on the applied index, reread only when the pending slots seem to be used up. */
     private long cachedAppliedIndex;
-    /** The status of the last refusal. A local write, which has no reply ring, takes its status from here. */
-    private int lastRefusal;
     /** True while the request at the head of the ring waits. Local writes that arrive meanwhile wait behind it, so neither kind starves. */
     private boolean isRingBlocked;
 
@@ -161,11 +162,13 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     private boolean take(final LocalWrite write) {
         final long index = tail.lastIndex() + 1;
-        if (!onCommand(NO_CLIENT, 0, 0, write.crc(), write.buffer(), 0, write.length())) {
+        final long outcome = onCommand(NO_CLIENT, 0, 0, write.crc(), write.buffer(), 0, write.length());
+        if (outcome == WAIT) {
             return false;
         }
-        if (tail.lastIndex() < index) {
-            localWrites.refuse(write, lastRefusal);
+        if (outcome != ADMITTED) {
+            countRefusal();
+            localWrites.refuse(write, (int)outcome);
             return true;
         }
         localWrites.onLogged(write, index);
@@ -185,16 +188,20 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final DirectBuffer buffer,
         final int payloadOffset,
         final int payloadLength) {
-        return switch (type) {
+        final long outcome = switch (type) {
             case IngressDescriptor.COMMAND -> onCommand(clientId, correlationId, flags, payloadCrc, buffer, payloadOffset, payloadLength);
             case IngressDescriptor.QUERY -> onQuery(clientId, correlationId, flags, buffer, payloadOffset, payloadLength);
             case IngressDescriptor.OPEN_SESSION, IngressDescriptor.CLOSE_SESSION, IngressDescriptor.KEEP_ALIVE_SESSION ->
                 onSessionChange(type, clientId, correlationId, payloadCrc, buffer, payloadOffset, payloadLength);
-            default -> reject(clientId, correlationId, ApplyStatus.MALFORMED);
+            default -> ApplyStatus.MALFORMED;
         };
+        if (outcome != ADMITTED && outcome != WAIT) {
+            refuse(clientId, correlationId, (int)outcome);
+        }
+        return outcome != WAIT;
     }
 
-    private boolean onCommand(
+    private long onCommand(
         final int clientId,
         final long correlationId,
         final int flags,
@@ -204,10 +211,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final int payloadLength) {
         final int headerLength = (flags & IngressDescriptor.FLAG_SESSION) == 0 ? 0 : EntryDescriptor.SESSION_HEADER_LENGTH;
         if (payloadLength < headerLength) {
-            return reject(clientId, correlationId, ApplyStatus.MALFORMED);
+            return ApplyStatus.MALFORMED;
         }
         if (upgrades.isPending()) {
-            return false;
+            return WAIT;
         }
         final int commandOffset = payloadOffset + headerLength;
         final int commandLength = payloadLength - headerLength;
@@ -217,10 +224,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         try {
             final int verdict = machine.validate(buffer, commandOffset, commandLength);
             if (verdict != ApplyStatus.OK) {
-                return reject(clientId, correlationId, verdict);
+                return verdict;
             }
             if (machine.featureLevel(buffer, commandOffset, commandLength) > positions.featureLevel.get()) {
-                return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.UNSUPPORTED);
+                return refuseUntilUpgraded(ReplyStatus.UNSUPPORTED);
             }
             pages = machine.pagesBound(buffer, commandOffset, commandLength);
             growth = pages != 0 && stateAdmission.isFull(pages) ? machine.pagesGrowth(buffer, commandOffset, commandLength) : pages;
@@ -228,19 +235,18 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         } catch (final RuntimeException ex) {
             // Nothing is logged yet, so an exception during validation fails only this command.
             statistics.onError(ex);
-            return reject(clientId, correlationId, ReplyStatus.MACHINE_FAILED);
+            return ReplyStatus.MACHINE_FAILED;
         }
-        final long before = tail.lastIndex();
-        final boolean isTaken =
+        final long outcome =
             appendEntry(RecordDescriptor.COMMAND, flags, clientId, correlationId, pages, growth, payloadCrc, buffer, payloadOffset, payloadLength);
-        if (tail.lastIndex() != before && pages >= 0) {
+        if (outcome == ADMITTED && pages >= 0) {
             ticks.endPageWait();
             tail.appendTicks(tickCount);
         }
-        return isTaken;
+        return outcome;
     }
 
-    private boolean onSessionChange(
+    private long onSessionChange(
         final int type,
         final int clientId,
         final long correlationId,
@@ -254,48 +260,47 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             default -> EntryDescriptor.FLAG_KEEP_ALIVE;
         };
         if (!EntryDescriptor.isValidSessionChange(flags, payloadLength)) {
-            return reject(clientId, correlationId, ApplyStatus.MALFORMED);
+            return ApplyStatus.MALFORMED;
         }
         final boolean isSync = SyncBarrier.isSync(RecordDescriptor.SESSION, flags, buffer, payloadOffset, payloadLength);
         if (isSync && positions.featureLevel.get() == FeatureLevel.BASE) {
-            return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.UNSUPPORTED);
+            return refuseUntilUpgraded(ReplyStatus.UNSUPPORTED);
         }
         final int pages = flags == EntryDescriptor.FLAG_OPEN ? SessionTable.OPENING_PAGES_BOUND : 0;
-        final long before = tail.lastIndex();
-        final boolean isTaken =
+        final long outcome =
             appendEntry(RecordDescriptor.SESSION, flags, clientId, correlationId, pages, pages, payloadCrc, buffer, payloadOffset, payloadLength);
-        if (isSync && tail.lastIndex() != before) {
+        if (isSync && outcome == ADMITTED) {
             syncBarrier.onAppended(tail.lastIndex());
         }
-        return isTaken;
+        return outcome;
     }
 
     /**
      * Refuses a request that needs a higher feature level. A new leader may raise the level after its first commit, so until then the request waits.
      */
-    private boolean refuseUntilUpgraded(final int clientId, final long correlationId, final int status) {
+    private long refuseUntilUpgraded(final int status) {
         if (!core.acceptsCommands()) {
-            return reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
+            return ReplyStatus.NOT_LEADER;
         }
-        return core.servesReads() && reject(clientId, correlationId, status);
+        return core.servesReads() ? status : WAIT;
     }
 
     /**
      * Handles a command whose pages cannot be reserved. It waits if the pages are only reserved by unapplied commands or are being freed, and is
      * refused if the state is full.
      */
-    private boolean awaitPagesOrReject(final int clientId, final long correlationId, final int pages, final int growth) {
+    private long awaitPagesOrReject(final int pages, final int growth) {
         if (stateAdmission.isFull(pages, growth) && !ticks.awaitFreePages(tail.timestampMs(), stateAdmission.isFreeing())) {
             counts.stateFullRefusals.set(counts.stateFullRefusals.getPlain() + 1);
-            return reject(clientId, correlationId, ApplyStatus.STATE_FULL);
+            return ApplyStatus.STATE_FULL;
         }
         if (tail.lastIndex() == positions.applied.get()) {
             stateAdmission.settle();
         }
-        return false;
+        return WAIT;
     }
 
-    private boolean appendEntry(
+    private long appendEntry(
         final int type,
         final int flags,
         final int clientId,
@@ -307,37 +312,37 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final int payloadOffset,
         final int payloadLength) {
         if (!core.acceptsCommands()) {
-            return reject(clientId, correlationId, core.isReadOnly() ? ReplyStatus.NO_SPACE : ReplyStatus.NOT_LEADER);
+            return core.isReadOnly() ? ReplyStatus.NO_SPACE : ReplyStatus.NOT_LEADER;
         }
         if (payloadLength > baseRecordBytesMax && positions.featureLevel.get() == FeatureLevel.BASE) {
-            return refuseUntilUpgraded(clientId, correlationId, ReplyStatus.TOO_LARGE);
+            return refuseUntilUpgraded(ReplyStatus.TOO_LARGE);
         }
         final boolean isCommand = type == RecordDescriptor.COMMAND;
         final int skipped = isCommand && (flags & IngressDescriptor.FLAG_SESSION) != 0 ? EntryDescriptor.SESSION_HEADER_LENGTH : 0;
         final long costBytes =
             cost.boundBytes(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, ticks.isTimerDue(tail.timestampMs()));
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
-            return refuseAsFull(clientId, correlationId, costBytes);
+            return refuseAsFull(costBytes);
         }
         if (reservedPages > 0 && isCommand && core.needsFullFollower()) {
             spaceAdmission.refuse(0);
-            return reject(clientId, correlationId, ReplyStatus.NO_SPACE);
+            return ReplyStatus.NO_SPACE;
         }
         if (!hasPendingSlot()) {
-            return false;
+            return WAIT;
         }
         final Verdict verdict = isCommand ? spaceAdmission.admit(
             costBytes, cost.isOverestimate(), reservedPages > 0, payloadCrc, tail.lastIndex()) : Verdict.FITS;
         if (verdict != Verdict.FITS) {
-            return verdict == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
+            return verdict == Verdict.REFUSE ? ReplyStatus.NO_SPACE : WAIT;
         }
         if (reservedPages != 0 && !stateAdmission.tryReserve(reservedPages, growth)) {
-            return awaitPagesOrReject(clientId, correlationId, reservedPages, growth);
+            return awaitPagesOrReject(reservedPages, growth);
         }
         final long index = tail.append(type, flags, payloadCrc, buffer, payloadOffset, payloadLength);
         if (index < 0) {
             stateAdmission.cancel(reservedPages);
-            return onEntryRefused(index, clientId, correlationId, costBytes, payloadCrc);
+            return onEntryRefused(index, costBytes, payloadCrc);
         }
         spaceAdmission.onLogged(costBytes, isCommand, payloadCrc);
         pending.put(index, core.term(), clientId, correlationId, reservedPages);
@@ -345,27 +350,27 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (channel != null) {
             channel.lastAppendedIndex(index);
         }
-        return true;
+        return ADMITTED;
     }
 
-    private boolean refuseAsFull(final int clientId, final long correlationId, final long costBytes) {
+    private long refuseAsFull(final long costBytes) {
         spaceAdmission.refuse(positions.volumeFull.get() == 0 ? 0 : costBytes);
         // Publish first: this member may now transfer leadership, and its successor must receive every entry.
         tail.publish();
-        return reject(clientId, correlationId, core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE);
+        return core.onVolumeFull() ? ReplyStatus.NOT_LEADER : ReplyStatus.NO_SPACE;
     }
 
-    private boolean onEntryRefused(final long result, final int clientId, final long correlationId, final long costBytes, final int payloadCrc) {
+    private long onEntryRefused(final long result, final long costBytes, final int payloadCrc) {
         if (tail.onRefused(result)) {
-            return reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
+            return ReplyStatus.NOT_LEADER;
         }
         if (result == WriteAheadLog.NO_SPACE) {
-            return spaceAdmission.awaitSpace(costBytes, false, payloadCrc) == Verdict.REFUSE && reject(clientId, correlationId, ReplyStatus.NO_SPACE);
+            return spaceAdmission.awaitSpace(costBytes, false, payloadCrc) == Verdict.REFUSE ? ReplyStatus.NO_SPACE : WAIT;
         }
-        return result != WriteAheadLog.NOT_READY && reject(clientId, correlationId, ReplyStatus.TOO_LARGE);
+        return result == WriteAheadLog.NOT_READY ? WAIT : ReplyStatus.TOO_LARGE;
     }
 
-    private boolean onQuery(
+    private long onQuery(
         final int clientId,
         final long correlationId,
         final int flags,
@@ -375,22 +380,19 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final boolean isLocal = (flags & IngressDescriptor.FLAG_LOCAL) != 0;
         final long ticket = isLocal || !isMember && core.servesReads() ? 0 : core.beginRead();
         if (ticket < 0) {
-            return reject(clientId, correlationId, ReplyStatus.NOT_LEADER);
+            return ReplyStatus.NOT_LEADER;
         }
-        return queries.forward(clientId, correlationId, ticket, flags, buffer, payloadOffset, payloadLength);
-    }
-
-    /** Refuses a request. Always returns true, which marks the request as consumed. */
-    private boolean reject(final int clientId, final long correlationId, final int status) {
-        refuse(clientId, correlationId, status);
-        return true;
+        return queries.forward(clientId, correlationId, ticket, flags, buffer, payloadOffset, payloadLength) ? ADMITTED : WAIT;
     }
 
     @Override
     public void refuse(final int clientId, final long correlationId, final int status) {
-        lastRefusal = status;
-        counts.refusedRequests.set(counts.refusedRequests.getPlain() + 1);
+        countRefusal();
         replies.refuse(clientId, correlationId, status);
+    }
+
+    private void countRefusal() {
+        counts.refusedRequests.set(counts.refusedRequests.getPlain() + 1);
     }
 
     @Override
