@@ -42,30 +42,20 @@ public final class MemberControl {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Queue<LongConsumer> markRequests = new ConcurrentLinkedQueue<>();
     private final EngineFailure failure;
-    /** Null on a single node. */
-    private final MembershipController membershipControl;
-    private final MemberHealth health;
+    private final ClusterControl cluster;
     private final AtomicLong submittedCount = new AtomicLong();
-    /** True from an append of this leader that found the disk full until it next publishes an entry. */
-    private boolean isLogFull;
     /** A copy of the Raft core's flag for other threads. Never cleared. */
     private volatile boolean isRetired;
     /** Never cleared. Once it is set, each task runs on a thread that submits one. */
     private volatile boolean hasEnded;
 
-    /**
-     * @param membershipControl null on a single node.
-     * @param health null on a single node.
-     */
     public MemberControl(
         final MemberCore member,
-        final MembershipController membershipControl,
-        final MemberHealth health,
+        final ClusterControl cluster,
         final PipelinePositions positions,
         final DigestMailbox digests,
         final AgentReports reports) {
-        this.membershipControl = membershipControl;
-        this.health = health;
+        this.cluster = cluster;
         this.positions = positions;
         this.digests = digests;
         core = member.core;
@@ -149,31 +139,18 @@ public final class MemberControl {
         if (hasEnded) {
             return failure.isFailed() ? "the engine failed: " + failure.cause() : "the engine is closed";
         }
-        final String ofMember = membershipControl == null ? "" : noticeOfMember();
+        final String ofMember = cluster.notice();
         return ofMember.isEmpty() ? ClockNotice.describe(counts.clockOffsetMs.get()) : ofMember;
-    }
-
-    private String noticeOfMember() {
-        final long unrepairable = core.repair().unrepairableIndex();
-        if (unrepairable > 0) {
-            return unrepairableText(log.repairs(), unrepairable);
-        }
-        final MemberCondition condition = isLogFull ? MemberCondition.LOG_FULL : health.lastCondition();
-        if (condition.isDiskFault() || condition == MemberCondition.APPLYING_SLOWLY || condition == MemberCondition.CHANGE_BLOCKED) {
-            return condition.text();
-        }
-        final String notice = membershipControl.notice();
-        return notice.isEmpty() && condition == MemberCondition.NOT_HEARD_BY_LEADER ? condition.text() : notice;
     }
 
     /** Returns whether this member is ready, and if not, why. A single node is always ready. May be called from any thread. */
     public MemberCondition condition() {
-        return health == null ? MemberCondition.READY : health.condition();
+        return cluster.condition();
     }
 
     /** Returns true if this member leads only so that a blocked membership change can be abandoned. May be called from any thread. */
     public boolean isChangeBlocked() {
-        return health != null && health.isChangeBlocked();
+        return cluster.isChangeBlocked();
     }
 
     /** Returns a one-line message for operators about the damaged entry at {@code index}, which no member can supply. */
@@ -183,11 +160,6 @@ public final class MemberControl {
         return "entry " + index + " of this log" + where + " is damaged and no member that answers can send it: no later entry is applied or counted "
             + "here; start the members that are down, or restore the directory of one from a copy, and the repair resumes automatically; only if the "
             + "entry is lost on all members, see 'cairn cluster recover'";
-    }
-
-    /** Called by the Sequencer to report whether the log is out of space for the next entry. */
-    public void logFull(final boolean isFull) {
-        isLogFull = isFull;
     }
 
     /** Returns the role to report in the status. A follower that is not a voter under its current incarnation is reported as a learner. */
@@ -221,11 +193,7 @@ public final class MemberControl {
      * for a new member to respond.
      */
     public void changeMembership(final PendingChange change) {
-        if (membershipControl == null) {
-            change.answer(Proposal.NOT_LEADER, "a single node has no members: start it with 'cairn node'");
-        } else {
-            membershipControl.queueChange(change);
-        }
+        cluster.changeMembership(change);
     }
 
     /**

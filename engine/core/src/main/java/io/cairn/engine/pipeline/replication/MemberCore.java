@@ -26,6 +26,8 @@ public final class MemberCore {
     /** The monotonic time at which the member started. */
     final long startNs;
     private final ClusterConfiguration restoredConfiguration;
+    /** True from an append of this leader that found the disk full until it next publishes an entry. */
+    public boolean isLogFull;
 
     private MemberCore(final MemberSettings settings, final NodeStorage storage, final long startNs) {
         this.settings = settings;

@@ -1,6 +1,5 @@
 package io.cairn.engine.pipeline.replication;
 
-import io.cairn.engine.cluster.membership.PeerTable;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.pipeline.link.PipelineCounts;
@@ -35,7 +34,8 @@ public final class MemberHealth {
     private static final long THROTTLED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final RaftCore core;
-    private final PeerTable peers;
+    private final MemberCore member;
+    private final MembershipController membershipControl;
     private final WriteAheadLog log;
     private final SyncerRequests syncer;
     private final PipelinePositions positions;
@@ -75,11 +75,12 @@ public final class MemberHealth {
         final SyncerRequests syncer,
         final PipelinePositions positions,
         final PipelineCounts counts) {
+        this.member = member;
         this.syncer = syncer;
         this.positions = positions;
         this.counts = counts;
         core = member.core;
-        peers = replicator.membershipControl().peerTable();
+        membershipControl = replicator.membershipControl();
         log = member.log;
         clock = settings.nanoClock();
         selfId = member.settings.selfId();
@@ -120,7 +121,7 @@ public final class MemberHealth {
             now = MemberCondition.SNAPSHOTS_FAILING;
         } else if (core.leaderId() == RaftCore.NONE) {
             now = MemberCondition.NO_LEADER;
-        } else if (peers.isUnreachableFromHere(core.leaderId())) {
+        } else if (membershipControl.peerTable().isUnreachableFromHere(core.leaderId())) {
             now = MemberCondition.NOT_HEARD_BY_LEADER;
         } else if (isChangeBlocked) {
             now = MemberCondition.CHANGE_BLOCKED;
@@ -215,13 +216,22 @@ public final class MemberHealth {
     }
 
     /** Returns true if this member leads, but a membership change has kept it from committing for the stall limit. */
-    boolean isChangeBlocked() {
+    public boolean isChangeBlocked() {
         return isChangeBlocked;
     }
 
-    /** Returns the condition computed by the last {@link #onTime} call, without checking whether the Sequencer is responsive. */
-    public MemberCondition lastCondition() {
-        return condition;
+    /** Returns a message for operators about this member's problem with its cluster or disk, or an empty string if there is none. */
+    public String notice() {
+        final long unrepairable = core.repair().unrepairableIndex();
+        if (unrepairable > 0) {
+            return MemberControl.unrepairableText(log.repairs(), unrepairable);
+        }
+        final MemberCondition last = member.isLogFull ? MemberCondition.LOG_FULL : condition;
+        if (last.isDiskFault() || last == MemberCondition.APPLYING_SLOWLY || last == MemberCondition.CHANGE_BLOCKED) {
+            return last.text();
+        }
+        final String notice = membershipControl.notice();
+        return notice.isEmpty() && last == MemberCondition.NOT_HEARD_BY_LEADER ? last.text() : notice;
     }
 
     /** Detects work that has been pending for too long without progress. */

@@ -126,8 +126,12 @@ public final class Replicator implements Transport.Receiver {
         }
     }
 
-    public MembershipController membershipControl() {
+    MembershipController membershipControl() {
         return membershipControl;
+    }
+
+    public void queueChange(final PendingChange change) {
+        membershipControl.queueChange(change);
     }
 
     public PeerMachines machines() {

@@ -7,9 +7,11 @@ import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.replication.MemberHealth;
+import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.pipeline.replication.Replicator;
 import io.cairn.engine.pipeline.replication.SnapshotInstallation;
 import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.RaftCore;
@@ -27,6 +29,7 @@ record ClusterPeers(
     Replicator replicator,
     SnapshotInstallation installations,
     MemberHealth health,
+    UpgradeEntries upgrades,
     DivergenceEntries divergence,
     TransferMailbox transfers,
     SyncerRequests syncer,
@@ -107,7 +110,7 @@ record ClusterPeers(
 
     @Override
     public int appendDue(final long nowNs) {
-        return divergence.onTime(nowNs);
+        return upgrades.appendDue(replicator.machines(), nowNs) + divergence.onTime(nowNs);
     }
 
     @Override
@@ -118,6 +121,26 @@ record ClusterPeers(
     @Override
     public long bulkTrafficCount() {
         return replicator.bulkTrafficCount();
+    }
+
+    @Override
+    public String notice() {
+        return health.notice();
+    }
+
+    @Override
+    public MemberCondition condition() {
+        return health.condition();
+    }
+
+    @Override
+    public boolean isChangeBlocked() {
+        return health.isChangeBlocked();
+    }
+
+    @Override
+    public void changeMembership(final PendingChange change) {
+        replicator.queueChange(change);
     }
 
     @Override

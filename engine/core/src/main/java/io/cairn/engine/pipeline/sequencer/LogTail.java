@@ -4,7 +4,6 @@ import io.cairn.engine.config.Durability;
 import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.Wakeup;
-import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.telemetry.Operation;
@@ -19,7 +18,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 final class LogTail {
     private final RaftCore core;
     private final WriteAheadLog log;
-    private final MemberControl control;
+    private final MemberCore member;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final Wakeup syncerWakeup;
@@ -45,13 +44,12 @@ final class LogTail {
 
     LogTail(
         final MemberCore member,
-        final MemberControl control,
         final PipelinePositions positions,
         final PipelineCounts counts,
         final Wakeup syncerWakeup,
         final Durability durability,
         final CommitTimer commitTimer) {
-        this.control = control;
+        this.member = member;
         this.positions = positions;
         this.counts = counts;
         this.syncerWakeup = syncerWakeup;
@@ -147,7 +145,7 @@ final class LogTail {
         }
         lastIndex = index;
         lastEntryMs = timestampMs;
-        control.logFull(false);
+        member.isLogFull = false;
         log.publish();
         core.log().onAppended(index);
         positions.appended.set(index);
@@ -164,7 +162,7 @@ final class LogTail {
             return false;
         }
         publish();
-        control.logFull(true);
+        member.isLogFull = true;
         return core.log().onLogFull();
     }
 
@@ -174,7 +172,7 @@ final class LogTail {
         }
         hasUnpublished = false;
         lastEntryMs = timestampMs;
-        control.logFull(false);
+        member.isLogFull = false;
         log.publish();
         core.log().onAppendedUpTo(lastIndex);
         positions.appended.set(lastIndex);

@@ -1,13 +1,14 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.replication.ClusterControl;
 import io.cairn.engine.storage.NodeState;
 
 /**
  * The parts of the Sequencer's duty cycle that involve other cluster members. The defaults do nothing and serve a single node. An {@code int} result
  * is the amount of work done. Owner: the Sequencer.
  */
-interface Peers {
+interface Peers extends ClusterControl {
     Peers NONE = new Peers() { };
 
     /** Advances the installation of a snapshot that another member has sent. */
@@ -47,7 +48,7 @@ interface Peers {
     default void publishStatus(final long nowNs) {
     }
 
-    /** Appends the entries of the divergence check that are due. */
+    /** Appends the version upgrades and the entries of the divergence check that are due. */
     default int appendDue(final long nowNs) {
         return 0;
     }

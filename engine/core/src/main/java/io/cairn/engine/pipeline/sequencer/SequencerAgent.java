@@ -137,22 +137,20 @@ public final class SequencerAgent implements Agent {
         offsetWriter = new ClockOffsetWriter(syncer, storedOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
+        tail = new LogTail(member, positions, counts, syncer.wakeup(), durability, commitTimer);
+        upgrades = new UpgradeEntries(member, positions, tail);
         if (isMember) {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
             final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, offsetWriter);
             final SnapshotInstallation installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
             final MemberHealth health = new MemberHealth(settings, member, replicator, syncer, positions, counts);
-            control = new MemberControl(member, replicator.membershipControl(), health, positions, applier.digests(), reports);
-            tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
-            upgrades = new UpgradeEntries(member, replicator.machines(), positions, tail);
             final DivergenceEntries divergence = new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
-            peers = new ClusterPeers(member, replicator, installations, health, divergence, transfers, syncer, hardState, tail, logClock, queries);
+            peers = new ClusterPeers(
+                member, replicator, installations, health, upgrades, divergence, transfers, syncer, hardState, tail, logClock, queries);
         } else {
-            control = new MemberControl(member, null, null, positions, applier.digests(), reports);
-            tail = new LogTail(member, control, positions, counts, syncer.wakeup(), durability, commitTimer);
-            upgrades = new UpgradeEntries(member, null, positions, tail);
             peers = Peers.NONE;
         }
+        control = new MemberControl(member, peers, positions, applier.digests(), reports);
         requests = new RequestAdmission(settings, member, path, tail, ticks, upgrades, queries, reports);
         election = new ElectionSpan(selfId);
         lastPollNs = nanoClock.nanoTime() - POLL_NS;
@@ -308,7 +306,7 @@ public final class SequencerAgent implements Agent {
         } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
             work += tail.appendControl(RecordDescriptor.TICK, 0);
         }
-        return work + upgrades.appendDue(lastPollNs) + peers.appendDue(lastPollNs);
+        return work + peers.appendDue(lastPollNs);
     }
 
     private void publishHasPeers() {
@@ -317,8 +315,10 @@ public final class SequencerAgent implements Agent {
 
     /** Appends the first entry of a term, which establishes log time. A member stores its clock offset first. */
     private int appendNoOp() {
-        final boolean isReady = !isMember || offsetWriter.ensureStored(tail.timestampMs() - lastPollMs, lastPollNs);
-        final int work = isReady ? upgrades.appendNoOp() : 0;
+        if (isMember && !offsetWriter.ensureStored(tail.timestampMs() - lastPollMs, lastPollNs)) {
+            return 0;
+        }
+        final int work = isMember ? tail.appendControl(RecordDescriptor.NO_OP, 0) : upgrades.appendSingleNodeNoOp();
         if (work > 0) {
             counts.leaderSinceMs.set(lastPollMs);
         }

@@ -29,8 +29,6 @@ final class UpgradeEntries {
     private final Configurations configurations;
     private final PipelinePositions positions;
     private final LogTail tail;
-    /** Null on a single node. */
-    private final PeerMachines peers;
     private final int ownVersion;
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[EntryDescriptor.RULES_LENGTH]);
     /** The term and the version of the last upgrade that this member logged as leader; 0 if there was none. */
@@ -42,8 +40,7 @@ final class UpgradeEntries {
     /** True while {@link #isDue} has been true for less than {@link #PENDING_MAX_NS}. */
     private boolean isPending;
 
-    UpgradeEntries(final MemberCore member, final PeerMachines peers, final PipelinePositions positions, final LogTail tail) {
-        this.peers = peers;
+    UpgradeEntries(final MemberCore member, final PipelinePositions positions, final LogTail tail) {
         this.positions = positions;
         this.tail = tail;
         core = member.core;
@@ -51,10 +48,10 @@ final class UpgradeEntries {
         ownVersion = member.storage.state().machine().version();
     }
 
-    /** Appends the term's no-op. Returns 1 on success, and otherwise 0. */
-    int appendNoOp() {
+    /** Appends a single node's no-op. Returns 1 on success, and otherwise 0. */
+    int appendSingleNodeNoOp() {
         final int level = configurations.current().featureLevel();
-        final boolean isRaising = peers == null && level >= FeatureLevel.RULES && isStateOutdated(level);
+        final boolean isRaising = level >= FeatureLevel.RULES && isStateOutdated(level);
         return isRaising ? append(RecordDescriptor.NO_OP, level, ownVersion) : tail.appendControl(RecordDescriptor.NO_OP, 0);
     }
 
@@ -63,11 +60,11 @@ final class UpgradeEntries {
     }
 
     /** Appends a version upgrade if this member leads and all members support it. Returns 1 if it was appended, and otherwise 0. */
-    int appendDue(final long nowNs) {
+    int appendDue(final PeerMachines peers, final long nowNs) {
         dueSinceNs = isDue ? dueSinceNs : nowNs;
         isDue = false;
         isPending = false;
-        if (peers == null || ownVersion == 0 || !core.acceptsCommands()) {
+        if (ownVersion == 0 || !core.acceptsCommands()) {
             return 0;
         }
         final int common = peers.commonVersion(configurations.current().membership().members(), nowNs);
