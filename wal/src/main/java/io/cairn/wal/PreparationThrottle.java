@@ -12,7 +12,6 @@ final class PreparationThrottle {
     static final int SLICE_LENGTH = IoBudget.SLICE_BYTES_MIN;
     /** Even an urgent segment is fsynced after this many slices, or a commit could wait for the whole segment to be flushed. */
     private static final int URGENT_SLICES = 4;
-    private static final int PAUSE_FACTOR = 3;
     private static final long PAUSE_MAX_NS = 5_000_000L;
     private static final long PAUSE_AHEAD_NS = 20_000_000L;
     /**
@@ -82,8 +81,8 @@ final class PreparationThrottle {
     }
 
     /**
-     * Pauses between two slices of a segment that is not urgent. The pause is three times as long as the slice took, so other threads on this core
-     * wait for one slice rather than a whole segment. This matters because members that share a machine prepare their segments at the same time.
+     * Pauses between two slices of a segment that is not urgent. It pauses even while the log is idle, so other threads on this core wait for one
+     * slice rather than a whole segment. This matters because members that share a machine prepare their segments at the same time.
      *
      * <p>The pause is longer if the {@link IoBudget} requires it. It is longer still if commits are waiting for fsyncs and preparation is ahead of
      * the appender, which spreads the load over the lifetime of a segment.
@@ -101,7 +100,7 @@ final class PreparationThrottle {
         preTouch.doWork();
         final long nowNs = System.nanoTime();
         final long pauseNs = budget.charge(sliceStartNs, nowNs);
-        final long parkNs = pauseNs > 0 && isAhead() ? PAUSE_AHEAD_NS : Math.min(PAUSE_MAX_NS, PAUSE_FACTOR * (nowNs - sliceStartNs));
+        final long parkNs = pauseNs > 0 && isAhead() ? PAUSE_AHEAD_NS : Math.min(PAUSE_MAX_NS, budget.pauseNs(nowNs - sliceStartNs));
         LockSupport.parkNanos(Math.max(pauseNs, parkNs));
         for (int pauses = 1; pauses < PAUSES_AHEAD_MAX && pauseNs > 0 && isAhead() && !isUnthrottled && !hasSpaceToFree.getAsBoolean(); pauses++) {
             preTouch.doWork();

@@ -13,6 +13,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>The budget counts time, not bytes, so it adapts to any disk. It requires no pauses while the log is idle. Thread-safe. All times are values of
  * {@link System#nanoTime()}.
  *
+ * <p>A budget with other limits makes background work yield to other foreground I/O, such as reads that miss the cache.
+ *
  * @hidden
  */
 public final class IoBudget {
@@ -22,17 +24,38 @@ public final class IoBudget {
     private static final int SLICE_BYTES_MAX = 4 << 20;
     /** Scales slices with the fsync latency: a slice is as long as what a disk writes at 250 MB/s during one log fsync. */
     private static final int NS_PER_BYTE = 4;
-    /** The pause after a slice lasts this many times as long as the slice took. */
     private static final int PAUSE_FACTOR = 3;
     /** Caps the pause, so that one slice delayed by a disk stall does not starve the background work that lets the log be compacted. */
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long LOG_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private volatile boolean hasLogSynced;
-    private volatile long logSyncedNs;
+    private final int pauseFactor;
+    private final long pauseMaxNs;
+    private final long idleNs;
+    /** When the last foreground I/O ended; valid once there has been any. */
+    private volatile long foregroundNs;
+    private volatile boolean hasForegroundIo;
     private volatile long typicalSyncNs;
-    private boolean hasPaused;
+    /** When the last pause ends; valid once there has been one. Guarded by the monitor. */
     private long pausedUntilNs;
+    private boolean hasPaused;
+
+    /** Creates the budget of a log. */
+    public IoBudget() {
+        this(PAUSE_FACTOR, PAUSE_MAX_NS, LOG_IDLE_NS);
+    }
+
+    /**
+     * Creates a budget with other limits.
+     *
+     * @param pauseFactor the pause after a slice lasts this many times as long as the slice took.
+     * @param idleNs how long after its last I/O the foreground counts as busy.
+     */
+    public IoBudget(final int pauseFactor, final long pauseMaxNs, final long idleNs) {
+        this.pauseFactor = pauseFactor;
+        this.pauseMaxNs = pauseMaxNs;
+        this.idleNs = idleNs;
+    }
 
     /**
      * Records that the log has completed an fsync that a commit waited for.
@@ -42,8 +65,13 @@ public final class IoBudget {
      */
     public void onLogSynced(final long nowNs, final long usualNs) {
         typicalSyncNs = usualNs;
-        logSyncedNs = nowNs;
-        hasLogSynced = true;
+        onForegroundIo(nowNs);
+    }
+
+    /** Records I/O that a client waited for. */
+    public void onForegroundIo(final long nowNs) {
+        foregroundNs = nowNs;
+        hasForegroundIo = true;
     }
 
     /** Returns the maximum number of bytes that background work should write between two of its own fsyncs. */
@@ -51,8 +79,19 @@ public final class IoBudget {
         return (int)Math.max(SLICE_BYTES_MIN, Math.min(SLICE_BYTES_MAX, typicalSyncNs / NS_PER_BYTE));
     }
 
-    private boolean isLogBusy(final long nowNs) {
-        return hasLogSynced && nowNs - logSyncedNs < LOG_IDLE_NS;
+    /** Returns true if foreground I/O has ended recently, so that slices are followed by pauses. */
+    public boolean isForegroundBusy(final long nowNs) {
+        return hasForegroundIo && nowNs - foregroundNs < idleNs;
+    }
+
+    /** Returns true if the last pause has not ended. */
+    public synchronized boolean isPausing(final long nowNs) {
+        return hasPaused && pausedUntilNs - nowNs > 0;
+    }
+
+    /** Returns the pause for a slice of this duration alone. Charges nothing. */
+    public long pauseNs(final long sliceNs) {
+        return Math.min(pauseMaxNs, pauseFactor * sliceNs);
     }
 
     /**
@@ -61,12 +100,11 @@ public final class IoBudget {
      * @return the nanoseconds that the caller must wait after {@code endNs} before it starts its next slice.
      */
     public synchronized long charge(final long startNs, final long endNs) {
-        if (!isLogBusy(startNs)) {
+        if (!isForegroundBusy(startNs)) {
             return 0;
         }
-        final long tookNs = endNs - startNs;
         final long queuedNs = hasPaused ? Math.max(0, pausedUntilNs - startNs) : 0;
-        final long pauseNs = Math.min(PAUSE_MAX_NS, queuedNs + PAUSE_FACTOR * tookNs);
+        final long pauseNs = Math.min(pauseMaxNs, queuedNs + pauseNs(endNs - startNs));
         hasPaused = true;
         pausedUntilNs = endNs + pauseNs;
         return pauseNs;

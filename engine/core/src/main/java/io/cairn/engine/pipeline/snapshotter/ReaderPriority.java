@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
+import io.cairn.wal.io.IoBudget;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
@@ -14,20 +15,16 @@ final class ReaderPriority {
     /** Readers count as active for this long after a cache miss. It also bounds a pause. */
     static final long ACTIVE_NS = TimeUnit.SECONDS.toNanos(1);
 
+    private final IoBudget budget = new IoBudget(PAUSE_FACTOR, ACTIVE_NS, ACTIVE_NS);
     private final NanoClock clock;
     /** The cache misses at the last {@link #update}. */
     private long missCount;
-    /** Readers count as active until this time. */
-    private long activeUntilNs;
-    /** While {@link #isYielding} is true, no slice of work starts before this time. */
-    private long pauseUntilNs;
     /** True if, at the last {@link #update}, the work was optional and readers were active. */
     private boolean isYielding;
 
     ReaderPriority(final NanoClock clock) {
         this.clock = clock;
-        activeUntilNs = clock.nanoTime();
-        pauseUntilNs = activeUntilNs;
+        update(clock.nanoTime(), 0, false);
     }
 
     /**
@@ -39,21 +36,20 @@ final class ReaderPriority {
     void update(final long nowNs, final long misses, final boolean isOptional) {
         if (misses != missCount) {
             missCount = misses;
-            activeUntilNs = nowNs + ACTIVE_NS;
+            budget.onForegroundIo(nowNs);
         }
-        isYielding = isOptional && activeUntilNs - nowNs > 0;
+        isYielding = isOptional && budget.isForegroundBusy(nowNs);
     }
 
     /** Returns true if the next slice of work may start. */
     boolean mayWork(final long nowNs) {
-        return !isYielding || nowNs - pauseUntilNs >= 0;
+        return !isYielding || !budget.isPausing(nowNs);
     }
 
     /** Begins the pause for a slice that started at {@code startNs}, if {@code work} is positive. Returns {@code work}. */
     int charge(final long startNs, final int work) {
         if (isYielding && work > 0) {
-            final long endNs = clock.nanoTime();
-            pauseUntilNs = endNs + Math.min(ACTIVE_NS, PAUSE_FACTOR * (endNs - startNs));
+            budget.charge(startNs, clock.nanoTime());
         }
         return work;
     }
