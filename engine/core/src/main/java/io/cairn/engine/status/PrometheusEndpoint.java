@@ -22,6 +22,10 @@ import java.util.concurrent.locks.LockSupport;
  * other clients nor the agents. A connection is dropped after ten seconds, or once {@value #CONNECTIONS_MAX} newer ones are open. Close the endpoint
  * before the counters that it reads.
  *
+ * <p>It does not use the JDK's {@code HttpServer}. That server blocks a thread for each slow client, and only JVM-wide system properties limit its
+ * connections and their duration, which a library must not set. It also needs the module {@code jdk.httpserver}, which runtime images that were
+ * linked for Cairn lack.
+ *
  * @hidden
  */
 public final class PrometheusEndpoint implements AutoCloseable {
