@@ -426,15 +426,9 @@ final class Leader {
     }
 
     /**
-     * Starts a membership change. Only one may be in progress, and none starts before an entry of this term is committed (§4.1, and Ongaro's
-     * correction of 2015).
+     * Proposes a membership that is one step away from the current one. Only one change may be in progress, and none starts before an entry of this
+     * term is committed (§4.1, and Ongaro's correction of 2015).
      */
-    int propose(final long voters, final long learners) {
-        final int verdict = checkChangeAllowed();
-        return verdict == Proposal.ACCEPTED ? propose(state.membership.change(voters, learners)) : verdict;
-    }
-
-    /** Proposes a membership that is one step away from the current one, under the same conditions as {@link #propose(long, long)}. */
     int propose(final Membership next) {
         final int verdict = checkChangeAllowed();
         if (verdict == Proposal.ACCEPTED) {

@@ -73,17 +73,6 @@ public final class Membership {
     }
 
     /**
-     * Creates a membership that may be joint and may have learners.
-     *
-     * @param voters the incoming voters; at least one.
-     * @param outgoing the outgoing voters; empty if the membership is not joint.
-     * @param learners must not overlap the incoming voters. An outgoing voter listed here becomes a learner when joint consensus ends.
-     */
-    public static Membership joint(final int[] voters, final int[] outgoing, final int[] learners) {
-        return new Membership(mask(voters), mask(outgoing), mask(learners), 0, 0, 0, NO_INCARNATIONS);
-    }
-
-    /**
      * Recreates a membership, without incarnations, from its stored bit masks. {@code target} and {@code targetLearners} are 0 unless it is staging.
      */
     public static Membership ofMasks(

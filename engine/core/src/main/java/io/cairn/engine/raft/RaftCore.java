@@ -328,20 +328,9 @@ public final class RaftCore {
     }
 
     /**
-     * Proposes an arbitrary membership change through joint consensus (§4.3). New voters first catch up as learners.
+     * Proposes one step of a membership change (§4.3): a result of {@link Membership#change}, possibly with changed incarnations.
      *
-     * @param voters bit mask of the voters after the change.
-     * @param learners bit mask of the learners after the change.
      * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER}, {@link Proposal#TERM_NOT_COMMITTED} or {@link Proposal#CHANGE_PENDING}.
-     * @throws IllegalArgumentException if the resulting membership would be invalid.
-     */
-    public int proposeChange(final long voters, final long learners) {
-        return state.isLeader() && !leader.isTransferring() ? leader.propose(voters, learners) : Proposal.NOT_LEADER;
-    }
-
-    /**
-     * Proposes one step of a membership change: a result of {@link Membership#change}, possibly with changed incarnations. Returns a {@link Proposal}
-     * constant.
      */
     public int proposeMembership(final Membership next) {
         return state.isLeader() && !leader.isTransferring() ? leader.propose(next) : Proposal.NOT_LEADER;

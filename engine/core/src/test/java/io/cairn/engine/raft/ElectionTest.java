@@ -298,7 +298,7 @@ final class ElectionTest {
     @Test
     void shouldNotStandWhenItIsNoVoter() {
         final Cluster cluster = new Cluster();
-        final Membership membership = Membership.joint(new int[] {0}, new int[0], new int[] {1});
+        final Membership membership = Membership.ofMasks(0b1, 0, 0b10, 0, 0);
         cluster.add(0, membership);
         cluster.add(1, membership);
         final Member leader = cluster.elect();
@@ -313,7 +313,7 @@ final class ElectionTest {
 
     @Test
     void shouldVoteAlthoughItDoesNotKnowYetThatItIsAVoter() {
-        final Member learner = new Member(3, Membership.joint(new int[] {0, 1, 2}, new int[0], new int[] {3}), Cluster.settings(3), 0);
+        final Member learner = new Member(3, Membership.ofMasks(0b111, 0, 0b1000, 0, 0), Cluster.settings(3), 0);
         learner.receive(vote(1, 3, 4, 10, 2));
         assertTrue(learner.send(1).message().isGranted);
     }

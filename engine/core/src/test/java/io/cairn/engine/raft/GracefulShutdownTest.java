@@ -71,10 +71,10 @@ final class GracefulShutdownTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         cluster.exchange();
-        leader.core.proposeChange(0b011, 0b100);
+        leader.proposeChange(0b011, 0b100);
         cluster.run(50);
         cluster.member(1).forcesAtOnce = false;
-        leader.core.proposeChange(0b111, 0);
+        leader.proposeChange(0b111, 0);
         for (int ms = 0; !leader.core.membership().isJoint(); ms++) {
             assertTrue(ms < 100);
             cluster.member(1).force();

@@ -523,4 +523,10 @@ final class Member implements RaftLog {
         return id + " " + core.role() + " term=" + core.term() + " commit=" + core.commitIndex() + " log=" + snapshotIndex + "+" + log +
             (faults.isEmpty() ? "" : " faults=" + faults + " lostTerms=" + lostTerms) + (endLost ? " end lost" : "") + " " + core.membership();
     }
+
+    /** Proposes the first step towards these voters and learners. A joint membership has no such step, and the core must refuse any. */
+    int proposeChange(final long voters, final long learners) {
+        final Membership current = core.membership();
+        return core.proposeMembership(current.isJoint() ? current : current.change(voters, learners));
+    }
 }

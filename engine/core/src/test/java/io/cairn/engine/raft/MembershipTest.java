@@ -20,7 +20,7 @@ final class MembershipTest {
     @Test
     void shouldNeedBothMajoritiesWhenJoint() {
         final Quorum quorum = new Quorum();
-        final Membership joint = Membership.joint(new int[] {0, 1, 2}, new int[] {2, 3, 4}, new int[0]);
+        final Membership joint = Membership.ofMasks(0b111, 0b11100, 0, 0, 0);
         final long[] match = new long[Membership.MEMBERS_MAX];
         match[0] = 9;
         match[1] = 9;
@@ -56,7 +56,7 @@ final class MembershipTest {
         assertThrows(IllegalArgumentException.class, () -> Membership.of(1, 1));
         assertThrows(IllegalArgumentException.class, () -> Membership.of(32));
         assertThrows(IllegalArgumentException.class, () -> Membership.of(-1));
-        assertThrows(IllegalArgumentException.class, () -> Membership.joint(new int[] {1}, new int[0], new int[] {1}));
+        assertThrows(IllegalArgumentException.class, () -> Membership.ofMasks(0b10, 0, 0b10, 0, 0));
         final Membership membership = Membership.of(0, 1, 2);
         final IllegalArgumentException none = assertThrows(IllegalArgumentException.class, () -> membership.change(0, 0b1));
         assertTrue(none.getMessage().contains("leave no voter"));
@@ -73,7 +73,7 @@ final class MembershipTest {
         cluster.exchange();
         final Member added = cluster.add(3, Membership.of(0, 1, 2));
         added.core.mayVote(true);
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b1111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b1111, NO_LEARNERS));
         cluster.exchange();
         assertTrue(leader.core.membership().isStaging());
         assertEquals(Role.LEARNER, added.core.role());
@@ -95,7 +95,7 @@ final class MembershipTest {
         }
         cluster.exchange();
         final Member added = cluster.add(3, Membership.of(0, 1, 2));
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b1111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b1111, NO_LEARNERS));
         cluster.heal();
         cluster.run(300);
         assertEquals(leader.last(), cluster.member(2).last());
@@ -111,7 +111,7 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(3, settings -> settings.catchUp(256_000));
         final Member leader = cluster.elect(0);
         cluster.add(3, Membership.of(0, 1, 2));
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b1111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b1111, NO_LEARNERS));
         assertEquals(1_000, leader.core.sendableBytesMax(3));
         assertEquals(Integer.MAX_VALUE, leader.core.sendableBytesMax(2));
         cluster.run(1_000);
@@ -128,7 +128,7 @@ final class MembershipTest {
         }
         cluster.exchange();
         cluster.add(3, Membership.of(0, 1, 2));
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b1111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b1111, NO_LEARNERS));
         for (int i = 0; i < 2_000 && !leader.core.membership().isVoter(3); i++) {
             leader.propose(i);
             cluster.run(4);
@@ -144,7 +144,7 @@ final class MembershipTest {
         cluster.exchange();
         cluster.add(2, Membership.of(0, 1));
         cluster.isolate(2);
-        leader.core.proposeChange(0b111, NO_LEARNERS);
+        leader.proposeChange(0b111, NO_LEARNERS);
         cluster.run(300);
         assertTrue(leader.core.membership().isStaging(), "it cannot be reached and cannot hold anything up");
         assertTrue(leader.propose(1) > 0);
@@ -160,10 +160,10 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         cluster.exchange();
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b11111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b11111, NO_LEARNERS));
         cluster.run(300);
         assertTrue(leader.core.membership().isStaging());
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b111, NO_LEARNERS));
         cluster.run(100);
         assertEquals(Membership.of(0, 1, 2), leader.core.membership());
     }
@@ -173,7 +173,7 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(1);
         cluster.elect(0);
         cluster.add(1, Membership.of(0));
-        assertEquals(Proposal.ACCEPTED, cluster.member(0).core.proposeChange(0b01, 0b10));
+        assertEquals(Proposal.ACCEPTED, cluster.member(0).proposeChange(0b01, 0b10));
         cluster.run(300);
         return cluster;
     }
@@ -183,7 +183,7 @@ final class MembershipTest {
         final Cluster cluster = withLearner();
         final Member leader = cluster.member(0);
         cluster.member(1).forcesAtOnce = false;
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b11, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b11, NO_LEARNERS));
         cluster.run(3_000);
         assertFalse(leader.core.membership().isVoter(1));
         assertEquals(leader.propose(1), leader.core.commitIndex());
@@ -199,7 +199,7 @@ final class MembershipTest {
         final Member leader = cluster.member(0);
         cluster.add(2, Membership.of(0));
         cluster.isolate(2);
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b111, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b111, NO_LEARNERS));
         cluster.run(500);
         cluster.member(1).forcesAtOnce = false;
         cluster.heal();
@@ -218,7 +218,7 @@ final class MembershipTest {
         final Cluster cluster = withLearner();
         final Member leader = cluster.member(0);
         cluster.lost = packet -> leader.core.membership().isJoint();
-        leader.core.proposeChange(0b11, NO_LEARNERS);
+        leader.proposeChange(0b11, NO_LEARNERS);
         cluster.run(1_000);
         final long blocked = leader.propose(1);
         assertTrue(leader.core.commitIndex() < blocked, "it leads on, and commits nothing");
@@ -237,7 +237,7 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(3);
         final Member old = cluster.elect(0);
         cluster.lost = packet -> packet.message().type == Message.APPEND_RESPONSE;
-        old.core.proposeChange(0b110, NO_LEARNERS);
+        old.proposeChange(0b110, NO_LEARNERS);
         cluster.exchange();
         assertTrue(old.core.mayWithdrawChange());
         old.crash(99);
@@ -254,9 +254,9 @@ final class MembershipTest {
         final Member leader = cluster.elect(0);
         cluster.exchange();
         final Member learner = cluster.add(3, Membership.of(0, 1, 2));
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b111, 0b1000));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b111, 0b1000));
         cluster.run(300);
-        assertEquals(Membership.joint(new int[] {0, 1, 2}, new int[0], new int[] {3}), leader.core.membership());
+        assertEquals(Membership.ofMasks(0b111, 0, 0b1000, 0, 0), leader.core.membership());
         assertEquals(leader.last(), learner.core.commitIndex());
         assertEquals(Role.LEARNER, learner.core.role());
     }
@@ -268,7 +268,7 @@ final class MembershipTest {
         cluster.exchange();
         cluster.cutOneWay(0, 2);
         cluster.cutOneWay(1, 2);
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b011, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b011, NO_LEARNERS));
         final long term = leader.core.term();
         // It never hears of its removal and asks for votes for ever.
         cluster.run(2_000);
@@ -286,7 +286,7 @@ final class MembershipTest {
         for (int id = 3; id < 6; id++) {
             cluster.add(id, Membership.of(0, 1, 2));
         }
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b111000, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b111000, NO_LEARNERS));
         cluster.run(400);
         assertNotEquals(Role.LEADER, leader.core.role(), "a leader that was removed steps down");
         final Member fresh = cluster.elect();
@@ -307,7 +307,7 @@ final class MembershipTest {
         cluster.exchange();
         // Both of the others are needed now, and one is away.
         cluster.isolate(2);
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b110, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b110, NO_LEARNERS));
         cluster.exchange();
         final long index = leader.last();
         assertTrue(leader.core.membership().isJoint());
@@ -323,7 +323,7 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         cluster.exchange();
-        leader.core.proposeChange(0b110, NO_LEARNERS);
+        leader.proposeChange(0b110, NO_LEARNERS);
         cluster.exchange();
         assertNotNull(cluster.leader(), "nobody had to wait for a timeout");
         assertNotEquals(0, cluster.leader().id);
@@ -336,11 +336,11 @@ final class MembershipTest {
         final Member leader = cluster.elect(0);
         cluster.exchange();
         cluster.isolate(0);
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b011, NO_LEARNERS));
-        assertEquals(Proposal.CHANGE_PENDING, leader.core.proposeChange(0b101, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b011, NO_LEARNERS));
+        assertEquals(Proposal.CHANGE_PENDING, leader.proposeChange(0b101, NO_LEARNERS));
         cluster.collect();
-        assertEquals(Proposal.CHANGE_PENDING, leader.core.proposeChange(0b101, NO_LEARNERS));
-        assertEquals(Proposal.NOT_LEADER, cluster.member(1).core.proposeChange(0b101, NO_LEARNERS));
+        assertEquals(Proposal.CHANGE_PENDING, leader.proposeChange(0b101, NO_LEARNERS));
+        assertEquals(Proposal.NOT_LEADER, cluster.member(1).proposeChange(0b101, NO_LEARNERS));
     }
 
     /** The flaw that Ongaro reported in 2015: a change in a term that has committed nothing yet may split the cluster. */
@@ -349,10 +349,10 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(3);
         cluster.lost = packet -> packet.message().type == Message.APPEND;
         final Member leader = cluster.elect(0);
-        assertEquals(Proposal.TERM_NOT_COMMITTED, leader.core.proposeChange(0b011, NO_LEARNERS));
+        assertEquals(Proposal.TERM_NOT_COMMITTED, leader.proposeChange(0b011, NO_LEARNERS));
         cluster.lost = packet -> false;
         cluster.run(40);
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b011, NO_LEARNERS));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b011, NO_LEARNERS));
     }
 
     @Test
@@ -363,7 +363,7 @@ final class MembershipTest {
         // The joint entry reaches one other member, and its leader is gone before it is committed.
         cluster.cut(0, 2);
         cluster.cut(0, 3);
-        old.core.proposeChange(0b0111, NO_LEARNERS);
+        old.proposeChange(0b0111, NO_LEARNERS);
         cluster.lost = packet -> packet.message().type == Message.APPEND_RESPONSE;
         cluster.exchange();
         assertTrue(cluster.member(1).core.membership().isJoint());
@@ -385,7 +385,7 @@ final class MembershipTest {
         final Member old = cluster.elect(0);
         cluster.exchange();
         cluster.isolate(0);
-        old.core.proposeChange(0b011, NO_LEARNERS);
+        old.proposeChange(0b011, NO_LEARNERS);
         cluster.collect();
         assertTrue(old.core.membership().isJoint());
         final Member fresh = cluster.elect(1);
@@ -404,7 +404,7 @@ final class MembershipTest {
         cluster.exchange();
         final Member added = cluster.add(3, Membership.of(0, 1, 2));
         cluster.isolate(3);
-        old.core.proposeChange(0b1111, NO_LEARNERS);
+        old.proposeChange(0b1111, NO_LEARNERS);
         cluster.run(50);
         assertTrue(old.core.membership().isStaging());
         old.crash(99);
@@ -420,7 +420,7 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         cluster.exchange();
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b011, 0b100));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b011, 0b100));
         cluster.run(60);
         assertEquals(Role.LEARNER, cluster.member(2).core.role());
         assertTrue(leader.core.membership().isLearner(2));
@@ -437,7 +437,7 @@ final class MembershipTest {
         for (int id = 3; id < 5; id++) {
             cluster.add(id, Membership.of(0, 1, 2));
         }
-        leader.core.proposeChange(0b11001, NO_LEARNERS);
+        leader.proposeChange(0b11001, NO_LEARNERS);
         for (int i = 0; i < 400 && !leader.core.membership().isJoint(); i++) {
             // The answers of the old members to the joint entry do not arrive.
             cluster.run(1);
@@ -469,7 +469,7 @@ final class MembershipTest {
         final Cluster cluster = Cluster.of(2);
         final Member leader = cluster.elect(0);
         cluster.exchange();
-        leader.core.proposeChange(0b10, NO_LEARNERS);
+        leader.proposeChange(0b10, NO_LEARNERS);
         // The joint entry is committed; the one that leaves it reaches nobody.
         cluster.lost = packet -> packet.entries().stream().anyMatch(entry -> entry.membership() != null && !entry.membership().isJoint());
         cluster.run(100);

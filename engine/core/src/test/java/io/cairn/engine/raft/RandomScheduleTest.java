@@ -232,7 +232,7 @@ final class RandomScheduleTest {
                 final long voters = 1 + random.nextInt((1 << MEMBERS) - 1);
                 final long learners = random.nextInt(1 << MEMBERS) & ~voters;
                 if (!leader.core.membership().isJoint() && !(cluster.member(victim).isDamaged() && isIndispensable(voters))) {
-                    leader.core.proposeChange(voters, learners);
+                    leader.proposeChange(voters, learners);
                 }
             }
         }

@@ -64,7 +64,7 @@ final class ReadTest {
         final Cluster cluster = Cluster.of(2);
         final Member leader = cluster.elect(0);
         cluster.exchange();
-        assertEquals(Proposal.ACCEPTED, leader.core.proposeChange(0b01, 0));
+        assertEquals(Proposal.ACCEPTED, leader.proposeChange(0b01, 0));
         cluster.collect();
         while (cluster.deliver(0, 1)) {
             assertTrue(leader.core.membership().isMember(1));
@@ -110,7 +110,7 @@ final class ReadTest {
     @Test
     void shouldServeReadsOnALearner() {
         final Cluster cluster = new Cluster();
-        final Membership membership = Membership.joint(new int[] {0, 1}, new int[0], new int[] {2});
+        final Membership membership = Membership.ofMasks(0b11, 0, 0b100, 0, 0);
         for (int id = 0; id < 3; id++) {
             cluster.add(id, membership);
         }

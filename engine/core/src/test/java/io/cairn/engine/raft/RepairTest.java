@@ -511,7 +511,7 @@ final class RepairTest {
     void shouldLeadNoMoreWhenWhatItRepairsNamesOtherMembers() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
-        leader.core.proposeChange(0b111, 0b1000);
+        leader.proposeChange(0b111, 0b1000);
         cluster.add(3, Membership.of(0, 1, 2));
         cluster.run(100);
         final long at = leader.core.configurationIndex();

@@ -60,12 +60,9 @@ public final class DriverLease implements AutoCloseable {
     /**
      * Locks a directory from {@link DriverDirectory#get}; call this before the driver starts. The lease does nothing if the directory does not have a
      * generated name or its file system does not support locks.
+     *
+     * @param purpose a description that is written into the lock file for operators.
      */
-    public static DriverLease acquire(final Path directory) {
-        return acquire(directory, "media driver");
-    }
-
-    /** @param purpose a description that is written into the lock file for operators. */
     static DriverLease acquire(final Path directory, final String purpose) {
         if (!directory.getFileName().toString().startsWith(PREFIX)) {
             return new DriverLease(directory, null, null);
@@ -95,17 +92,6 @@ public final class DriverLease implements AutoCloseable {
         } catch (final IOException ignore) {
             // The lock is released when the process exits.
         }
-    }
-
-    /** Does nothing, because {@link #acquire(Path)} already marks the directory. */
-    @Deprecated
-    public void mark() {
-        // Kept for compatibility.
-    }
-
-    /** Deletes the sibling driver directories left by the same user's dead processes, and returns their paths. */
-    public List<Path> deleteAbandoned() {
-        return deleteAbandoned(directory.toAbsolutePath().getParent());
     }
 
     /** Deletes the abandoned driver directories under {@code parent}, and leaves all other files alone. */

@@ -8,9 +8,7 @@ import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.raft.Membership;
 import org.agrona.BitUtil;
-import org.agrona.concurrent.SystemNanoClock;
 
-import java.net.InetAddress;
 import java.security.SecureRandom;
 
 /**
@@ -57,11 +55,6 @@ public final class TransportChannels {
     private final int controlTermLength;
     private final int logTermLength;
     private final int mtuLength;
-
-    /** Like the other constructor, but resolves host names with the system's resolver. */
-    public TransportChannels(final boolean isIpc, final int controlTermLength, final int logTermLength, final int mtuLength) {
-        this(new HostAddresses(InetAddress::getAllByName, SystemNanoClock.INSTANCE), isIpc, controlTermLength, logTermLength, mtuLength);
-    }
 
     /**
      * Creates channels that know no endpoint yet.

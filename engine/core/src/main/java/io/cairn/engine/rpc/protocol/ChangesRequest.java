@@ -41,11 +41,6 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     private static final int REPLY_BYTES_MAX = 256 << 10;
     private static final int SCRATCH_LENGTH = 256;
 
-    /** Creates a request for a single watch. */
-    public ChangesRequest(final long fromIndex, final int waitMs, final int tableId, final byte[] prefix, final int flags) {
-        this(fromIndex, waitMs, tableId, prefix, flags, List.of());
-    }
-
     /**
      * Creates a request for everything that any of the filters selects.
      *

@@ -112,7 +112,7 @@ final class MemberChangeTest {
             assertNull(change.edit(MemberChange.REMOVE, id, 0));
         }
         assertTrue(change.refusal().contains("no voter"));
-        final MemberChange joint = new MemberChange(Membership.joint(new int[] {0, 1}, new int[] {0, 1, 2}, new int[0]));
+        final MemberChange joint = new MemberChange(Membership.ofMasks(0b11, 0b111, 0, 0, 0));
         assertTrue(joint.refusal().contains("another change is under way"));
     }
 }

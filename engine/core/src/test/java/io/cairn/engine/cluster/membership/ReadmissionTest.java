@@ -43,7 +43,7 @@ final class ReadmissionTest {
 
     @Test
     void shouldLetTheNewDirectoryCatchUpAsALearnerThatIsToVote() {
-        final Membership demoted = Membership.joint(new int[] {0, 1}, new int[0], new int[] {2})
+        final Membership demoted = Membership.ofMasks(0b11, 0, 0b100, 0, 0)
             .withIncarnation(0, 100).withIncarnation(1, 101);
         final Membership staging = Readmission.nextMembership(demoted, 0, heard(100, 101, 999));
         assertNotNull(staging);
@@ -73,7 +73,7 @@ final class ReadmissionTest {
 
     @Test
     void shouldKeepALearnerALearner() {
-        final Membership before = Membership.joint(new int[] {0, 1}, new int[0], new int[] {2})
+        final Membership before = Membership.ofMasks(0b11, 0, 0b100, 0, 0)
             .withIncarnation(0, 100).withIncarnation(1, 101).withIncarnation(2, 102);
         final Membership next = Readmission.nextMembership(before, 0, heard(100, 101, 999));
         assertNotNull(next);
@@ -93,7 +93,7 @@ final class ReadmissionTest {
 
     @Test
     void shouldNotTakeTheVoteOfTheOnlyVoter() {
-        final Membership one = Membership.joint(new int[] {1}, new int[0], new int[] {0}).withIncarnation(0, 100).withIncarnation(1, 101);
+        final Membership one = Membership.ofMasks(0b10, 0, 0b1, 0, 0).withIncarnation(0, 100).withIncarnation(1, 101);
         assertNull(Readmission.nextMembership(one, 0, heard(100, 999)));
     }
 }

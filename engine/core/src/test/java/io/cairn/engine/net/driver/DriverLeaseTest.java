@@ -80,8 +80,9 @@ final class DriverLeaseTest {
     @Test
     void shouldLeaveDirectoriesOfOtherNamesAlone(@TempDir final Path data) throws IOException {
         final Path directory = Files.createDirectory(data.resolve("aeron"));
-        try (DriverLease lease = DriverLease.acquire(directory)) {
-            assertEquals(List.of(), lease.deleteAbandoned());
+        final DriverLease lease = DriverLease.acquire(directory, "media driver");
+        try (lease) {
+            assertEquals(List.of(), DriverLease.deleteAbandoned(directory.getParent()));
         }
         assertTrue(Files.exists(directory));
         assertEquals(1, data.toFile().list().length);

@@ -5,6 +5,8 @@ import org.agrona.SystemUtil;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.net.InetAddress;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** What the driver takes, and what a message may hold, for every length of terms and datagrams that may be set. */
@@ -20,7 +22,8 @@ final class TransportChannelsTest {
         "1073741824, 65504, 16777216, 524288, 1073741824"})
     void shouldKeepToWhatAeronCarries(
         final int logTermLength, final int mtuLength, final int messageBytesMax, final int controlTerm, final int logTerm) {
-        final TransportChannels channels = new TransportChannels(true, 1 << 16, logTermLength, mtuLength);
+        final TransportChannels channels =
+            new TransportChannels(new HostAddresses(InetAddress::getAllByName, System::nanoTime), true, 1 << 16, logTermLength, mtuLength);
         assertEquals(messageBytesMax, channels.messageBytesMax());
         assertEquals(controlTerm, termOf(channels.controlChannel(0)));
         assertEquals(logTerm, termOf(channels.logChannel(0)));

@@ -5,6 +5,7 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.driver.GivenAeron;
+import io.cairn.engine.net.driver.HostAddresses;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.raft.ClusterConfiguration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,7 +64,8 @@ final class DeafLinkTest {
             .useConductorAgentInvoker(true)
             .driverAgentInvoker(driver.sharedAgentInvoker()));
         opened.add(aeron);
-        final TransportChannels channels = new TransportChannels(false, 1 << 16, 1 << 20, 1408);
+        final TransportChannels channels =
+            new TransportChannels(new HostAddresses(InetAddress::getAllByName, System::nanoTime), false, 1 << 16, 1 << 20, 1408);
         channels.endpoint(id, endpoint(id));
         final AeronTransport transport = new AeronTransport(
             new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, null, MemberTls.disabled(), null, () -> System.nanoTime() + skewNs);
