@@ -1,7 +1,12 @@
 package io.cairn.engine.cluster.transfer;
 
+import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotLease;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageIo;
+
+import java.util.List;
 
 /** The source for sending a full snapshot together with the older snapshots of its chain. Owned by the Snapshotter's thread. */
 public final class SnapshotTransferSource implements TransferSource {
@@ -36,7 +41,10 @@ public final class SnapshotTransferSource implements TransferSource {
 
     @Override
     public TransferStream open(final int item) {
-        return new SnapshotStream(io, lease, lease.manifests().get(item));
+        final SnapshotManifest manifest = lease.manifests().get(item);
+        final List<SnapshotFile> files = manifest.files();
+        return new TransferStream(lease.text(manifest), files.stream().mapToLong(SnapshotFile::lengthBytes).toArray(),
+            index -> io.open(lease.path(manifest, files.get(index)), OpenMode.READ));
     }
 
     @Override
