@@ -7,6 +7,7 @@ import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.wal.io.DirectoryLock;
 import org.agrona.CloseHelper;
 
@@ -197,7 +198,9 @@ public final class BackupFollower implements AutoCloseable {
         // An interrupt would close the file channels.
         boolean isInterrupted = Thread.interrupted();
         try {
-            isInterrupted |= join(snapshotThread) | join(logThread);
+            ThreadEnd.await(snapshotThread);
+            ThreadEnd.await(logThread);
+            isInterrupted |= Thread.interrupted();
             if (failure == null) {
                 follower.catchUp(this::addSnapshot);
             } else if (hasEnded) {
@@ -209,19 +212,6 @@ public final class BackupFollower implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
-    }
-
-    /** Each wait of the two threads has a timeout. Returns true if the caller was interrupted. */
-    private static boolean join(final Thread thread) {
-        boolean isInterrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (final InterruptedException ex) {
-                isInterrupted = true;
-            }
-        }
-        return isInterrupted;
     }
 
     /**

@@ -4,6 +4,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import org.agrona.BitUtil;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.ringbuffer.RecordDescriptor;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 
@@ -104,6 +105,24 @@ public final class ClientChannel {
         final long recordLength = BitUtil.align(messageLength + RecordDescriptor.HEADER_LENGTH, RecordDescriptor.ALIGNMENT);
         return bodyLength <= bodyBytesMax &&
             (long)replies.capacity() - replies.size() - 2 * recordLength - WRAP_BYTES >= smallReservedBytes;
+    }
+
+    /**
+     * Writes a reply, whose body {@link #admitsBody} must have admitted. Returns false if the ring is full, which cannot happen while the client
+     * respects its in-flight limit.
+     */
+    public boolean offerReply(
+        final long correlationId, final long index, final int status, final DirectBuffer body, final int offset, final int length) {
+        final int claim = replies.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + length);
+        if (claim < 0) {
+            return false;
+        }
+        ReplyDescriptor.encodeHeader(replies.buffer(), claim, correlationId, index, status);
+        if (length > 0) {
+            replies.buffer().putBytes(claim + ReplyDescriptor.HEADER_LENGTH, body, offset, length);
+        }
+        replies.commit(claim);
+        return true;
     }
 
     /** Sets the callback that {@link #signal()} runs on the producer's thread. It must not block or run application code. */

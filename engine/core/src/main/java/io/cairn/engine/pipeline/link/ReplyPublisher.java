@@ -1,10 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.AtomicBuffer;
-import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
  * Writes replies into the clients' reply rings. Each writing thread has its own instance.
@@ -66,24 +63,10 @@ public final class ReplyPublisher {
         if (channel == null) {
             return;
         }
-        int bodyLength = length;
-        int replyStatus = status;
-        if (!channel.admitsBody(bodyLength)) {
-            replyStatus = statusWithoutRoom;
-            bodyLength = 0;
-        }
-        final RingBuffer ring = channel.replies();
-        final int claim = ring.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + bodyLength);
-        if (claim < 0) {
+        final boolean hasRoom = channel.admitsBody(length);
+        if (!channel.offerReply(correlationId, index, hasRoom ? status : statusWithoutRoom, body, offset, hasRoom ? length : 0)) {
             droppedCount++;
-            return;
         }
-        final AtomicBuffer buffer = ring.buffer();
-        ReplyDescriptor.encodeHeader(buffer, claim, correlationId, index, replyStatus);
-        if (bodyLength > 0) {
-            buffer.putBytes(claim + ReplyDescriptor.HEADER_LENGTH, body, offset, bodyLength);
-        }
-        ring.commit(claim);
     }
 
     public long droppedCount() {

@@ -21,7 +21,6 @@ import org.agrona.concurrent.ControlledMessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
-import org.agrona.concurrent.ringbuffer.RingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
 /**
@@ -475,17 +474,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
         final long correlationId = store.correlationId(sequence);
         store.markDone(sequence);
-        final RingBuffer replies = channel.replies();
-        final int claim = replies.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + bodyLength);
-        if (claim < 0) {
-            // This cannot happen while the client respects its in-flight limit.
-            return;
-        }
-        ReplyDescriptor.encodeHeader(replies.buffer(), claim, correlationId, index, replyStatus);
-        if (bodyLength > 0) {
-            replies.buffer().putBytes(claim + ReplyDescriptor.HEADER_LENGTH, body, offset, bodyLength);
-        }
-        replies.commit(claim);
+        channel.offerReply(correlationId, index, replyStatus, body, offset, bodyLength);
     }
 
     /** Drops the connection after the media driver or Aeron client has failed. */
