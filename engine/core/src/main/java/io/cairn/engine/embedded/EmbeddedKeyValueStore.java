@@ -4,14 +4,10 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.ExportSummary;
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
-import io.cairn.engine.client.KeyValueTable.Page;
-import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.export.Importer;
@@ -34,16 +30,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}.
+ * A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}. It is its own default table.
  *
  * @hidden
  */
-public final class EmbeddedKeyValueStore implements KeyValueStore {
+public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyValueStore {
     private static final int NAME = 0;
 
     private final StoreGroup group;
     private final StoreCalls calls;
-    private final EmbeddedTable defaultTable;
 
     /**
      * Creates a store that owns the given client.
@@ -63,9 +58,9 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     private EmbeddedKeyValueStore(final StoreGroup group, final StoreCalls calls) {
+        super(null, group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
         this.group = group;
         this.calls = calls;
-        defaultTable = new EmbeddedTable(this, group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
     }
 
     /**
@@ -155,8 +150,8 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     @Override
     public boolean dropTable(final String name) {
-        final EmbeddedTable indexes = defaultTable.findTable(INDEXES_TABLE);
-        final EmbeddedTable table = indexes == null || INDEXES_TABLE.equals(name) ? null : defaultTable.findTable(name);
+        final EmbeddedTable indexes = findTable(INDEXES_TABLE);
+        final EmbeddedTable table = indexes == null || INDEXES_TABLE.equals(name) ? null : findTable(name);
         final boolean existed = await(dropTable(true, name));
         if (existed && table != null) {
             // The keys of a table's indexes start with its id (docs/formats/indexes.md).
@@ -226,79 +221,8 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     @Override
-    public long put(final byte[] key, final byte[] value) {
-        return defaultTable.put(key, value);
-    }
-
-    @Override
-    public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return defaultTable.put(key, value, timeToLive);
-    }
-
-    @Override
-    public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return defaultTable.putAsync(key, value, timeToLive);
-    }
-
-    @Override
-    public CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return defaultTable.putIfAbsentAsync(key, value, timeToLive);
-    }
-
-    @Override
-    public byte[] get(final byte[] key) {
-        return defaultTable.get(key);
-    }
-
-    @Override
-    public CompletableFuture<byte[]> getAsync(final byte[] key) {
-        return defaultTable.getAsync(key);
-    }
-
-    @Override
-    public CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
-        return defaultTable.multiGetAsync(keys);
-    }
-
-    @Override
-    public CompletableFuture<Row> getRowAsync(final byte[] key) {
-        return defaultTable.getRowAsync(key);
-    }
-
-    @Override
-    public CompletableFuture<Boolean> deleteAsync(final byte[] key) {
-        return defaultTable.deleteAsync(key);
-    }
-
-    @Override
-    public CompletableFuture<RangeRemoval> deleteRangeAsync(final byte[] from, final byte[] to, final int keysMax) {
-        return defaultTable.deleteRangeAsync(from, to, keysMax);
-    }
-
-    @Override
-    public CompletableFuture<Boolean> compareAndSetAsync(
-        final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
-        return defaultTable.compareAndSetAsync(key, expected, value, timeToLive);
-    }
-
-    @Override
-    public CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
-        return defaultTable.incrementAsync(key, delta);
-    }
-
-    @Override
-    public CompletableFuture<Page> pageAsync(final KeyRange range) {
-        return defaultTable.pageAsync(range);
-    }
-
-    @Override
-    public CompletableFuture<Long> countAsync() {
-        return defaultTable.countAsync();
-    }
-
-    @Override
     public <T> T transaction(final Function<Transaction, T> body) {
-        return TransactionRunner.run(this, defaultTable, body);
+        return TransactionRunner.run(this, body);
     }
 
     /** Runs calls from inside a transaction's body as if another thread made them. For simulations, which cause conflicts on a single thread. */
@@ -323,7 +247,7 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
 
     @Override
     public ExportSummary exportTo(final OutputStream out) throws IOException {
-        return PinnedReads.export(defaultTable.tryPin(), out);
+        return PinnedReads.export(tryPin(), out);
     }
 
     @Override
@@ -345,23 +269,8 @@ public final class EmbeddedKeyValueStore implements KeyValueStore {
     }
 
     @Override
-    public RowIterator iterate(final KeyRange range) {
-        return defaultTable.iterate(range);
-    }
-
-    @Override
-    public <T> T call(final Function<KeyValueTable, CompletableFuture<T>> request) {
-        return defaultTable.call(request);
-    }
-
-    @Override
     public BatchResult write(final WriteBatch batch) {
         return await(write(true, batch));
-    }
-
-    @Override
-    public <T> T await(final CompletableFuture<T> future) {
-        return calls.await(future);
     }
 
     @Override

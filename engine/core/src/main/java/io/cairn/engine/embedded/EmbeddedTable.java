@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /** One table of a store: encodes its requests and decodes their replies. Thread-safe. */
-final class EmbeddedTable implements KeyValueTable {
+sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStore {
     private static final int KEY = 0;
     private static final int VALUE = 1;
     private static final int EXPECTED = 2;
@@ -44,8 +44,9 @@ final class EmbeddedTable implements KeyValueTable {
     /** The blocking view of this table, whose methods return futures that are already complete. */
     private final EmbeddedTable blockingView;
 
+    /** @param store null if this object is the store. */
     EmbeddedTable(final KeyValueStore store, final StoreGroup group, final StoreCalls calls, final String name, final int id) {
-        this.store = store;
+        this.store = store == null ? (KeyValueStore)this : store;
         this.group = group;
         this.calls = calls;
         this.name = name;
@@ -295,7 +296,10 @@ final class EmbeddedTable implements KeyValueTable {
 
     @Override
     public Page pageKeys(final KeyRange range) {
-        final LocalReads reads = blockingView.localReads();
+        if (!isBlocking) {
+            return blockingView.pageKeys(range);
+        }
+        final LocalReads reads = localReads();
         final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, Integer.MAX_VALUE, false);
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return local.page();

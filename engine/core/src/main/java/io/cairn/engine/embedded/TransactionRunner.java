@@ -32,7 +32,6 @@ final class TransactionRunner {
     private static final int BACKOFF_DOUBLINGS_MAX = 11;
 
     private final EmbeddedKeyValueStore store;
-    private final EmbeddedTable defaultTable;
     private final KeyQueues.Locker locker;
     /** The keys of all attempts so far, so that a body whose keys vary eventually holds all that it needs. */
     private final Map<KeyQueues.Key, KeyQueues.Access> keysToLock = new HashMap<>();
@@ -42,24 +41,23 @@ final class TransactionRunner {
 
     private enum NextStep { LIVE, PINNED, DONE }
 
-    private TransactionRunner(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final KeyQueues.Locker locker) {
+    private TransactionRunner(final EmbeddedKeyValueStore store, final KeyQueues.Locker locker) {
         this.store = store;
-        this.defaultTable = defaultTable;
         this.locker = locker;
     }
 
-    static <T> T run(final EmbeddedKeyValueStore store, final EmbeddedTable defaultTable, final Function<Transaction, T> body) {
+    static <T> T run(final EmbeddedKeyValueStore store, final Function<Transaction, T> body) {
         Objects.requireNonNull(body, "body");
-        OptimisticTransaction.checkNotNested(defaultTable);
-        try (KeyQueues.Locker locker = defaultTable.group().keyQueues().newLocker()) {
-            return new TransactionRunner(store, defaultTable, locker).run(body);
+        OptimisticTransaction.checkNotNested(store);
+        try (KeyQueues.Locker locker = store.group().keyQueues().newLocker()) {
+            return new TransactionRunner(store, locker).run(body);
         }
     }
 
     private <T> T run(final Function<Transaction, T> body) {
         NextStep next = NextStep.LIVE;
         for (int count = 0; count < ATTEMPTS_MAX; count++) {
-            final OptimisticTransaction attempt = new OptimisticTransaction(defaultTable, next == NextStep.PINNED ? pin() : null);
+            final OptimisticTransaction attempt = new OptimisticTransaction(store, next == NextStep.PINNED ? pin() : null);
             final T result;
             final WriteBatch batch;
             try {
@@ -125,7 +123,7 @@ final class TransactionRunner {
 
     /** Pins a version. Returns null if that is not possible, in which case the attempt reads the live state again. */
     private PinnedReads pin() {
-        final PinnedReads pinned = canPin ? defaultTable.tryPin() : null;
+        final PinnedReads pinned = canPin ? store.tryPin() : null;
         canPin = pinned != null;
         return pinned;
     }

@@ -180,7 +180,7 @@ final class EveryMethod {
     private static List<Method> methods(final Object object) {
         final List<Method> methods = new ArrayList<>();
         for (final Method method : object.getClass().getMethods()) {
-            if (Object.class != method.getDeclaringClass() && !Modifier.isStatic(method.getModifiers()) && !method.isBridge() &&
+            if (Object.class != method.getDeclaringClass() && !Modifier.isStatic(method.getModifiers()) && !isGenericBridge(method) &&
                 !"close".equals(method.getName())) {
                 method.setAccessible(true);
                 methods.add(method);
@@ -188,6 +188,12 @@ final class EveryMethod {
         }
         methods.sort(Comparator.comparing(Method::toString));
         return methods;
+    }
+
+    /** The other bridges expose the methods of a superclass that is not public. */
+    private static boolean isGenericBridge(final Method method) {
+        return method.isBridge() && Arrays.stream(method.getDeclaringClass().getMethods()).anyMatch(
+            other -> !other.isBridge() && other.getName().equals(method.getName()) && other.getParameterCount() == method.getParameterCount());
     }
 
     private Object call(final Object object, final Method method, final int number) throws Exception {
