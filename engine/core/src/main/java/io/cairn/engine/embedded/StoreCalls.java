@@ -94,7 +94,10 @@ final class StoreCalls {
         return submit(commands, Call.Kind.COMMAND, isBlocking, command, decoder);
     }
 
-    /** Runs a blocking put, and returns its log index. With a local writer it allocates nothing. */
+    /**
+     * Runs a blocking put, and returns its log index. With a local writer it bypasses {@link LocalCommands#submit}, so that it allocates nothing and
+     * reaches the tree in few stack frames.
+     */
     long put(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
         if (localCommands == null) {
             return await(command(true, to -> to.put(tableId, key, value, ttlMs), (status, index, answer) -> index));
