@@ -1,0 +1,158 @@
+package io.cairn.engine.pipeline.applier;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.pipeline.link.ApplierRequests;
+import io.cairn.engine.pipeline.link.Invariants;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.SnapshotHandover;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.link.ViewMailbox;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeState;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.EpochHistory;
+import io.cairn.fsm.MachineSnapshot;
+import io.cairn.fsm.page.Pin;
+import org.agrona.concurrent.NanoClock;
+
+/**
+ * Freezes the state between two entries, for full and incremental snapshots, read views and digests. An {@code int} result is the amount of work
+ * done. Owner: the Applier.
+ */
+final class StateCaptures {
+    private final AppliedState state;
+    private final NodeStorage storage;
+    private final PipelinePositions positions;
+    private final SyncerRequests syncerRequests;
+    private final SnapshotHandover handover;
+    private final SnapshotHandover incrementalHandover;
+    private final ViewMailbox viewMailbox;
+    private final MarkedDigests digests;
+    private final EpochHistory epochs = new EpochHistory();
+    private final NanoClock clock;
+    private final long viewIntervalNs;
+    private final long startupLastIndex;
+
+    /** The applied index when the current state was last frozen, or -1. */
+    private long frozenIndex;
+    /** When the state was last frozen for a read view. */
+    private long lastViewNs;
+
+    StateCaptures(
+        final NodeSettings settings,
+        final NodeStorage storage,
+        final AppliedState state,
+        final PipelinePositions positions,
+        final ApplierRequests requests,
+        final SyncerRequests syncerRequests) {
+        this.storage = storage;
+        this.state = state;
+        this.positions = positions;
+        this.syncerRequests = syncerRequests;
+        handover = requests.snapshot();
+        incrementalHandover = requests.incremental();
+        viewMailbox = requests.views();
+        digests = new MarkedDigests(requests.digests(), storage);
+        startupLastIndex = positions.appended.get();
+        clock = settings.nanoClock();
+        viewIntervalNs = settings.configuration().durationNs(ConfigKeys.READ_VIEW_INTERVAL);
+        lastViewNs = clock.nanoTime() - viewIntervalNs;
+    }
+
+    void useState(final NodeState next) {
+        frozenIndex = -1;
+        epochs.clear();
+        if (next.tables().newest() != null) {
+            // Snapshots preserve page epochs, so an incremental snapshot can be based on this index.
+            epochs.add(next.index(), next.tables().newest().epoch());
+        }
+    }
+
+    /** Freezes the state for a snapshot, between two entries. A failure of the state machine's snapshot fails only this request. */
+    void captureSnapshot(final SnapshotHandover to) {
+        // The bootstrap configuration holds until an entry replaces it. It was stored before this member first voted, so it is visible here.
+        state.configuration = state.configuration == null ? syncerRequests.firstConfiguration() : state.configuration;
+        if (state.configuration == null) {
+            to.fail(new EngineException("entry " + state.index + " is applied, and no entry up to it says who the members of the cluster are"));
+            return;
+        }
+        // An installed state can be ahead of the published commit index for a moment.
+        Invariants.checkAtMost(
+            state.index, Math.max(positions.committed.get(), storage.state().index()), "a snapshot would hold an uncommitted entry");
+        freeze();
+        final Pin pin = state.tables.newPin();
+        try {
+            if (!pin.acquire()) {
+                throw new EngineException("the state that was just frozen cannot be pinned");
+            }
+            to.setCurrent(!state.isCatchingUp());
+            final MachineSnapshot snapshot = digests.observe(state.machine.snapshot());
+            to.capture(pin, snapshot, state.index, state.term, state.timestampMs, state.chain, state.logBytes, state.configuration);
+        } catch (final RuntimeException ex) {
+            pin.release();
+            to.fail(ex);
+        }
+    }
+
+    /** Freezes the state if an incremental snapshot is requested, or fails the request if the changes since its base index are unknown. */
+    int serveIncremental() {
+        if (!incrementalHandover.isRequested()) {
+            return 0;
+        }
+        final long since = incrementalHandover.baseIndex();
+        if (epochs.indexAt(since) < 0) {
+            incrementalHandover.fail(new EngineException("this member does not know what has changed after entry " + since));
+            return 1;
+        }
+        incrementalHandover.setBase(epochs.indexAt(since), epochs.epochAt(since));
+        captureSnapshot(incrementalHandover);
+        return 1;
+    }
+
+    void refuseSnapshots(final String reason) {
+        failIfRequested(handover, reason);
+        refuseIncremental(reason);
+    }
+
+    void refuseIncremental(final String reason) {
+        failIfRequested(incrementalHandover, reason);
+    }
+
+    private static void failIfRequested(final SnapshotHandover request, final String reason) {
+        if (request.isRequested()) {
+            request.fail(new EngineException(reason));
+        }
+    }
+
+    int serveViews() {
+        final long ticket = viewMailbox.dueTicket();
+        if (ticket == 0) {
+            return 0;
+        }
+        if (frozenIndex != state.index) {
+            final long nowNs = clock.nanoTime();
+            if (nowNs - lastViewNs < viewIntervalNs) {
+                return 0;
+            }
+            lastViewNs = nowNs;
+            freeze();
+        }
+        viewMailbox.serve(ticket);
+        return 1;
+    }
+
+    /** Starts the digest of the state, whose last entry is a mark. */
+    void onMarkApplied() {
+        // Nobody waits for the digest of a mark that is replayed at startup.
+        if (state.index > startupLastIndex && digests.canQueue()) {
+            freeze();
+            digests.queueDigest(state.views, state.machine, state.index);
+        }
+    }
+
+    private void freeze() {
+        epochs.add(state.index, state.views.freeze(state.index, state.timestampMs).epoch());
+        frozenIndex = state.index;
+    }
+}
