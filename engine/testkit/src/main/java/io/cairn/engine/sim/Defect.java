@@ -109,7 +109,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("answer-a-query-that-was-never-confirmed", PIPELINE + "applier/QueryServer.java",
                 "ticket != 0 && !isConfirmed(ticket)", "false", 60),
             new Defect("expire-sessions-by-a-clock-of-ones-own", PIPELINE + "applier/ApplierAgent.java",
-                "sessions.expire(timestampMs);", "sessions.expire(timestampMs + clock.nanoTime() / 1_000_000 % 500);", 60),
+                "sessions.expire(state.timestampMs);", "sessions.expire(state.timestampMs + clock.nanoTime() / 1_000_000 % 500);", 60),
             new Defect("answer-a-read-before-what-it-was-confirmed-for-is-applied", PIPELINE + "applier/QueryServer.java",
                 "positions.readConfirmed.get() >= ticket && positions.readIndex.get() <= applied", "positions.readConfirmed.get() >= ticket", 60),
             new Defect("look-at-the-wall-clock-for-elections", PIPELINE + "sequencer/SequencerAgent.java",
@@ -161,8 +161,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0),
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
                 "flush();\n        final long epoch", "final long epoch", 60),
-            new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/ApplierAgent.java", "        applied = next.index();",
-                "        applied = Math.max(applied, next.index());", 60, FaultMix::hasPageDamage));
+            new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/StateReplacement.java", "state.use(next, next.index());",
+                "state.use(next, Math.max(state.index, next.index()));", 60, FaultMix::hasPageDamage));
     }
 
     private static List<Defect> ofVariants() {
