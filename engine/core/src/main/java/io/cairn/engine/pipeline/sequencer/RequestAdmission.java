@@ -209,7 +209,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         final DirectBuffer buffer,
         final int payloadOffset,
         final int payloadLength) {
-        final int headerLength = (flags & IngressDescriptor.FLAG_SESSION) == 0 ? 0 : EntryDescriptor.SESSION_HEADER_LENGTH;
+        final int headerLength = EntryDescriptor.commandOffset(flags);
         if (payloadLength < headerLength) {
             return ApplyStatus.MALFORMED;
         }
@@ -318,7 +318,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return refuseUntilUpgraded(ReplyStatus.TOO_LARGE);
         }
         final boolean isCommand = type == RecordDescriptor.COMMAND;
-        final int skipped = isCommand && (flags & IngressDescriptor.FLAG_SESSION) != 0 ? EntryDescriptor.SESSION_HEADER_LENGTH : 0;
+        final int skipped = isCommand ? EntryDescriptor.commandOffset(flags) : 0;
         final long costBytes =
             cost.boundBytes(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, ticks.isTimerDue(tail.timestampMs()));
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
