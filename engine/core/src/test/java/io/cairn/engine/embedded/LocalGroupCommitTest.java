@@ -20,10 +20,13 @@ import org.junit.jupiter.api.io.TempDir;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -41,13 +44,21 @@ final class LocalGroupCommitTest {
 
     @TempDir
     private Path dir;
-    private final AtomicBoolean holdsNextFsync = new AtomicBoolean();
-    private final CompletableFuture<Void> held = new CompletableFuture<>();
-    private final CompletableFuture<Boolean> succeeds = new CompletableFuture<>();
+    private final AtomicReference<Hold> nextHold = new AtomicReference<>();
+    private final Hold firstFsync = new Hold();
+    private final Hold secondFsync = new Hold();
+    private final Set<Thread> syncingThreads = ConcurrentHashMap.newKeySet();
     private final AtomicInteger fsyncCount = new AtomicInteger();
     private StorageEngine engine;
     private KeyValueStore store;
     private CompletableFuture<Long> first;
+
+    /** An fsync that has begun once {@code begun} is complete, and that returns or fails when the test says so. */
+    private record Hold(CompletableFuture<Void> begun, CompletableFuture<Boolean> succeeds) {
+        Hold() {
+            this(new CompletableFuture<>(), new CompletableFuture<>());
+        }
+    }
 
     @BeforeEach
     void beginAnFsync() {
@@ -55,14 +66,15 @@ final class LocalGroupCommitTest {
             new EngineContext().dataDirectory(dir).profile("small").storageIo(intercept(StorageIo.class, new MappedStorageIo())));
         store = engine.keyValueStore();
         store.put(key(-1), key(-1));
-        holdsNextFsync.set(true);
+        nextHold.set(firstFsync);
         first = putOnNewThread(0);
-        held.join();
+        firstFsync.begun.join();
     }
 
     @AfterEach
     void close() {
-        succeeds.complete(true);
+        firstFsync.succeeds.complete(true);
+        secondFsync.succeeds.complete(true);
         store.close();
         engine.close();
     }
@@ -87,9 +99,11 @@ final class LocalGroupCommitTest {
 
     private void onFsync() {
         fsyncCount.incrementAndGet();
-        if (holdsNextFsync.getAndSet(false)) {
-            held.complete(null);
-            if (!succeeds.join()) {
+        syncingThreads.add(Thread.currentThread());
+        final Hold hold = nextHold.getAndSet(null);
+        if (hold != null) {
+            hold.begun.complete(null);
+            if (!hold.succeeds.join()) {
                 throw new StorageException(StorageException.Kind.IO, dir, "injected failure");
             }
         }
@@ -123,7 +137,7 @@ final class LocalGroupCommitTest {
             assertFalse(first.isDone() || later.stream().anyMatch(CompletableFuture::isDone));
 
             final int before = fsyncCount.get();
-            succeeds.complete(true);
+            firstFsync.succeeds.complete(true);
             later.forEach(put -> assertTrue(put.join() > first.join()));
             assertTrue(fsyncCount.get() - before < LATER_WRITES, "the later writes share fsyncs");
             IntStream.rangeClosed(0, LATER_WRITES).forEach(number -> assertArrayEquals(key(number), reader.get(key(number))));
@@ -131,9 +145,44 @@ final class LocalGroupCommitTest {
     }
 
     @Test
+    void shouldNotCommitAWriteWithTheFsyncThatWasRunningWhenItWasAppended() {
+        final CompletableFuture<Long> later = store.putAsync(key(1), key(1));
+        nextHold.set(secondFsync);
+        firstFsync.succeeds.complete(true);
+        secondFsync.begun.join();
+        try (KeyValueStore reader = engine.keyValueStore()) {
+            assertNull(reader.get(key(1)));
+            assertFalse(later.isDone());
+
+            secondFsync.succeeds.complete(true);
+            assertEquals(first.join() + 1, later.join());
+        }
+    }
+
+    @Test
+    void shouldEndACallAtItsTimeoutWhileTheFsyncHangs() {
+        final KeyValueStore timed = store.withTimeout(Duration.ofMillis(10));
+        final KeyValueException overdue = assertThrows(KeyValueException.class, () -> timed.put(key(1), key(1)));
+        assertEquals(ReplyStatus.UNKNOWN, overdue.status());
+        assertTrue(overdue.getMessage().contains("timeout of 10 ms"), overdue.getMessage());
+    }
+
+    /** A thread cannot leave an fsync that hangs. */
+    @Test
+    void shouldRunNoFsyncOnTheThreadOfACallWithATimeout() {
+        firstFsync.succeeds.complete(true);
+        first.join();
+        syncingThreads.clear();
+        final KeyValueStore timed = store.withTimeout(Duration.ofHours(1));
+        IntStream.range(0, 20).forEach(number -> timed.put(key(number), key(number)));
+        assertFalse(syncingThreads.isEmpty());
+        assertFalse(syncingThreads.contains(Thread.currentThread()));
+    }
+
+    @Test
     void shouldAcknowledgeNothingAndEndEveryWaitWhenTheFsyncFails() {
         final List<CompletableFuture<Long>> later = writeDuringTheFsync();
-        succeeds.complete(false);
+        firstFsync.succeeds.complete(false);
         assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.await(first)).status());
         for (final CompletableFuture<Long> put : later) {
             final int status = assertThrows(KeyValueException.class, () -> store.await(put)).status();
@@ -158,7 +207,7 @@ final class LocalGroupCommitTest {
         assertTrue(accepted > 1 && accepted <= 64, accepted + " abandoned writes were accepted");
 
         final CompletableFuture<Long> waiting = putOnNewThread(2);
-        succeeds.complete(true);
+        firstFsync.succeeds.complete(true);
         assertEquals(first.join() + accepted + 1, waiting.join());
         assertEquals(waiting.join() + 1, store.putAsync(key(3), value).join());
     }
@@ -168,7 +217,7 @@ final class LocalGroupCommitTest {
         Thread.currentThread().interrupt();
         assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.put(key(1), key(1))).status());
         assertTrue(Thread.interrupted());
-        succeeds.complete(true);
+        firstFsync.succeeds.complete(true);
         assertEquals(first.join() + 2, store.put(key(2), key(2)));
         assertArrayEquals(key(1), store.get(key(1)));
     }
