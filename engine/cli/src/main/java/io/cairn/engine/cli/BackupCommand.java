@@ -13,12 +13,8 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,13 +35,7 @@ import java.util.stream.Collectors;
         "With --follow, a line (or JSON document) with the last entry and the lag is printed every 10 s. SIGINT or SIGTERM copies the last "
             + "writes and stops; after a kill, the same command continues."
     })
-final class BackupCommand implements Runnable {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class BackupCommand extends Subcommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or its snapshot directory.")
     private List<String> positionals;
 
@@ -83,20 +73,20 @@ final class BackupCommand implements Runnable {
     public void run() {
         final boolean hasDirectory = dataDir != null || positionals != null || snapshotDir != null;
         if (cluster != null && hasDirectory) {
-            throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
+            throw usageError("name a data directory or a cluster, not both");
         }
         if (cluster == null) {
-            connection.rejectIfGiven(spec.commandLine());
+            connection.rejectIfGiven(command());
         }
         if (isFollowing && isStaleAllowed) {
-            throw new ParameterException(spec.commandLine(), "--follow copies only committed entries; leave out --allow-stale");
+            throw usageError("--follow copies only committed entries; leave out --allow-stale");
         }
         final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
             .includeLog(includesLog).allowStale(isStaleAllowed);
         try {
             backup.retain(keep);
         } catch (final IllegalArgumentException ex) {
-            throw new ParameterException(spec.commandLine(), "--keep=" + keep + " is out of bounds; it takes 2 or more, or 0 for all");
+            throw usageError("--keep=" + keep + " is out of bounds; it takes 2 or more, or 0 for all");
         }
         if (isFollowing) {
             follow(backup, new FollowReport(root.console(), root.isJson()));
@@ -108,7 +98,7 @@ final class BackupCommand implements Runnable {
 
     private void follow(final Backup backup, final FollowReport report) {
         if (cluster == null) {
-            report.run(backup.follow(DirectoryArgument.parse(spec, dataDir, positionals).directory(), snapshotDir));
+            report.run(backup.follow(DirectoryArgument.parse(command(), dataDir, positionals).directory(), snapshotDir));
             return;
         }
         try (CairnClient client = CairnClient.connect(connection.context(cluster))) {
@@ -121,19 +111,24 @@ final class BackupCommand implements Runnable {
             "them; back up more often, or raise log.trailing.bytes";
     }
 
+    static Json putGaps(final Json json, final List<Backup.Gap> gaps) {
+        json.array("gaps");
+        gaps.forEach(gap -> json.object().put("firstIndex", gap.firstIndex()).put("lastIndex", gap.lastIndex()).endObject());
+        return json.endArray();
+    }
+
     private void print(final SnapshotCopy.Result result, final Backup.Report report) {
-        report.warnings().forEach(this::warn);
+        report.warnings().forEach(root.console()::warn);
         if (!report.isCurrent() && !isStaleAllowed) {
-            warn("this source cannot show that no write after entry " + report.index() + " was acknowledged; for a backup that is known to be " +
-                "current, use --cluster or a single node's data directory (--allow-stale hides this warning)");
+            root.console().warn("this source cannot show that no write after entry " + report.index() + " was acknowledged; for a backup that is " +
+                "known to be current, use --cluster or a single node's data directory (--allow-stale hides this warning)");
         }
-        report.gaps().forEach(gap -> warn(describe(gap)));
+        report.gaps().forEach(gap -> root.console().warn(describe(gap)));
         final SnapshotManifest manifest = result.manifest();
         if (root.isJson()) {
             final Json json = new Json().object().put("name", manifest.name()).put("index", report.index()).put("createdMs", manifest.createdMs())
-                .put("copiedBytes", result.copiedBytes()).put("current", report.isCurrent()).put("damaged", report.warnings().size()).array("gaps");
-            report.gaps().forEach(gap -> json.object().put("firstIndex", gap.firstIndex()).put("lastIndex", gap.lastIndex()).endObject());
-            root.console().printLine(json.endArray().endObject().toString());
+                .put("copiedBytes", result.copiedBytes()).put("current", report.isCurrent()).put("damaged", report.warnings().size());
+            root.console().printLine(putGaps(json, report.gaps()).endObject().toString());
         } else {
             root.console().printLine("OK " + manifest.name() + " index=" + report.index() + " taken=" + Instant.ofEpochMilli(manifest.createdMs()) +
                 " copied=" + result.copiedBytes() +
@@ -141,12 +136,8 @@ final class BackupCommand implements Runnable {
         }
     }
 
-    private void warn(final String line) {
-        root.console().err().println("cairn: warning: " + ErrorMessages.oneLine(line));
-    }
-
     private SnapshotCopy.Result takeFromDirectory(final Backup backup) {
-        final DirectoryArgument argument = DirectoryArgument.parse(spec, dataDir, positionals);
+        final DirectoryArgument argument = DirectoryArgument.parse(command(), dataDir, positionals);
         final Path snapshots = argument.subdirectoryOrSelf(NodeStorage.SNAPSHOT_DIRECTORY);
         if (!isStaleAllowed) {
             checkFollowsLeader(snapshots.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) ? snapshots.toAbsolutePath().getParent() : snapshots);

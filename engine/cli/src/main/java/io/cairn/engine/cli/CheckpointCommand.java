@@ -3,12 +3,8 @@ package io.cairn.engine.cli;
 import io.cairn.engine.Checkpoint;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -22,13 +18,7 @@ import java.util.List;
         "On the same file system the snapshot files are hard-linked, which is fast but no protection against a bad disk: use 'cairn backup' for "
             + "that. Pass the --profile, --config and --set that the source runs with."
     })
-final class CheckpointCommand implements Runnable {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class CheckpointCommand extends Subcommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory of the source.")
     private List<String> positionals;
 
@@ -46,9 +36,9 @@ final class CheckpointCommand implements Runnable {
 
     @Override
     public void run() {
-        final DirectoryArgument source = DirectoryArgument.parse(spec, dataDir, positionals);
+        final DirectoryArgument source = DirectoryArgument.parse(command(), dataDir, positionals);
         if (!source.positionals().isEmpty()) {
-            throw new ParameterException(spec.commandLine(), "name the source with DIR or --data-dir, not both");
+            throw usageError("name the source with DIR or --data-dir, not both");
         }
         final Checkpoint checkpoint = new Checkpoint(target).allowStale(isStaleAllowed).progress(new CopyProgress(root.console()));
         final Checkpoint.Report report = KvNode.conclude(() -> checkpoint.take(configuration.context(source.directory())));

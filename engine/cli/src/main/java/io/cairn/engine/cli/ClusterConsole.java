@@ -12,6 +12,7 @@ import io.cairn.engine.rpc.protocol.CloseReason;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** An administrative client for a cluster. It discovers the members, queries their status, and sends requests to the leader. Not thread-safe. */
 final class ClusterConsole implements AutoCloseable {
@@ -61,19 +63,24 @@ final class ClusterConsole implements AutoCloseable {
     record View(List<MemberResult> members, String conflict) {
         /** Returns the leader with the highest term, or null if no member reports that it is the leader. */
         MemberResult leader() {
-            MemberResult leader = null;
-            for (final MemberResult member : members) {
-                final boolean isLeader = member.status() != null && member.status().role() == Role.LEADER;
-                if (isLeader && (leader == null || member.status().term() > leader.status().term())) {
-                    leader = member;
-                }
-            }
-            return leader;
+            return reachable().filter(member -> member.status().role() == Role.LEADER)
+                .max(Comparator.comparingLong(member -> member.status().term())).orElse(null);
         }
 
         /** Returns the reason why no member responded, or null if at least one did. */
         String failureReason() {
-            return members.stream().anyMatch(member -> member.status() != null) ? null : members.get(0).failureReason();
+            return reachable().findAny().isPresent() ? null : members.get(0).failureReason();
+        }
+
+        void requireReply() {
+            if (failureReason() != null) {
+                throw new CliFailure("no member answers: " + failureReason());
+            }
+        }
+
+        /** Returns the members that have responded. */
+        Stream<MemberResult> reachable() {
+            return members.stream().filter(member -> member.status() != null);
         }
 
         /** Returns the leader's configuration, or else that of the member with the highest commit index. Returns null if no member responded. */
@@ -82,13 +89,8 @@ final class ClusterConsole implements AutoCloseable {
             if (leader != null) {
                 return leader.status().configuration();
             }
-            MemberStatus best = null;
-            for (final MemberResult member : members) {
-                if (member.status() != null && (best == null || member.status().commitIndex() > best.commitIndex())) {
-                    best = member.status();
-                }
-            }
-            return best == null ? null : best.configuration();
+            return reachable().map(MemberResult::status).max(Comparator.comparingLong(MemberStatus::commitIndex)).map(MemberStatus::configuration)
+                .orElse(null);
         }
     }
 
@@ -116,7 +118,7 @@ final class ClusterConsole implements AutoCloseable {
     }
 
     /** Sends a request to several members in parallel. Maps each endpoint to its reply, or to a string that explains the failure. */
-    private Map<String, Object> sendToAll(final Set<String> endpoints, final AdminRequest request, final long atMostNs) {
+    private Map<String, Object> sendToAll(final Collection<String> endpoints, final AdminRequest request, final long atMostNs) {
         final Map<String, CompletableFuture<Object>> asked = new LinkedHashMap<>();
         final Duration patience = Duration.ofNanos(remainingNs(atMostNs));
         for (final String endpoint : endpoints) {
@@ -263,9 +265,7 @@ final class ClusterConsole implements AutoCloseable {
         if (!(marked instanceof AdminReply mark) || mark.code() != AdminReply.OK) {
             return digests;
         }
-        final Set<String> present = new LinkedHashSet<>();
-        view.members().stream().filter(member -> member.status() != null).forEach(member -> present.add(member.endpoint()));
-        sendToAll(present, AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
+        sendToAll(endpointsOf(view), AdminRequest.digest(mark.index()), atMostNs).values().forEach(answer -> {
             if (answer instanceof AdminReply reply) {
                 digests.put(reply.status().id(), reply);
             }
@@ -335,9 +335,13 @@ final class ClusterConsole implements AutoCloseable {
         }
     }
 
-    /** Requests a snapshot from each of the given members. */
-    Map<String, Object> snapshot(final Set<String> endpoints) {
-        return sendToAll(endpoints, AdminRequest.withOperation(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
+    /** Requests a snapshot from each member that has responded. */
+    Map<String, Object> snapshot(final View view) {
+        return sendToAll(endpointsOf(view), AdminRequest.withOperation(AdminRequest.SNAPSHOT), Long.MAX_VALUE);
+    }
+
+    private static List<String> endpointsOf(final View view) {
+        return view.reachable().map(MemberResult::endpoint).distinct().toList();
     }
 
     /** Sends a request to one member. Returns its reply, or a string that explains the failure. */

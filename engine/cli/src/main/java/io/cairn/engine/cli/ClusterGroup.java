@@ -9,13 +9,9 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -24,10 +20,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /** Implements the {@code cairn cluster} commands, which inspect and change a cluster's membership. */
@@ -40,13 +34,7 @@ import java.util.function.Predicate;
         "A member that does not respond is reported, and is an error only for digest. Changes return when complete: a new member votes once it has",
         "caught up. One command may add and remove several: cairn cluster replace --add 3=HOST:PORT --remove 0."
     })
-final class ClusterGroup {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class ClusterGroup extends Subcommand {
     @Option(names = "--cluster", scope = ScopeType.INHERIT, paramLabel = "HOST:PORT,...",
         description = "One or more members; the others are discovered.")
     private String cluster;
@@ -61,19 +49,11 @@ final class ClusterGroup {
     private static final long STATUS_TIMEOUT_NS = 8_000_000_000L;
     private static final long CHANGE_TIMEOUT_NS = 60_000_000_000L;
 
-    private ParameterException usageError(final String message) {
-        return new ParameterException(spec.commandLine().getParseResult().subcommand().commandSpec().commandLine(), message);
-    }
-
     private ClusterConsole open(final long otherwiseNs) {
         if (cluster == null) {
             throw usageError("name some members with --cluster HOST:PORT,...");
         }
-        try {
-            MemberList.checkEndpoints(cluster);
-        } catch (final IllegalArgumentException ex) {
-            throw usageError(ex.getMessage());
-        }
+        parse(() -> MemberList.checkEndpoints(cluster));
         final long limitNs = timeoutNs == null ? otherwiseNs : timeoutNs;
         // A query takes up to four rounds, so each gets a quarter of the timeout. A change polls repeatedly, so it waits only briefly for a member
         // that is down.
@@ -87,18 +67,12 @@ final class ClusterGroup {
         }
     }
 
-    private static void requireReply(final ClusterConsole.View view) {
-        if (view.failureReason() != null) {
-            throw new CliFailure("no member answers: " + view.failureReason());
-        }
-    }
-
     @Command(name = "members", description = "Lists the members, one per line, with endpoint and status.")
     void members() {
         try (ClusterConsole console = open(STATUS_TIMEOUT_NS)) {
             final ClusterConsole.View view = console.queryOneCluster();
             final ClusterConfiguration configuration = view.configuration();
-            requireReply(view);
+            view.requireReply();
             final Membership membership = configuration.membership();
             final Json json = new Json().object().array("members");
             for (long rest = membership.members(); rest != 0; rest &= rest - 1) {
@@ -167,16 +141,12 @@ final class ClusterGroup {
 
     private List<AdminRequest.Edit> parseEdits(final int action, final List<String> members) {
         final List<AdminRequest.Edit> edits = new ArrayList<>();
-        try {
-            for (final String member : members) {
-                if (action == MemberChange.ADD || action == MemberChange.ADD_LEARNER) {
-                    MemberList.parse(member).forEach((id, endpoint) -> edits.add(new AdminRequest.Edit(action, id, endpoint)));
-                } else {
-                    edits.add(new AdminRequest.Edit(action, MemberList.id(member), ""));
-                }
+        for (final String member : members) {
+            if (action == MemberChange.ADD || action == MemberChange.ADD_LEARNER) {
+                parse(() -> MemberList.parse(member)).forEach((id, endpoint) -> edits.add(new AdminRequest.Edit(action, id, endpoint)));
+            } else {
+                edits.add(new AdminRequest.Edit(action, id(member), ""));
             }
-        } catch (final IllegalArgumentException ex) {
-            throw usageError(ex.getMessage());
         }
         return edits;
     }
@@ -203,11 +173,7 @@ final class ClusterGroup {
 
     /** Parses a member id. Returns -1 if none was given. */
     private int id(final String member) {
-        try {
-            return member == null ? -1 : MemberList.id(member);
-        } catch (final IllegalArgumentException ex) {
-            throw usageError(ex.getMessage());
-        }
+        return member == null ? -1 : parse(() -> MemberList.id(member));
     }
 
     /** @param proposed the membership that the leader has accepted, as text. After an abandonment it may still stage a readmission. */
@@ -252,13 +218,11 @@ final class ClusterGroup {
     @Command(name = "snapshot", description = "Takes a snapshot on every reachable member, and waits for them.")
     void snapshot() {
         try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
-            final Set<String> present = new LinkedHashSet<>();
             final ClusterConsole.View view = console.queryOneCluster();
-            requireReply(view);
-            view.members().stream().filter(member -> member.status() != null).forEach(member -> present.add(member.endpoint()));
+            view.requireReply();
             final List<String> failures = new ArrayList<>();
             final Json json = new Json().object().array("snapshots");
-            console.snapshot(present).forEach((endpoint, answer) -> {
+            console.snapshot(view).forEach((endpoint, answer) -> {
                 if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {
                     json.object().put("id", reply.status().id()).put("index", reply.index()).endObject();
                     if (!root.isJson()) {

@@ -42,7 +42,7 @@ final class ClusterInspection {
         if (view.conflict() != null) {
             throw new CliFailure(view.conflict());
         }
-        requireReply(view);
+        view.requireReply();
     }
 
     /**
@@ -50,21 +50,15 @@ final class ClusterInspection {
      * may keep state outside their tables.
      */
     private static boolean isStateSmall(final ClusterConsole.View view) {
-        return view.members().stream().filter(member -> member.status() != null).map(ClusterConsole.MemberResult::properties).allMatch(properties ->
+        return view.reachable().map(ClusterConsole.MemberResult::properties).allMatch(properties ->
             MachineOptions.KEY_VALUE.equals(properties.get(AdminReply.MACHINE)) &&
                 Long.parseLong(properties.get(AdminReply.STATE_BYTES)) <= DIGESTED_BYTES_MAX);
-    }
-
-    private static void requireReply(final ClusterConsole.View view) {
-        if (view.failureReason() != null) {
-            throw new CliFailure("no member answers: " + view.failureReason());
-        }
     }
 
     /** Prints every member's digest, and fails unless all members of the configuration return the same one. */
     void digest() {
         final ClusterConsole.View view = console.queryOneCluster();
-        requireReply(view);
+        view.requireReply();
         if (view.leader() == null) {
             throw new CliFailure("no leader is available to choose the entry for the digests: cairn cluster status shows who is missing");
         }
@@ -90,7 +84,7 @@ final class ClusterInspection {
     }
 
     private static boolean areComparable(final ClusterConsole.View view) {
-        final List<String> machines = view.members().stream().filter(member -> member.status() != null)
+        final List<String> machines = view.reachable()
             .map(member -> member.properties().getOrDefault(AdminReply.MACHINE, "")).toList();
         return !machines.contains("") || machines.stream().allMatch(name -> name.isEmpty() || MachineOptions.KEY_VALUE.equals(name));
     }

@@ -181,12 +181,8 @@ final class ClusterReport {
     /** Formats the feature level in effect, and one line for each program that members run. */
     private static String builds(final ClusterConsole.View view) {
         final Map<String, List<Integer>> members = new LinkedHashMap<>();
-        for (final ClusterConsole.MemberResult member : view.members()) {
-            if (member.status() != null) {
-                final String build = member.properties().getOrDefault(AdminReply.BUILD, "of an older release");
-                members.computeIfAbsent(build, any -> new ArrayList<>()).add(member.id());
-            }
-        }
+        view.reachable().forEach(member -> members
+            .computeIfAbsent(member.properties().getOrDefault(AdminReply.BUILD, "of an older release"), any -> new ArrayList<>()).add(member.id()));
         final StringJoiner lines = new StringJoiner("\n", "", "\n");
         lines.add("feature level in effect: " + view.configuration().featureLevel());
         members.forEach((build, ids) -> lines.add("Cairn " + build + " runs on " + ids));

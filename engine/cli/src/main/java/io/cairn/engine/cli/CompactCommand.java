@@ -6,12 +6,8 @@ import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.CompactionStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,14 +28,8 @@ import java.util.concurrent.locks.LockSupport;
         "without one, only for the file that is being cleaned. Members compact one after the other while they serve. It can",
         "be interrupted at any time. Prints the bytes that snapshots and log take before and afterwards."
     })
-final class CompactCommand implements Runnable {
+final class CompactCommand extends Subcommand implements Runnable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
-
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory that no other process has open.")
     private List<String> positionals;
@@ -66,19 +56,18 @@ final class CompactCommand implements Runnable {
     @Override
     public void run() {
         if (cluster != null && (dataDir != null || positionals != null)) {
-            throw new ParameterException(spec.commandLine(), "name a data directory or a cluster, not both");
+            throw usageError("name a data directory or a cluster, not both");
         }
         if (cluster != null && configuration.firstGivenOption() != null) {
-            throw new ParameterException(spec.commandLine(), "--profile, --config and --set are for a data directory: members have their own");
+            throw usageError("--profile, --config and --set are for a data directory: members have their own");
         }
         if (cluster != null && machine.firstGivenOption() != null) {
-            throw new ParameterException(
-                spec.commandLine(), machine.firstGivenOption() + " is for a data directory: members run their own state machine");
+            throw usageError(machine.firstGivenOption() + " is for a data directory: members run their own state machine");
         }
         if (cluster == null) {
-            machine.check(spec.commandLine());
-            connection.rejectIfGiven(spec.commandLine());
-            compactDirectory(DirectoryArgument.parse(spec, dataDir, positionals).directory());
+            machine.check(command());
+            connection.rejectIfGiven(command());
+            compactDirectory(DirectoryArgument.parse(command(), dataDir, positionals).directory());
         } else {
             compactCluster();
         }
@@ -131,9 +120,7 @@ final class CompactCommand implements Runnable {
         final Json json = new Json().object().array("members");
         try (ClusterConsole console = new ClusterConsole(cluster, connection, timeoutNs)) {
             final ClusterConsole.View view = console.queryOneCluster();
-            if (view.failureReason() != null) {
-                throw new CliFailure("no member answers: " + view.failureReason());
-            }
+            view.requireReply();
             for (final ClusterConsole.MemberResult member : view.members()) {
                 final Object answer = member.status() == null ? member.failureReason() : compactMember(console, member);
                 if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {

@@ -120,6 +120,10 @@ public final class Console {
         err.flush();
     }
 
+    void warn(final String warning) {
+        err.println("cairn: warning: " + ErrorMessages.oneLine(warning));
+    }
+
     /** Returns true if an error line was already printed. */
     boolean hasFailed() {
         return hasFailed;

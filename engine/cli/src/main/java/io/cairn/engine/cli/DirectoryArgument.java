@@ -1,6 +1,6 @@
 package io.cairn.engine.cli;
 
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 import java.nio.file.Files;
@@ -15,13 +15,13 @@ record DirectoryArgument(Path directory, List<String> positionals) {
      * @param dataDir the value of {@code --data-dir}, or null.
      * @param positionals the positional arguments, or null if there are none.
      */
-    static DirectoryArgument parse(final CommandSpec spec, final Path dataDir, final List<String> positionals) {
+    static DirectoryArgument parse(final CommandLine command, final Path dataDir, final List<String> positionals) {
         final List<String> words = positionals == null ? List.of() : positionals;
         if (dataDir != null) {
             return new DirectoryArgument(dataDir, words);
         }
         if (words.isEmpty()) {
-            throw new ParameterException(spec.commandLine(), "name the data directory: " + spec.qualifiedName() + " DIR");
+            throw new ParameterException(command, "name the data directory: " + command.getCommandSpec().qualifiedName() + " DIR");
         }
         return new DirectoryArgument(Arguments.path(words.get(0)), words.subList(1, words.size()));
     }

@@ -4,12 +4,8 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,14 +26,8 @@ import java.util.concurrent.TimeUnit;
         "With --cluster it examines the network to each member instead: reachability, path MTU and socket buffers. Run it on a",
         "member's machine to test the paths between members."
     })
-final class DoctorCommand implements Runnable {
+final class DoctorCommand extends Subcommand implements Runnable {
     private static final long CLUSTER_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(8);
-
-    @Spec
-    private CommandSpec spec;
-
-    @ParentCommand
-    private CairnCommand root;
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory whose file system is examined (default: the working directory).")
     private Path positionalDir;
@@ -60,7 +50,7 @@ final class DoctorCommand implements Runnable {
     }
 
     private List<Finding> checkMachine() {
-        connection.rejectIfGiven(spec.commandLine());
+        connection.rejectIfGiven(command());
         final Path directory = dataDir != null ? dataDir : positionalDir != null ? positionalDir : Path.of("");
         final List<Finding> findings = new ArrayList<>(new SystemChecks(Path.of("/"), directory.toAbsolutePath().normalize()).findings());
         if (configuration.firstGivenOption() != null) {
@@ -82,18 +72,10 @@ final class DoctorCommand implements Runnable {
         if (configuration.firstGivenOption() != null) {
             throw usageError(configuration.firstGivenOption() + " is checked against this machine: leave out --cluster");
         }
-        try {
-            MemberList.checkEndpoints(cluster);
-        } catch (final IllegalArgumentException ex) {
-            throw usageError(ex.getMessage());
-        }
+        parse(() -> MemberList.checkEndpoints(cluster));
         try (ClusterConsole console = new ClusterConsole(cluster, connection, CLUSTER_TIMEOUT_NS)) {
             return new NetworkChecks(console, connection.mtuLength()).findings();
         }
-    }
-
-    private ParameterException usageError(final String message) {
-        return new ParameterException(spec.commandLine(), message);
     }
 
     private void show(final List<Finding> findings) {

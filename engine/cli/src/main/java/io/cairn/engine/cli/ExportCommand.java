@@ -6,11 +6,7 @@ import io.cairn.engine.versions.Version;
 import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -28,13 +24,7 @@ import java.nio.file.Path;
     name = "export",
     description = "Writes all tables, keys, values and expiry times of one consistent state to a file, for 'cairn import'.",
     footer = {"", "A cluster serves on meanwhile. A data directory is opened read-only, and must have no writer."})
-final class ExportCommand implements Runnable {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class ExportCommand extends Subcommand implements Runnable {
     @Mixin
     private StoreOptions store;
 
@@ -45,13 +35,13 @@ final class ExportCommand implements Runnable {
     public void run() {
         final boolean isStandardOutput = "-".equals(file.toString());
         if (isStandardOutput && root.isJson()) {
-            throw new ParameterException(spec.commandLine(), "standard output carries the export: it takes no --json");
+            throw usageError("standard output carries the export: it takes no --json");
         }
         final boolean isStream = isStandardOutput || isPipeOrDevice(file);
         if (!isStream) {
             checkNewFile();
         }
-        try (KvSource source = store.openSource(spec.commandLine(), root.console()); Version version = source.version()) {
+        try (KvSource source = store.openSource(command(), root.console()); Version version = source.version()) {
             final ExportSummary summary = isStandardOutput ? writeToStandardOutput(version) : isStream ? writeToPipe(version) : writeToFile(version);
             if (store.mayReadStale()) {
                 root.console().err().println("cairn: warning: with --read-from=local, the export may lack acknowledged writes after entry " +

@@ -1,6 +1,5 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.Backup;
 import io.cairn.engine.BackupFollower;
 
 import java.util.HashSet;
@@ -42,28 +41,21 @@ final class FollowReport {
     }
 
     private void warn(final BackupFollower.Status status) {
-        status.warnings().stream().filter(printed::add).forEach(this::warn);
-        status.gaps().stream().filter(printed::add).map(BackupCommand::describe).forEach(this::warn);
+        status.warnings().stream().filter(printed::add).forEach(console::warn);
+        status.gaps().stream().filter(printed::add).map(BackupCommand::describe).forEach(console::warn);
         if (status.isRunning() && !status.problem().equals(problem)) {
             problem = status.problem();
             if (!problem.isEmpty()) {
-                warn("the backup reaches entry " + status.index() + ", and is retried: " + problem);
+                console.warn("the backup reaches entry " + status.index() + ", and is retried: " + problem);
             }
         }
-    }
-
-    private void warn(final String line) {
-        console.err().println("cairn: warning: " + ErrorMessages.oneLine(line));
     }
 
     private void print(final BackupFollower.Status status) {
         if (isJson) {
             final Json json = new Json().object().put("index", status.index()).put("lagMs", status.lag().toMillis())
-                .put("problem", status.problem()).put("damaged", status.warnings().size()).array("gaps");
-            for (final Backup.Gap gap : status.gaps()) {
-                json.object().put("firstIndex", gap.firstIndex()).put("lastIndex", gap.lastIndex()).endObject();
-            }
-            console.printLine(json.endArray().endObject().toString());
+                .put("problem", status.problem()).put("damaged", status.warnings().size());
+            console.printLine(BackupCommand.putGaps(json, status.gaps()).endObject().toString());
         } else {
             console.printLine("index=" + status.index() + " lag=" + status.lag().toMillis() + "ms gaps=" + status.gaps().size());
         }

@@ -8,11 +8,8 @@ import io.cairn.engine.export.Importer;
 import io.cairn.engine.export.InvalidExportException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -31,13 +28,7 @@ import java.util.List;
         "A whole file is verified before anything is written, and a pipe row by row; either may be compressed with gzip. Keys whose time has passed "
             + "stay absent. Readers see the rows as they arrive. An import that was interrupted can be repeated with --merge."
     })
-final class ImportCommand implements Runnable {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class ImportCommand extends Subcommand implements Runnable {
     @Mixin
     private StoreOptions store;
 
@@ -98,7 +89,7 @@ final class ImportCommand implements Runnable {
 
     /** @param rows the number of rows in a file; -1 for a pipe. */
     private void write(final ExportReader reader, final String name, final Validation survey, final long rows) {
-        try (KvTarget target = store.open(spec.commandLine(), root.console(), KvNode.Purpose.WRITE, false);
+        try (KvTarget target = store.open(command(), root.console(), KvNode.Purpose.WRITE, false);
             KeyValueStore tables = target.keyValueStore()) {
             check(survey, target, tables);
             // The writer of a pipe can block a read for any time, so a signal must end the process at once.

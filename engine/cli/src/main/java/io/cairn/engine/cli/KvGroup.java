@@ -6,17 +6,12 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.config.ValueType;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 import java.util.ArrayList;
@@ -32,13 +27,7 @@ import java.util.List;
         "Write commands create the directory. get, scan and tables open it read-only where they can, so several may run at once.",
         "Keys and values are bytes; arguments are used exactly as typed."
     })
-final class KvGroup {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class KvGroup extends Subcommand {
     @Mixin
     private StoreOptions store;
 
@@ -71,7 +60,7 @@ final class KvGroup {
     }
 
     private KvTarget open(final KvNode.Purpose purpose, final boolean isNamed) {
-        return store.open(subcommand(), root.console(), purpose, isNamed);
+        return store.open(command(), root.console(), purpose, isNamed);
     }
 
     /**
@@ -100,14 +89,6 @@ final class KvGroup {
         return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), isEscaped));
     }
 
-    private ParameterException usageError(final String message) {
-        return new ParameterException(subcommand(), message);
-    }
-
-    private CommandLine subcommand() {
-        return spec.commandLine().getParseResult().subcommand().commandSpec().commandLine();
-    }
-
     @Command(name = "put", description = "Sets a key.")
     void put(
         @Parameters(paramLabel = "KEY", description = "1 to 32,768 bytes.") final String key,
@@ -120,7 +101,7 @@ final class KvGroup {
 
     @Command(name = "get", description = "Prints the value of a key and a newline; exit code 1 if the key does not exist.")
     void get(@Parameters(paramLabel = "KEY") final String key) {
-        try (KvSource node = store.openSource(subcommand(), root.console())) {
+        try (KvSource node = store.openSource(command(), root.console())) {
             commands(node, false).get(key);
         }
     }
@@ -140,7 +121,7 @@ final class KvGroup {
         if (limit != null && limit < 1) {
             throw usageError("--limit=" + limit + " is out of bounds; it takes rows from 1");
         }
-        try (KvSource node = store.openSource(subcommand(), root.console())) {
+        try (KvSource node = store.openSource(command(), root.console())) {
             commands(node, false).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
         }
     }
@@ -234,7 +215,7 @@ final class KvGroup {
         if (skip < 0) {
             throw usageError("--skip=" + skip + " is out of bounds; it takes lines from 0");
         }
-        final SortedLineWriter.Destination sorted = sort.destination(subcommand(), table);
+        final SortedLineWriter.Destination sorted = sort.destination(command(), table);
         final KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
             load.run(node, tableId(node, true), ttl.ms(), sorted);
@@ -254,7 +235,7 @@ final class KvGroup {
     @Command(name = "leases", description = "Prints the leases with their remaining time and number of keys, or the tables and keys of one.")
     void leases(@Parameters(paramLabel = "ID", arity = "0..1", converter = KvLeases.Id.class) final Long leaseId) {
         rejectTableOption("leases covers all tables");
-        try (KvSource node = store.openSource(subcommand(), root.console())) {
+        try (KvSource node = store.openSource(command(), root.console())) {
             KvLeases.print(node, leaseId, root.console(), root.isJson());
         }
     }
@@ -264,7 +245,7 @@ final class KvGroup {
         @Option(names = "--sizes", description = "Add estimates of each table's rows, and of the bytes of its keys and values, separated by tabs.")
         final boolean withSizes) {
         rejectTableOption("tables lists all tables");
-        try (KvSource node = store.openSource(subcommand(), root.console()); KeyValueStore tables = node.keyValueStore()) {
+        try (KvSource node = store.openSource(command(), root.console()); KeyValueStore tables = node.keyValueStore()) {
             final List<String> names = tables.tableNames();
             final Json json = new Json().object().array("tables");
             names.forEach(json::add);

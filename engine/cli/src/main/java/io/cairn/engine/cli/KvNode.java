@@ -72,7 +72,7 @@ final class KvNode implements KvTarget {
     }
 
     static void warn(final List<String> warnings, final Console console) {
-        warnings.forEach(warning -> console.err().println("cairn: warning: " + ErrorMessages.oneLine(warning)));
+        warnings.forEach(console::warn);
         // Warn only about missing native code. The other platform fallbacks merely cost speed, which does not justify a warning on every command.
         Fallbacks.taken().stream().filter(fallback -> Fallbacks.NATIVE_CODE.equals(fallback.name()))
             .forEach(fallback -> console.err().println("cairn: warning: " + fallback.message()));

@@ -53,7 +53,7 @@ final class KvReadOnly implements KvSource {
             // A JVM flag or a library is missing, which the engine's start names.
             return null;
         }
-        node.onWarning(warning -> console.err().println("cairn: warning: " + ErrorMessages.oneLine(warning)));
+        node.onWarning(console::warn);
         KvNode.warn(configuration.inputWarnings(), console);
         return new KvReadOnly(node, console.interruption());
     }

@@ -7,13 +7,8 @@ import io.cairn.engine.lease.Leases;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.fsm.lease.LeaseRules;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -34,23 +29,10 @@ import java.util.stream.Stream;
         "The command gets the fencing token in CAIRN_LOCK_TOKEN. If the lease is in doubt or lost, the command and its descendants get",
         "SIGTERM, then SIGKILL after a tenth of --ttl, and the exit code is 1. Nothing stops them if this process is paused or killed."
     })
-final class LockCommand implements Callable<Integer> {
+final class LockCommand extends ClusterClientCommand implements Callable<Integer> {
     private static final long POLL_MS = 20;
     /** A lease cannot expire within this share of its time to live after it has come into doubt. */
     private static final int GRACE_PER_TTL = 10;
-
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
-    @Option(names = "--cluster", required = true, paramLabel = "HOST:PORT,...",
-        description = "Some or all cluster members, with the addresses they were started with.")
-    private String cluster;
-
-    @Mixin
-    private ConnectionOptions connection;
 
     @Option(names = "--ttl", paramLabel = "DURATION", defaultValue = "10s", converter = TtlOption.Millis.class,
         description = "How long the lock outlasts this process if it dies; at least 2s (default: ${DEFAULT-VALUE}).")
@@ -70,7 +52,7 @@ final class LockCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         checkArguments();
         final Interruption interruption = root.console().interruption();
-        try (CairnClient client = CairnClient.connect(connection.context(cluster)); Leases leases = Leases.of(client)) {
+        try (CairnClient client = connect(); Leases leases = Leases.of(client)) {
             interruption.deferExit(true);
             interruption.extendTimeout(TimeUnit.MILLISECONDS.toNanos(ttlMs / GRACE_PER_TTL));
             // Closing the leases releases the lock.
@@ -80,21 +62,17 @@ final class LockCommand implements Callable<Integer> {
 
     private void checkArguments() {
         if (ttlMs < LeaseRules.TTL_MIN_MS || ttlMs > LeaseRules.TTL_MAX_MS) {
-            throw new ParameterException(spec.commandLine(), "--ttl is out of bounds; it takes 2s to 365d");
+            throw usageError("--ttl is out of bounds; it takes 2s to 365d");
         }
         if (root.isJson()) {
-            throw new ParameterException(spec.commandLine(), "lock prints only what its command prints: it takes no --json");
+            throw usageError("lock prints only what its command prints: it takes no --json");
         }
         // Java would pass such a word on with question marks in it.
         final Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
         if (!command.stream().allMatch(word -> charset.newEncoder().canEncode(word))) {
-            throw new ParameterException(spec.commandLine(), "COMMAND is not text in this locale (" + charset + "): set LC_ALL=C.UTF-8");
+            throw usageError("COMMAND is not text in this locale (" + charset + "): set LC_ALL=C.UTF-8");
         }
-        try {
-            QueueEntry.prefix(name);
-        } catch (final IllegalArgumentException ex) {
-            throw new ParameterException(spec.commandLine(), ex.getMessage());
-        }
+        parse(() -> QueueEntry.prefix(name));
     }
 
     /** A signal closes the lease, which ends the wait and leaves the queue at once. */

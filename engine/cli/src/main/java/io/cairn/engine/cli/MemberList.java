@@ -56,11 +56,12 @@ final class MemberList {
         }
     }
 
-    /** Validates a comma-separated list of HOST:PORT endpoints. */
-    static void checkEndpoints(final String endpoints) {
+    /** Validates a comma-separated list of HOST:PORT endpoints, and returns it. */
+    static String checkEndpoints(final String endpoints) {
         for (final String endpoint : endpoints.split(",", -1)) {
             checkEndpoint(endpoint.strip());
         }
+        return endpoints;
     }
 
     private static void checkPorts(final Map<Integer, String> members) {

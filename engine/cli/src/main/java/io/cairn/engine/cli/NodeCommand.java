@@ -10,11 +10,7 @@ import org.agrona.CloseHelper;
 import org.agrona.nio.TransportPoller;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.security.Security;
@@ -39,7 +35,7 @@ import java.util.concurrent.TimeUnit;
         "node.log-level, node.machine, node.class-path, node.machine-name, beside the keys of cairn profile.",
         "Events are logged to standard error, one per line with time, level and logger."
     })
-final class NodeCommand implements Runnable {
+final class NodeCommand extends Subcommand implements Runnable {
     private static final Set<String> FILE_KEYS = new TreeSet<>(
         List.of("id", "members", "data-dir", "bootstrap", "profile", "secret-file", "cacert", "cert", "key", "log-level", "machine", "class-path",
             "machine-name"));
@@ -48,12 +44,6 @@ final class NodeCommand implements Runnable {
     private static final String DNS_TTL_PROPERTY = "networkaddress.cache.ttl";
     private static final String DNS_TTL_FALLBACK_PROPERTY = "sun.net.inetaddr.ttl";
     private static final String LOOPBACK = "127.0.0.1:";
-
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--id", paramLabel = "N", description = "Id of this member: 0 to 31.")
     private String id;
@@ -108,8 +98,8 @@ final class NodeCommand implements Runnable {
             readFile();
         }
         EventLogging.show(logLevel);
-        machine.check(spec.commandLine());
-        tls.check(spec.commandLine());
+        machine.check(command());
+        tls.check(command());
         if (dataDir == null) {
             throw usageError("name the data directory with --data-dir");
         }
@@ -134,10 +124,6 @@ final class NodeCommand implements Runnable {
         if (Security.getProperty(DNS_TTL_PROPERTY) == null && System.getProperty(DNS_TTL_FALLBACK_PROPERTY) == null) {
             Security.setProperty(DNS_TTL_PROPERTY, "1");
         }
-    }
-
-    private ParameterException usageError(final String message) {
-        return new ParameterException(spec.commandLine(), message);
     }
 
     /** Reads the {@code node.*} keys of the configuration file. Options on the command line take precedence. */
@@ -190,14 +176,8 @@ final class NodeCommand implements Runnable {
         if (id == null || members == null) {
             throw usageError("name this member with --id and all members with --members");
         }
-        final int self;
-        final Map<Integer, String> list;
-        try {
-            self = MemberList.id(id);
-            list = MemberList.parse(members);
-        } catch (final IllegalArgumentException ex) {
-            throw usageError(ex.getMessage());
-        }
+        final int self = parse(() -> MemberList.id(id));
+        final Map<Integer, String> list = parse(() -> MemberList.parse(members));
         if (!list.containsKey(self)) {
             throw usageError("member " + self + " is not among the members " + list.keySet() + ": list it, with its endpoint");
         }

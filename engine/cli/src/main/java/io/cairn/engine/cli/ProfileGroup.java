@@ -9,12 +9,8 @@ import io.cairn.engine.config.Profile;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ValueType;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,14 +26,8 @@ import java.util.Properties;
     name = "profile",
     description = "Shows the configuration profiles, and where each value in effect comes from.",
     synopsisSubcommandLabel = "COMMAND")
-final class ProfileGroup {
+final class ProfileGroup extends Subcommand {
     private static final String AUTO = "auto";
-
-    @Spec
-    private CommandSpec spec;
-
-    @ParentCommand
-    private CairnCommand root;
 
     @Command(name = "list", description = "Lists the shipped profiles.")
     void list() {
@@ -93,7 +83,7 @@ final class ProfileGroup {
         final ConfigurationBuilder builder = EffectiveConfiguration.builder().file(file);
         if (cores != null) {
             if (cores < 1) {
-                throw new ParameterException(spec.subcommands().get("explain"), "--cores=" + cores + " is out of bounds; it takes 1 or more");
+                throw usageError("--cores=" + cores + " is out of bounds; it takes 1 or more");
             }
             builder.cores(cores);
         }

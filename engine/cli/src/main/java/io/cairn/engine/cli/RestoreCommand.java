@@ -6,12 +6,8 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.snapshot.SnapshotManifest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,13 +23,7 @@ import java.util.List;
         "To undo a mistake at entry N, restore --until N-1 from a backup taken with --log. TIME is local unless it names a zone:",
         "'2026-03-14 09:30:00', 2026-03-14T08:30:00Z, 09:30, 'yesterday 17:00 UTC', '10 minutes ago'."
     })
-final class RestoreCommand implements Runnable {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class RestoreCommand extends Subcommand implements Runnable {
     @Parameters(paramLabel = "BACKUP", description = "Directory that cairn backup wrote.")
     private Path backup;
 
@@ -55,10 +45,9 @@ final class RestoreCommand implements Runnable {
     @Override
     public void run() {
         if (isListing ? dataDir != null || until != null || name != null : dataDir == null) {
-            throw new ParameterException(
-                spec.commandLine(), isListing ? "--list restores nothing; use it alone" : "Missing required option: '--to=DIR'");
+            throw usageError(isListing ? "--list restores nothing; use it alone" : "Missing required option: '--to=DIR'");
         }
-        final RestorePoint point = RestorePoint.ofOption(spec.commandLine(), until);
+        final RestorePoint point = RestorePoint.ofOption(command(), until);
         if (!Files.isDirectory(backup)) {
             throw new CliFailure(backup + ": no such directory; name one that cairn backup wrote");
         }

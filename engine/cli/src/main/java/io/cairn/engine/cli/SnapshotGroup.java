@@ -39,7 +39,7 @@ final class SnapshotGroup extends DirectoryGroup {
     @Command(name = "list", description = "Lists the snapshots, the oldest first. A part only holds pages of newer ones, and cannot be restored.")
     void list(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
-        final Path dir = argument("list", words).subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         final Survey survey = verifier.survey(dir);
         if (!root.isJson()) {
@@ -71,7 +71,7 @@ final class SnapshotGroup extends DirectoryGroup {
     void show(@Parameters(arity = "0..2", paramLabel = "DIR|NAME",
         description = "Data directory or snapshot directory, then the name of a snapshot (default: the newest).") final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
-        final DirectoryArgument argument = argument("show", words);
+        final DirectoryArgument argument = argument(words);
         final Path dir = argument.subdirectoryOrSelf(SUBDIRECTORY);
         final Survey survey = verifier.survey(dir);
         final String name = argument.positionals().isEmpty() ? newest(requireSnapshots(verifier, dir), survey) : selectedNames(
@@ -123,7 +123,7 @@ final class SnapshotGroup extends DirectoryGroup {
         description = "Data directory or snapshot directory, then names of snapshots (default: all).") final List<String> words) {
         final StorageIo io = new MappedStorageIo();
         final SnapshotVerifier verifier = new SnapshotVerifier(io);
-        final DirectoryArgument argument = argument("verify", words);
+        final DirectoryArgument argument = argument(words);
         final Path dir = argument.subdirectoryOrSelf(SUBDIRECTORY);
         final List<String> names = argument.positionals().isEmpty() ? requireSnapshots(verifier, dir) : selectedNames(verifier, dir, argument);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
@@ -190,8 +190,8 @@ final class SnapshotGroup extends DirectoryGroup {
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory.") final List<String> words,
         @Mixin final ConfigurationOptions configuration,
         @Mixin final MachineOptions machine) {
-        machine.check(subcommand("take").commandLine());
-        final Path dir = argument("take", words).directory();
+        machine.check(command());
+        final Path dir = argument(words).directory();
         final SnapshotManifest manifest;
         try (KvNode node = KvNode.open(dir, configuration, machine, root.console())) {
             final CompletableFuture<SnapshotManifest> taken = node.engine().takeSnapshot();

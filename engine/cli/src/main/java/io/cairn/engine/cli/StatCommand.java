@@ -5,12 +5,8 @@ import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,13 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Implements {@code cairn stat}, which shows the live counters of a node in another process, once or periodically. */
 @Command(name = "stat", description = "Shows the live counters and the distinct errors of a node that runs in another process.")
-final class StatCommand implements Runnable {
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
+final class StatCommand extends Subcommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory of the node, or its counters file.")
     private Path place;
 
@@ -45,10 +35,10 @@ final class StatCommand implements Runnable {
     @Override
     public void run() {
         if ((place == null) == (dataDir == null)) {
-            throw new ParameterException(spec.commandLine(), "name the data directory of the node, once");
+            throw usageError("name the data directory of the node, once");
         }
         if (watchSeconds != null && !(watchSeconds > 0 && watchSeconds <= 86_400)) {
-            throw new ParameterException(spec.commandLine(), "--watch=" + watchSeconds + " is out of bounds; it takes seconds above 0 to 86400");
+            throw usageError("--watch=" + watchSeconds + " is out of bounds; it takes seconds above 0 to 86400");
         }
         final Path named = place == null ? dataDir : place;
         final Path file = Files.isDirectory(named) ? named.resolve(ConfigKeys.COUNTERS_FILE.defaultValue()) : named;

@@ -24,7 +24,7 @@ final class WalGroup extends DirectoryGroup {
     void dump(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words, @Mixin final WalDump.Selection selection) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = argument("dump", words).subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
         new WalDump(log(io, dir), selection, root).run(dir);
     }
 
@@ -34,7 +34,7 @@ final class WalGroup extends DirectoryGroup {
         "Stop the node first: writes in progress are reported as damage."})
     void verify(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = argument("verify", words).subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
         log(io, dir);
         final WalVerification verification = WalRehearsal.verify(io, dir);
         final List<WalFinding> findings = verification.findings();
@@ -74,9 +74,9 @@ final class WalGroup extends DirectoryGroup {
     void replay(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or a copy of one.") final List<String> words,
         @Mixin final WalReplay.Options options) throws IOException {
-        final DirectoryArgument argument = argument("replay", words);
+        final DirectoryArgument argument = argument(words);
         argument.subdirectoryOrSelf(SUBDIRECTORY);
-        new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), subcommand("replay"));
+        new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), command().getCommandSpec());
     }
 
     private static WalInspector log(final StorageIo io, final Path dir) {

@@ -129,7 +129,7 @@ final class WalReplay {
             replay.checkStillUnused();
             final List<String> shown = replay.findings().stream().limit(shownCount).map(String::valueOf).toList();
             replay.warnings().stream().filter(warning -> !shown.contains(warning))
-                .forEach(warning -> root.console().err().println("cairn: warning: " + ErrorMessages.oneLine(warning)));
+                .forEach(root.console()::warn);
             showEnd(replay, startIndex, seconds);
             failOnDifference(replay);
         }

@@ -12,12 +12,7 @@ import io.cairn.fsm.CommandChanges;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,23 +32,10 @@ import java.util.function.LongSupplier;
         "between them. With --json, each line is a document. To resume, pass the last index plus one to --from, and the history",
         "(in each document of --all-events --json) to --history."
     })
-final class WatchCommand implements Runnable {
+final class WatchCommand extends ClusterClientCommand implements Runnable {
     private static final int POLL_LIMIT = 256;
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(4);
-
-    @ParentCommand
-    private CairnCommand root;
-
-    @Spec
-    private CommandSpec spec;
-
-    @Option(names = "--cluster", required = true, paramLabel = "HOST:PORT,...",
-        description = "Some or all cluster members, with the addresses they were started with.")
-    private String cluster;
-
-    @Mixin
-    private ConnectionOptions connection;
 
     @Option(names = "--from", paramLabel = "INDEX", description = "First entry of the log (default: what is committed from now on).")
     private Long fromIndex;
@@ -82,20 +64,20 @@ final class WatchCommand implements Runnable {
     @Override
     public void run() {
         if (fromIndex != null && fromIndex < 1) {
-            throw new ParameterException(spec.commandLine(), "--from=" + fromIndex + " is out of bounds; entries are numbered from 1");
+            throw usageError("--from=" + fromIndex + " is out of bounds; entries are numbered from 1");
         }
         if (limit < 1) {
-            throw new ParameterException(spec.commandLine(), "--limit=" + limit + " is out of bounds; it takes 1 or more");
+            throw usageError("--limit=" + limit + " is out of bounds; it takes 1 or more");
         }
         if (history != null) {
             if (!history.matches("(?i)(0x)?[0-9a-f]{1,16}")) {
-                throw new ParameterException(spec.commandLine(), "--history=" + history + " is not an id of up to 16 hexadecimal digits");
+                throw usageError("--history=" + history + " is not an id of up to 16 hexadecimal digits");
             }
             requiredHistoryId = Long.parseUnsignedLong(history.replaceFirst("(?i)^0x", ""), 16);
         }
         final Interruption interruption = root.console().interruption();
         interruption.expectSignal();
-        try (CairnClient client = CairnClient.connect(connection.context(cluster)); KeyValueStore store = client.keyValueStore()) {
+        try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
             watch(client, store, interruption);
         }
     }
