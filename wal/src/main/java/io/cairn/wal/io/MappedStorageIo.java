@@ -14,7 +14,7 @@ import java.util.List;
  * <p>A process that was killed on Windows may leave renames that are recorded in marker files but not yet carried out. On every system, listing and
  * reading a directory take these renames into account, and locking the directory completes them.
  */
-public final class MappedStorageIo implements StorageIo {
+public final class MappedStorageIo extends ForwardingStorageIo {
     /** The name of the lock file in a locked directory. */
     public static final String LOCK_FILE_NAME = "lock";
 
@@ -22,24 +22,14 @@ public final class MappedStorageIo implements StorageIo {
     /** Shared by all instances, because on Windows it must track every file that the process has open. */
     private static final StorageIo FILES = OperatingSystem.CURRENT.renamesFilesInUse() ? SYSTEM : new WindowsStorageIo(SYSTEM);
 
-    /** Creates a handle to the real file system. */
+    /** Creates a handle to the real file system. Native code is loaded on first use. */
     public MappedStorageIo() {
-        // There is nothing to set up. Native code is loaded on first use.
-    }
-
-    @Override
-    public void createDirectories(final Path dir) {
-        FILES.createDirectories(dir);
+        super(FILES);
     }
 
     @Override
     public void overwriteInPlace(final Path dir) {
         FILES.overwriteInPlace(dir);
-    }
-
-    @Override
-    public boolean exists(final Path path) {
-        return FILES.exists(path);
     }
 
     @Override
@@ -73,26 +63,6 @@ public final class MappedStorageIo implements StorageIo {
     }
 
     @Override
-    public void rename(final Path from, final Path to) {
-        FILES.rename(from, to);
-    }
-
-    @Override
-    public void delete(final Path path) {
-        FILES.delete(path);
-    }
-
-    @Override
-    public void link(final Path existing, final Path link) {
-        FILES.link(existing, link);
-    }
-
-    @Override
-    public void forceDirectory(final Path dir) {
-        FILES.forceDirectory(dir);
-    }
-
-    @Override
     public DirectoryLock lock(final Path dir) {
         return FILES == SYSTEM ? PendingRename.lockAndComplete(SYSTEM, dir, List.of()) : FILES.lock(dir);
     }
@@ -103,28 +73,8 @@ public final class MappedStorageIo implements StorageIo {
     }
 
     @Override
-    public String lockHolder(final Path dir) {
-        return FILES.lockHolder(dir);
-    }
-
-    @Override
-    public String bootId() {
-        return FILES.bootId();
-    }
-
-    @Override
-    public long usableSpaceBytes(final Path dir) {
-        return FILES.usableSpaceBytes(dir);
-    }
-
-    @Override
     public void evict(final Path file, final long position, final long length) {
         FILES.evict(file, position, length);
-    }
-
-    @Override
-    public long reusableBytes(final Path file) {
-        return FILES.reusableBytes(file);
     }
 
     @Override
@@ -134,10 +84,5 @@ public final class MappedStorageIo implements StorageIo {
         } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
             return false;
         }
-    }
-
-    @Override
-    public boolean isUnshared(final Path file) {
-        return FILES.isUnshared(file);
     }
 }

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * <p>Thread-safe. This object's monitor guards the file names, and reads and writes do not acquire it.
  */
-final class WindowsStorageIo implements StorageIo {
+final class WindowsStorageIo extends ForwardingStorageIo {
     private static final String HIDDEN_SUFFIX = ".cairn-deleted";
 
     private final StorageIo system;
@@ -26,6 +26,7 @@ final class WindowsStorageIo implements StorageIo {
     private final List<Path> lockedDirectories = new ArrayList<>();
 
     WindowsStorageIo(final StorageIo system) {
+        super(system);
         this.system = system;
     }
 
@@ -248,35 +249,5 @@ final class WindowsStorageIo implements StorageIo {
     public synchronized boolean isUnshared(final Path file) {
         final Path stored = storedPath(file);
         return stored != null && !isOpen(stored) && system.isUnshared(stored);
-    }
-
-    @Override
-    public void createDirectories(final Path dir) {
-        system.createDirectories(dir);
-    }
-
-    @Override
-    public void forceDirectory(final Path dir) {
-        system.forceDirectory(dir);
-    }
-
-    @Override
-    public String lockHolder(final Path dir) {
-        return system.lockHolder(dir);
-    }
-
-    @Override
-    public String bootId() {
-        return system.bootId();
-    }
-
-    @Override
-    public long usableSpaceBytes(final Path dir) {
-        return system.usableSpaceBytes(dir);
-    }
-
-    @Override
-    public long randomId() {
-        return system.randomId();
     }
 }
