@@ -58,10 +58,6 @@ final class Session {
         return (int) sequenceNumber & slotMask;
     }
 
-    int slotCount() {
-        return slotBytes.length;
-    }
-
     int slotBytes(final long sequenceNumber) {
         return slotBytes[slot(sequenceNumber)];
     }

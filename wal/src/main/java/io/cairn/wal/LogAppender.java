@@ -347,14 +347,6 @@ final class LogAppender {
         return segment.bytesBefore() + segment.publishedEnd();
     }
 
-    Segment tail() {
-        return tail;
-    }
-
-    long nextIndex() {
-        return nextIndex;
-    }
-
     long lastTerm() {
         return lastTerm;
     }

@@ -1,7 +1,5 @@
 package io.cairn.wal;
 
-import java.util.Locale;
-
 /**
  * Classifies an entry that recovery finds not to be intact. Each constant is one row of the recovery table in docs/formats/wal.md, and every
  * combination of evidence matches exactly one row.
@@ -24,13 +22,7 @@ enum Verdict {
 
     /** The value that a row of the table requires of one kind of evidence. */
     private enum Condition {
-        YES("yes"), NO("no"), ANY("–");
-
-        private final String text;
-
-        Condition(final String text) {
-            this.text = text;
-        }
+        YES, NO, ANY;
 
         boolean matches(final boolean fact) {
             return this == ANY || (this == YES) == fact;
@@ -40,25 +32,19 @@ enum Verdict {
     /** The action that recovery takes for a verdict. */
     enum RecoveryAction {
         /** The damage is reported, and the log starts after it. */
-        PASSED("reported, the log begins after it"),
+        PASSED,
 
         /** The log is not opened, and no file is changed. */
-        REFUSED("refused"),
+        REFUSED,
 
         /** The entry's bytes are copied to a file for inspection, and the log is then truncated before the entry. */
-        KEPT_ASIDE("set aside, then truncated"),
+        KEPT_ASIDE,
 
         /** The entry stays in the log as part of a faulty range, to be repaired from a peer. */
-        FAULTY("a faulty range"),
+        FAULTY,
 
         /** The entry and everything after it are zeroed. */
-        CUT("cut");
-
-        private final String text;
-
-        RecoveryAction(final String text) {
-            this.text = text;
-        }
+        CUT
     }
 
     private final Condition synced;
@@ -98,11 +84,5 @@ enum Verdict {
 
     RecoveryAction action(final boolean isSingle) {
         return isSingle ? singleNodeAction : memberAction;
-    }
-
-    /** Formats this verdict as its row of the Markdown table in docs/formats/wal.md. */
-    String toTableRow() {
-        final String name = name().toLowerCase(Locale.ROOT);
-        return "| " + String.join(" | ", synced.text, marked.text, covered.text, name, singleNodeAction.text, memberAction.text) + " |";
     }
 }

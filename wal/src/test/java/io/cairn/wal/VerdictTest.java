@@ -7,6 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -46,8 +49,29 @@ class VerdictTest {
     @Test
     void shouldStandInThePageAsItIs() throws IOException {
         final List<String> page = Files.readAllLines(PAGE);
-        final int first = page.indexOf(Verdict.values()[0].toTableRow());
-        final List<String> rows = Arrays.stream(Verdict.values()).map(Verdict::toTableRow).toList();
+        final int first = page.indexOf(row(Verdict.values()[0]));
+        final List<String> rows = Arrays.stream(Verdict.values()).map(VerdictTest::row).toList();
         assertEquals(rows, page.subList(Math.max(0, first), Math.max(0, first) + rows.size()));
+    }
+
+    private static String row(final Verdict verdict) {
+        final IntPredicate matches = facts -> verdict.matches((facts & 1) != 0, (facts & 2) != 0, (facts & 4) != 0);
+        return "| " + String.join(" | ", condition(matches, 1), condition(matches, 2), condition(matches, 4),
+            verdict.name().toLowerCase(Locale.ROOT), text(verdict.action(true)), text(verdict.action(false))) + " |";
+    }
+
+    private static String condition(final IntPredicate matches, final int fact) {
+        final int[] values = IntStream.range(0, 8).filter(matches).map(facts -> facts & fact).distinct().toArray();
+        return values.length == 2 ? "–" : values[0] == 0 ? "no" : "yes";
+    }
+
+    private static String text(final Verdict.RecoveryAction action) {
+        return switch (action) {
+            case PASSED -> "reported, the log begins after it";
+            case REFUSED -> "refused";
+            case KEPT_ASIDE -> "set aside, then truncated";
+            case FAULTY -> "a faulty range";
+            case CUT -> "cut";
+        };
     }
 }
