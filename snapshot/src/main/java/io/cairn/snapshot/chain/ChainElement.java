@@ -97,10 +97,9 @@ public final class ChainElement implements AutoCloseable {
     }
 
     private static void checkFileChecksum(final PageHeader header, final PageIndex index, final int stated, final Findings findings) {
-        final Checksums checksums = new Checksums();
-        int folded = checksums.fold(0, PageFile.headerChecksum(header));
+        int folded = Checksums.fold(0, PageFile.headerChecksum(header));
         for (int rank = 0; rank < index.stored().cardinality(); rank++) {
-            folded = checksums.fold(folded, index.checksum(rank));
+            folded = Checksums.fold(folded, index.checksum(rank));
         }
         if (folded != stated) {
             findings.add(PageIndex.FILE_NAME, 0, -1, "its page checksums fold to " + Checksums.hex(folded) + ", the manifest says " +

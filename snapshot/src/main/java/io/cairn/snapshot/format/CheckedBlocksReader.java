@@ -66,7 +66,6 @@ final class CheckedBlocksReader implements AutoCloseable {
         final StorageFile file, final String name, final int blocks, final UnsafeBuffer payload, final Findings findings) {
         final ByteBuffer memory = ByteBuffer.allocateDirect(Math.min(BLOCKS_PER_READ, blocks) * BLOCK_LENGTH);
         final UnsafeBuffer raw = new UnsafeBuffer(memory);
-        final Checksums checksums = new Checksums();
         int checksum = 0;
         for (int first = 0; first < blocks; first += BLOCKS_PER_READ) {
             final int count = Math.min(BLOCKS_PER_READ, blocks - first);
@@ -82,7 +81,7 @@ final class CheckedBlocksReader implements AutoCloseable {
                 } else if (number != first + i) {
                     findings.add(name, position + offset + NUMBER_OFFSET, -1, "block " + (first + i) + " holds block " + number);
                 }
-                checksum = checksums.fold(checksum, stated);
+                checksum = Checksums.fold(checksum, stated);
                 payload.putBytes((first + i) * PAYLOAD_LENGTH, raw, offset, PAYLOAD_LENGTH);
             }
         }

@@ -27,7 +27,6 @@ final class CheckedBlocksWriter {
 
     private final StorageFile file;
     private final UnsafeBuffer buffer;
-    private final Checksums checksums;
     private final int capacity;
     private int blockOffset;
     private int payloadOffset;
@@ -35,10 +34,9 @@ final class CheckedBlocksWriter {
     private int checksum;
     private long position;
 
-    CheckedBlocksWriter(final StorageFile file, final UnsafeBuffer buffer, final Checksums checksums) {
+    CheckedBlocksWriter(final StorageFile file, final UnsafeBuffer buffer) {
         this.file = file;
         this.buffer = buffer;
-        this.checksums = checksums;
         capacity = buffer.capacity() / BLOCK_LENGTH * BLOCK_LENGTH;
     }
 
@@ -82,7 +80,7 @@ final class CheckedBlocksWriter {
         buffer.putInt(blockOffset + NUMBER_OFFSET, blockNumber++, LITTLE_ENDIAN);
         final int crc = Checksums.of(buffer, blockOffset, CRC_OFFSET);
         buffer.putInt(blockOffset + CRC_OFFSET, crc, LITTLE_ENDIAN);
-        checksum = checksums.fold(checksum, crc);
+        checksum = Checksums.fold(checksum, crc);
         payloadOffset = 0;
         blockOffset += BLOCK_LENGTH;
         if (blockOffset == capacity) {

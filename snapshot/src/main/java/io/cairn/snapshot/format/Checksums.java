@@ -11,26 +11,7 @@ import java.util.HexFormat;
  * Thread-safe.
  */
 public final class Checksums {
-    private static final int POLYNOMIAL = 0x82F6_3B78;
-    /**
-     * The slicing-by-8 table: row n holds the CRC of each byte followed by n zeros. It is used because startup combines one checksum per page before
-     * the JDK's CRC32C has been JIT-compiled.
-     */
-    private static final int[] TABLE = newTable();
-
-    private static int[] newTable() {
-        final int[] table = new int[Long.BYTES * 256];
-        for (int value = 0; value < 256; value++) {
-            int crc = value;
-            for (int bit = 0; bit < Byte.SIZE; bit++) {
-                crc = crc >>> 1 ^ POLYNOMIAL & -(crc & 1);
-            }
-            table[value] = crc;
-        }
-        for (int i = 256; i < table.length; i++) {
-            table[i] = table[i - 256] >>> 8 ^ table[table[i - 256] & 0xFF];
-        }
-        return table;
+    private Checksums() {
     }
 
     /** Returns the CRC32C of off-heap memory. */
@@ -49,14 +30,7 @@ public final class Checksums {
     }
 
     /** Combines a file's running checksum with the checksum of its next block. */
-    public int fold(final int fileChecksum, final int blockChecksum) {
-        return ~(slice(4, ~fileChecksum) ^ slice(0, blockChecksum));
-    }
-
-    /** Returns the contribution to a CRC of a 4-byte word that is followed by {@code following} more bytes. */
-    private static int slice(final int following, final int word) {
-        final int row = following << 8;
-        return TABLE[row + 768 + (word & 0xFF)] ^ TABLE[row + 512 + (word >>> 8 & 0xFF)] ^ TABLE[row + 256 + (word >>> 16 & 0xFF)] ^
-            TABLE[row + (word >>> 24)];
+    public static int fold(final int fileChecksum, final int blockChecksum) {
+        return ~MemoryChecksum.step(MemoryChecksum.step(~0, fileChecksum), blockChecksum);
     }
 }

@@ -62,7 +62,7 @@ public final class MachineFileWriter implements AutoCloseable {
         if (indexWriter == null) {
             io.createDirectories(dir.resolve(MachineFiles.DIRECTORY));
             index = io.open(dir.resolve(MachineFiles.INDEX_NAME), OpenMode.CREATE_NEW);
-            indexWriter = new CheckedBlocksWriter(index, buffers.fileIndex(), buffers.checksums());
+            indexWriter = new CheckedBlocksWriter(index, buffers.fileIndex());
             MachineFiles.writeHead(indexWriter, header);
         }
         path = MachineFiles.relativePath(name);
@@ -110,7 +110,7 @@ public final class MachineFileWriter implements AutoCloseable {
         for (int offset = 0; offset < buffered; offset += BLOCK_LENGTH) {
             final int crc = Checksums.of(buffers.slice(), offset, Math.min(BLOCK_LENGTH, buffered - offset));
             indexWriter.putInt(crc);
-            checksum = buffers.checksums().fold(checksum, crc);
+            checksum = Checksums.fold(checksum, crc);
         }
         if (target != null && buffered > 0) {
             target.write(position, buffers.slice(), 0, buffered);

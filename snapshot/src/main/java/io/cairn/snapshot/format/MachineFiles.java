@@ -121,7 +121,6 @@ public final class MachineFiles implements SnapshotSource {
 
     private static void checkFile(
         final StorageIo io, final Path dir, final StoredFile file, final Expected expected, final UnsafeBuffer buffer, final Findings findings) {
-        final Checksums checksums = new Checksums();
         final long before = findings.total();
         int checksum = 0;
         try (StorageFile in = io.open(dir.resolve(file.name()), OpenMode.READ)) {
@@ -141,7 +140,7 @@ public final class MachineFiles implements SnapshotSource {
                     if (computed != stated) {
                         findings.addChecksum(file.name(), position + offset, -1, blockLength, computed, stated);
                     }
-                    checksum = checksums.fold(checksum, stated);
+                    checksum = Checksums.fold(checksum, stated);
                 }
             }
         } catch (final StorageException e) {

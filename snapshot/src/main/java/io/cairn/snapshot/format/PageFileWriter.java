@@ -66,14 +66,14 @@ public final class PageFileWriter implements AutoCloseable {
             pages.close();
             throw e;
         }
-        indexWriter = new CheckedBlocksWriter(index, buffers.pageIndex(), buffers.checksums());
+        indexWriter = new CheckedBlocksWriter(index, buffers.pageIndex());
     }
 
     /** Writes both file headers, and the bitmaps of live and stored pages. */
     public void begin() {
         final int crc = PageFile.encodeHeader(header, buffers.slice());
         pages.write(0, buffers.slice(), 0, PageFile.HEADER_LENGTH);
-        checksum = buffers.checksums().fold(0, crc);
+        checksum = Checksums.fold(0, crc);
         PageIndex.writeHead(indexWriter, header, buffers.live(), header.isIncremental() ? stored : null);
         nextPage = stored.next(0);
     }
@@ -131,7 +131,7 @@ public final class PageFileWriter implements AutoCloseable {
     private int append(final PageProvider provider, final long target) {
         final int entry = provider.copy(nextPage, target);
         final int crc = Checksums.of(target, PageRecord.length(entry));
-        checksum = buffers.checksums().fold(checksum, crc);
+        checksum = Checksums.fold(checksum, crc);
         indexWriter.putInt(crc);
         if (header.hasRecords()) {
             indexWriter.putInt(entry);

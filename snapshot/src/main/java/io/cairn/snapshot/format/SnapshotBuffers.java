@@ -14,7 +14,6 @@ public final class SnapshotBuffers implements AutoCloseable {
     private final UnsafeBuffer slice;
     private final UnsafeBuffer pageIndex;
     private final UnsafeBuffer fileIndex;
-    private final Checksums checksums = new Checksums();
     private final PageBitmap live = new PageBitmap();
     private final PageBitmap stored = new PageBitmap();
     private final ByteBuffer[] memory;
@@ -44,10 +43,6 @@ public final class SnapshotBuffers implements AutoCloseable {
     /** Returns the buffer for blocks of {@code machine.idx}. */
     UnsafeBuffer fileIndex() {
         return fileIndex;
-    }
-
-    Checksums checksums() {
-        return checksums;
     }
 
     /** Returns the set of pages reachable from the snapshot's root. */

@@ -22,7 +22,7 @@ final class CheckedBlocksTest {
         io.createDirectories(DIR);
         try (StorageFile file = io.open(DIR.resolve(name), OpenMode.CREATE_NEW)) {
             final CheckedBlocksWriter writer =
-                new CheckedBlocksWriter(file, new UnsafeBuffer(BufferUtil.allocateDirectAligned(8192, 4096)), new Checksums());
+                new CheckedBlocksWriter(file, new UnsafeBuffer(BufferUtil.allocateDirectAligned(8192, 4096)));
             for (int i = 0; i < words; i++) {
                 writer.putLong(i * 0x9E3779B97F4A7C15L);
             }

@@ -19,6 +19,7 @@ public final class MemoryChecksum {
     private static final long ADDRESS = JdkFields.offset(Buffer.class, "address", long.class);
     private static final long CAPACITY = JdkFields.offset(Buffer.class, "capacity", int.class);
     private static final boolean IS_INTRINSIC = STATE != JdkFields.MISSING && ADDRESS != JdkFields.MISSING && CAPACITY != JdkFields.MISSING;
+    private static final int[] TABLE = tables();
     private static final ByteBuffer EMPTY = ByteBuffer.allocateDirect(0);
     /** Holds only JDK types, because an instance of a Cairn class in an application thread would keep Cairn's class loader alive. */
     private static final ThreadLocal<Object[]> CHECKSUM_AND_VIEW = ThreadLocal.withInitial(MemoryChecksum::newChecksumAndView);
@@ -69,6 +70,30 @@ public final class MemoryChecksum {
         UnsafeApi.putInt(checksum, STATE, ~crc);
         checksum.update(array, offset, length);
         return (int)checksum.getValue();
+    }
+
+    /**
+     * Adds the four little-endian bytes of an int to the state of a CRC, which is the complement of the CRC so far. This takes four table lookups,
+     * and is fast even before the JDK's CRC32C has been JIT-compiled.
+     */
+    public static int step(final int state, final int value) {
+        final int x = state ^ value;
+        return TABLE[768 + (x & 0xFF)] ^ TABLE[512 + (x >>> 8 & 0xFF)] ^ TABLE[256 + (x >>> 16 & 0xFF)] ^ TABLE[x >>> 24];
+    }
+
+    private static int[] tables() {
+        final int[] table = new int[1024];
+        for (int i = 0; i < 256; i++) {
+            int crc = i;
+            for (int bit = 0; bit < Byte.SIZE; bit++) {
+                crc = (crc & 1) == 0 ? crc >>> 1 : crc >>> 1 ^ POLYNOMIAL;
+            }
+            table[i] = crc;
+        }
+        for (int i = 256; i < 1024; i++) {
+            table[i] = table[i - 256] >>> 8 ^ table[table[i - 256] & 0xFF];
+        }
+        return table;
     }
 
     static int updateBitwise(final int crc, final byte[] array, final long address, final int length) {

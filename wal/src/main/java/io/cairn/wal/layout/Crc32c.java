@@ -5,8 +5,6 @@ import org.agrona.DirectBuffer;
 
 /** Computes CRC32C (Castagnoli) over on-heap buffers, off-heap buffers and raw addresses, without allocating. */
 public final class Crc32c {
-    private static final int[] TABLE = tables();
-
     private Crc32c() {
     }
 
@@ -56,31 +54,11 @@ public final class Crc32c {
      * caches this state for its id, so that masking a record's checksum takes only four table lookups.
      */
     public static int stateOf(final long value) {
-        return step(step(~0, (int)value), (int)(value >>> 32));
+        return MemoryChecksum.step(MemoryChecksum.step(~0, (int)value), (int)(value >>> 32));
     }
 
     /** Adds the four little-endian bytes of an int to a state from {@link #stateOf(long)}, and returns the final CRC. */
     public static int finish(final int state, final int value) {
-        return ~step(state, value);
-    }
-
-    private static int step(final int state, final int value) {
-        final int x = state ^ value;
-        return TABLE[768 + (x & 0xFF)] ^ TABLE[512 + (x >>> 8 & 0xFF)] ^ TABLE[256 + (x >>> 16 & 0xFF)] ^ TABLE[x >>> 24];
-    }
-
-    private static int[] tables() {
-        final int[] table = new int[1024];
-        for (int i = 0; i < 256; i++) {
-            int crc = i;
-            for (int bit = 0; bit < 8; bit++) {
-                crc = (crc & 1) == 0 ? crc >>> 1 : crc >>> 1 ^ 0x82F6_3B78;
-            }
-            table[i] = crc;
-        }
-        for (int i = 256; i < 1024; i++) {
-            table[i] = table[i - 256] >>> 8 ^ table[table[i - 256] & 0xFF];
-        }
-        return table;
+        return ~MemoryChecksum.step(state, value);
     }
 }
