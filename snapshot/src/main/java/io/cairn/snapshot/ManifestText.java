@@ -79,7 +79,7 @@ final class ManifestText {
         for (final SnapshotFile file : manifest.files()) {
             line(out, "file", file.name() + ' ' + file.lengthBytes() + ' ' + hex(file.checksum()) + (file.linked() ? " linked" : " own"));
         }
-        line(out, "checksum", hex(checksumOf(out.toString().getBytes(StandardCharsets.US_ASCII))));
+        line(out, "checksum", hex(checksumOf(out.toString().getBytes(StandardCharsets.US_ASCII), out.length())));
         return out.toString().getBytes(StandardCharsets.US_ASCII);
     }
 
@@ -115,10 +115,8 @@ final class ManifestText {
         if (end <= 0 || !text.startsWith(CHECKSUM_KEY, end) || text.charAt(text.length() - 1) != '\n') {
             throw new ManifestException(Math.max(0, end), "no checksum line at its end: truncated or damaged");
         }
-        final CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, end);
         final String stated = text.substring(end + CHECKSUM_KEY.length(), text.length() - 1);
-        final int computed = (int)crc.getValue();
+        final int computed = checksumOf(bytes, end);
         if (!stated.equals(hex(computed))) {
             throw new ManifestException(damagedOffset(end, computed, stated), "its checksum is " + hex(computed) + ", its last line says " + stated);
         }
@@ -258,17 +256,13 @@ final class ManifestText {
         }
     }
 
-    private static int checksumOf(final byte[] bytes) {
+    private static int checksumOf(final byte[] bytes, final int length) {
         final CRC32C crc = new CRC32C();
-        crc.update(bytes);
+        crc.update(bytes, 0, length);
         return (int)crc.getValue();
     }
 
-    private static void line(final StringBuilder out, final String key, final long value) {
-        out.append(key).append('=').append(value).append('\n');
-    }
-
-    private static void line(final StringBuilder out, final String key, final String value) {
+    private static void line(final StringBuilder out, final String key, final Object value) {
         out.append(key).append('=').append(value).append('\n');
     }
 

@@ -43,6 +43,24 @@ public final class SnapshotArchive {
     }
 
     /**
+     * Returns the chain of the named snapshot, or of the newest one if {@code name} is null, newest snapshot first.
+     *
+     * @throws SnapshotException if there is no such snapshot that can be restored.
+     */
+    List<SnapshotManifest> chain(final String name) {
+        final SnapshotManifest top = name == null ? catalog.newest() : catalog.get(name);
+        if (top == null) {
+            throw new SnapshotException(context.dir() + ": " +
+                (name == null ? "there is no snapshot yet, take one first" : "there is no snapshot " + name) +
+                (choice.findings.isEmpty() ? "" : " that can be read: " + choice.findings.get(0)));
+        }
+        if (catalog.chain(top) == null) {
+            throw new SnapshotException(context.dir() + ": " + name + " is only a part of newer snapshots: name one of those");
+        }
+        return catalog.chain(top);
+    }
+
+    /**
      * Restores a snapshot from {@link #list()} into an arena created by {@code factory}.
      *
      * @return the state, or null if the snapshot is damaged; {@link #findings()} then has the details.

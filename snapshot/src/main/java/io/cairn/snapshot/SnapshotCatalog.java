@@ -215,16 +215,8 @@ final class SnapshotCatalog {
     }
 
     /**
-     * Returns the snapshots that can be deleted while keeping the newest {@code retain} log indexes, the fallback and all leased snapshots. Each
-     * snapshot is listed before its base.
-     */
-    List<SnapshotManifest> deletable(final int retain, final Collection<String> leased) {
-        return deletable(retain, true, leased);
-    }
-
-    /**
-     * Returns the snapshots that can be deleted, optionally keeping the fallback. A fallback with the same log index as the newest snapshot counts
-     * towards {@code retain}.
+     * Returns the snapshots that can be deleted while keeping the newest {@code retain} log indexes, all leased snapshots and, optionally, the
+     * fallback. Each is listed before its base. A fallback with the same log index as the newest snapshot counts towards {@code retain}.
      */
     List<SnapshotManifest> deletable(final int retain, final boolean keepsFallback, final Collection<String> leased) {
         final Set<String> kept = new HashSet<>(leased);

@@ -182,18 +182,8 @@ public final class SnapshotCopy {
 
     /** Returns a snapshot and its bases, oldest first. */
     private List<SnapshotManifest> chain(final String name) {
-        final SnapshotCatalog catalog = new SnapshotCatalog();
-        final CatalogReader reader = new CatalogReader(new SnapshotContext().dir(source).storageIo(sourceIo), catalog);
-        reader.readAll();
-        final SnapshotManifest top = name == null ? catalog.newest() : catalog.get(name);
-        if (top != null && catalog.chain(top) == null) {
-            throw new SnapshotException(source + ": " + name + " is only a part of newer snapshots: name one of those");
-        }
-        if (top == null) {
-            throw new SnapshotException(source + ": " + (name == null ? "there is no snapshot yet, take one first" : "there is no snapshot " + name) +
-                (reader.findings().isEmpty() ? "" : " that can be read: " + reader.findings().get(0)));
-        }
-        final List<SnapshotManifest> manifests = new ArrayList<>(catalog.chain(top));
+        final SnapshotArchive archive = new SnapshotArchive(new SnapshotContext().dir(source).storageIo(sourceIo));
+        final List<SnapshotManifest> manifests = new ArrayList<>(archive.chain(name));
         Collections.reverse(manifests);
         return manifests;
     }

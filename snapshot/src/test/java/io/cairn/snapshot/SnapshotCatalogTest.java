@@ -57,7 +57,7 @@ final class SnapshotCatalogTest {
         final SnapshotManifest compacted = add(20, 3, null);
         assertEquals(compacted.name(), catalog.newest().name());
         assertEquals(increment.name(), catalog.fallback().name());
-        assertEquals(List.of(), catalog.deletable(2, List.of()));
+        assertEquals(List.of(), catalog.deletable(2, true, List.of()));
     }
 
     @Test
@@ -67,13 +67,13 @@ final class SnapshotCatalogTest {
         final SnapshotManifest c = add(30, 3, b);
         final SnapshotManifest d = add(40, 4, c);
         add(50, 5, d);
-        assertEquals(List.of(), catalog.deletable(2, List.of()), "a is the only one that shares no file with the newest");
+        assertEquals(List.of(), catalog.deletable(2, true, List.of()), "a is the only one that shares no file with the newest");
         final SnapshotManifest e = add(60, 6, null);
-        assertEquals(List.of(a.name()), names(catalog.deletable(2, List.of())));
+        assertEquals(List.of(a.name()), names(catalog.deletable(2, true, List.of())));
         add(70, 7, e);
-        assertEquals(List.of(a.name()), names(catalog.deletable(2, List.of())), "the chain of 50 is the fallback");
+        assertEquals(List.of(a.name()), names(catalog.deletable(2, true, List.of())), "the chain of 50 is the fallback");
         add(80, 8, null);
-        assertEquals(List.of(SnapshotNames.of(50, 0, 5), d.name(), c.name(), b.name(), a.name()), names(catalog.deletable(2, List.of())));
+        assertEquals(List.of(SnapshotNames.of(50, 0, 5), d.name(), c.name(), b.name(), a.name()), names(catalog.deletable(2, true, List.of())));
     }
 
     @Test
