@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /** A session store. Its keys have the changelog's format: the application's key, the session's end, then its start. */
-class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, byte[]> {
+class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, byte[]>, SessionReads {
     private static final SessionKeySchema SCHEMA = new SessionKeySchema();
 
     CairnSessionStore(final String name, final Layout layout, final long retentionMs) {
@@ -85,7 +85,7 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
         return SessionKeySchema.from(Bytes.wrap(stored));
     }
 
-    private KeyValueIterator<Windowed<Bytes>, byte[]> sessions(
+    private KeyValueIterator<Windowed<Bytes>, byte[]> select(
         final Bytes keyFrom,
         final Bytes keyTo,
         final long earliestEnd,
@@ -116,49 +116,9 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
     }
 
     @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(
-        final Bytes key, final long earliestSessionEndTime, final long latestSessionStartTime) {
-        Objects.requireNonNull(key, "key cannot be null");
-        return sessions(key, key, earliestSessionEndTime, latestSessionStartTime, true, false);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> backwardFindSessions(
-        final Bytes key, final long earliestSessionEndTime, final long latestSessionStartTime) {
-        Objects.requireNonNull(key, "key cannot be null");
-        return sessions(key, key, earliestSessionEndTime, latestSessionStartTime, false, false);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(
-        final Bytes keyFrom, final Bytes keyTo, final long earliestSessionEndTime, final long latestSessionStartTime) {
-        return sessions(keyFrom, keyTo, earliestSessionEndTime, latestSessionStartTime, true, false);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> backwardFindSessions(
-        final Bytes keyFrom, final Bytes keyTo, final long earliestSessionEndTime, final long latestSessionStartTime) {
-        return sessions(keyFrom, keyTo, earliestSessionEndTime, latestSessionStartTime, false, false);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> fetch(final Bytes key) {
-        return findSessions(key, 0, Long.MAX_VALUE);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> backwardFetch(final Bytes key) {
-        return backwardFindSessions(key, 0, Long.MAX_VALUE);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> fetch(final Bytes keyFrom, final Bytes keyTo) {
-        return findSessions(keyFrom, keyTo, 0, Long.MAX_VALUE);
-    }
-
-    @Override
-    public final KeyValueIterator<Windowed<Bytes>, byte[]> backwardFetch(final Bytes keyFrom, final Bytes keyTo) {
-        return backwardFindSessions(keyFrom, keyTo, 0, Long.MAX_VALUE);
+    public final KeyValueIterator<Windowed<Bytes>, byte[]> sessions(
+        final Bytes keyFrom, final Bytes keyTo, final long earliestEnd, final long latestStart, final boolean isForward) {
+        return select(keyFrom, keyTo, earliestEnd, latestStart, isForward, false);
     }
 
     @Override
@@ -167,7 +127,7 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
     }
 
     /** A read-only view of the store as of its last commit. */
-    private final class Committed implements ReadOnlySessionStore<Bytes, byte[]> {
+    private final class Committed implements SessionReads {
         @Override
         public byte[] fetchSession(final Bytes key, final long sessionStartTime, final long sessionEndTime) {
             return CairnSessionStore.this.fetchSession(key, sessionStartTime, sessionEndTime, true);
@@ -179,45 +139,9 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
         }
 
         @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(final Bytes key, final long earliestEnd, final long latestStart) {
-            return sessions(key, key, earliestEnd, latestStart, true, true);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFindSessions(final Bytes key, final long earliestEnd, final long latestStart) {
-            return sessions(key, key, earliestEnd, latestStart, false, true);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(
-            final Bytes keyFrom, final Bytes keyTo, final long earliestEnd, final long latestStart) {
-            return sessions(keyFrom, keyTo, earliestEnd, latestStart, true, true);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFindSessions(
-            final Bytes keyFrom, final Bytes keyTo, final long earliestEnd, final long latestStart) {
-            return sessions(keyFrom, keyTo, earliestEnd, latestStart, false, true);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> fetch(final Bytes key) {
-            return findSessions(key, 0, Long.MAX_VALUE);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFetch(final Bytes key) {
-            return backwardFindSessions(key, 0, Long.MAX_VALUE);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> fetch(final Bytes keyFrom, final Bytes keyTo) {
-            return findSessions(keyFrom, keyTo, 0, Long.MAX_VALUE);
-        }
-
-        @Override
-        public KeyValueIterator<Windowed<Bytes>, byte[]> backwardFetch(final Bytes keyFrom, final Bytes keyTo) {
-            return backwardFindSessions(keyFrom, keyTo, 0, Long.MAX_VALUE);
+        public KeyValueIterator<Windowed<Bytes>, byte[]> sessions(
+            final Bytes keyFrom, final Bytes keyTo, final long earliestEnd, final long latestStart, final boolean isForward) {
+            return select(keyFrom, keyTo, earliestEnd, latestStart, isForward, true);
         }
     }
 }
