@@ -1,5 +1,6 @@
 package io.cairn.streams;
 
+import io.cairn.fsm.key.RangeBounds;
 import org.apache.kafka.common.utils.Bytes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,14 +26,8 @@ record KeyRange(byte[] from, byte[] to, boolean isForward, UnaryOperator<byte[]>
     }
 
     static KeyRange withPrefix(final byte[] prefix) {
-        int length = prefix.length;
-        while (length > 0 && prefix[length - 1] == -1) {
-            length--;
-        }
-        final byte[] next = length == 0 ? null : Arrays.copyOf(prefix, length);
-        if (next != null) {
-            next[length - 1]++;
-        }
+        final byte[] end = RangeBounds.prefixEnd(prefix);
+        final byte[] next = end.length == 0 ? null : end;
         return new KeyRange(prefix, next, true, key -> Arrays.equals(key, next) ? null : key);
     }
 

@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.fsm.key.RangeBounds;
+
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -75,7 +77,7 @@ public final class Index<V, I> {
     /** Returns the range of one key of this index. The index's {@link KeyCodec} makes all other ranges. */
     public KeyRange equalTo(final I key) {
         final byte[] bytes = keys.encode(key);
-        return KeyRange.between(bytes, KeyRange.successor(bytes))
+        return KeyRange.between(bytes, RangeBounds.successor(bytes))
             .encodedAs(new RangeEncoding(keys.partEncodings(), keys.isUnescaped() ? RangeEncoding.Keys.PLAIN : RangeEncoding.Keys.ANY));
     }
 

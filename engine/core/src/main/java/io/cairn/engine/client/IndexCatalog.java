@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.key.RangeBounds;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -98,7 +99,7 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
             for (final Recorded old : before.indexes()) {
                 final Recorded now = after.find(old.name());
                 if (now == null || now.number() != old.number()) {
-                    batch.deleteRange(entries.id(), old.progressKey(), KeyRange.prefixEnd(old.progressKey()));
+                    batch.deleteRange(entries.id(), old.progressKey(), RangeBounds.prefixEnd(old.progressKey()));
                 } else if (now.isComplete() && !old.isComplete()) {
                     batch.delete(entries.id(), old.progressKey());
                 }
@@ -118,9 +119,9 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
             final int tableId = ByteBuffer.wrap(key).getInt();
             final KeyValueTable owner = CodecRecord.find(store, IndexRecord.parse(tableId, "#" + tableId, next.get(0).value()).tableName());
             if (owner == null || owner.id() != tableId) {
-                entries.deleteRange(key, KeyRange.prefixEnd(key));
+                entries.deleteRange(key, RangeBounds.prefixEnd(key));
             }
-            next = entries.page(KeyRange.all().from(KeyRange.prefixEnd(key)).atMost(1)).rows();
+            next = entries.page(KeyRange.all().from(RangeBounds.prefixEnd(key)).atMost(1)).rows();
         }
     }
 }

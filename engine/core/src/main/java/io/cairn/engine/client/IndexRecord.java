@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.fsm.key.RangeBounds;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -44,7 +46,7 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
             }
             // Escaping keeps the order, and no entry of a key sorts before the key with an empty row key.
             final KeyRange entries = KeyRange.all().above(entryKey(from, new byte[0]), true)
-                .below(to.length == 0 ? KeyRange.prefixEnd(progressKey()) : entryKey(to, new byte[0]), false).withLimit(range.limit());
+                .below(to.length == 0 ? RangeBounds.prefixEnd(progressKey()) : entryKey(to, new byte[0]), false).withLimit(range.limit());
             return range.isReversed() ? entries.reversed() : entries;
         }
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.client;
 
-import io.cairn.fsm.Limits;
+import io.cairn.fsm.key.RangeBounds;
 
 import java.util.Arrays;
 import java.util.stream.Stream;
@@ -150,7 +150,7 @@ public final class KeyRange {
 
     /** Returns the part of this range above a key of any length. */
     KeyRange above(final byte[] key, final boolean isInclusive) {
-        final byte[] bound = shortened(isInclusive ? key : successor(key));
+        final byte[] bound = RangeBounds.shortened(isInclusive ? key : RangeBounds.successor(key));
         if (bound.length == 0 && key.length > 0) {
             return atMost(0);
         }
@@ -162,43 +162,20 @@ public final class KeyRange {
         if (key.length == 0) {
             return atMost(0);
         }
-        final byte[] bound = shortened(isInclusive ? successor(key) : key);
+        final byte[] bound = RangeBounds.shortened(isInclusive ? RangeBounds.successor(key) : key);
         return bound.length > 0 && (to.length == 0 || Arrays.compareUnsigned(bound, to) < 0) ? to(bound) : this;
-    }
-
-    /** Returns the smallest byte string that is greater than the key. */
-    static byte[] successor(final byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
-    }
-
-    /** Returns a bound that divides the valid keys in the same place, and that a request can carry; empty if all keys are below it. */
-    private static byte[] shortened(final byte[] bound) {
-        return bound.length <= Limits.KEY_BYTES_MAX ? bound : prefixEnd(Arrays.copyOf(bound, Limits.KEY_BYTES_MAX));
     }
 
     /** Returns the tightest inclusive lower bound; empty for none. */
     byte[] lowerBound() {
-        final byte[] next = reversed || after.length == 0 ? OPEN : Arrays.copyOf(after, after.length + 1);
+        final byte[] next = reversed || after.length == 0 ? OPEN : RangeBounds.successor(after);
         return Stream.of(prefix, from(), next).max(Arrays::compareUnsigned).orElseThrow();
     }
 
     /** Returns the tightest exclusive upper bound; empty for none. */
     byte[] end() {
-        return Stream.of(prefixEnd(prefix), to(), reversed ? after : OPEN).filter(bound -> bound.length > 0).min(Arrays::compareUnsigned)
-            .orElse(OPEN);
-    }
-
-    /** Returns the smallest byte string that is greater than all strings with the prefix; empty if there is none. */
-    static byte[] prefixEnd(final byte[] prefix) {
-        int length = prefix.length;
-        while (length > 0 && prefix[length - 1] == (byte)0xFF) {
-            length--;
-        }
-        final byte[] prefixEnd = Arrays.copyOf(prefix, length);
-        if (length > 0) {
-            prefixEnd[length - 1]++;
-        }
-        return prefixEnd;
+        return Stream.of(RangeBounds.prefixEnd(prefix), to(), reversed ? after : OPEN).filter(bound -> bound.length > 0)
+            .min(Arrays::compareUnsigned).orElse(OPEN);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
-import io.cairn.fsm.Limits;
+import io.cairn.fsm.key.RangeBounds;
 
 import java.util.Arrays;
 
@@ -15,8 +15,8 @@ record KeyBounds(byte[] low, byte[] high) {
     static KeyBounds of(final KeyRange range) {
         final byte[] prefix = range.prefix();
         final byte[] after = range.after();
-        final KeyBounds bounds = new KeyBounds(prefix, prefixEnd(prefix)).from(range.from()).to(range.to());
-        return after.length == 0 ? bounds : range.isReversed() ? bounds.to(after) : bounds.from(successor(after));
+        final KeyBounds bounds = new KeyBounds(prefix, RangeBounds.prefixEnd(prefix)).from(range.from()).to(range.to());
+        return after.length == 0 ? bounds : range.isReversed() ? bounds.to(after) : bounds.from(RangeBounds.successor(after));
     }
 
     KeyBounds from(final byte[] key) {
@@ -37,33 +37,11 @@ record KeyBounds(byte[] low, byte[] high) {
 
     /** Returns bounds that match the same keys, but do not exceed the maximum key length that a request allows. */
     KeyBounds shortened() {
-        final byte[] shortLow = shorten(low);
+        final byte[] shortLow = RangeBounds.shortened(low);
         if (shortLow.length == 0 && low.length != 0) {
             // The lower bound is above the greatest possible key, so the range is empty.
             return new KeyBounds(new byte[1], new byte[1]);
         }
-        return new KeyBounds(shortLow, shorten(high));
-    }
-
-    private static byte[] shorten(final byte[] bound) {
-        return bound.length <= Limits.KEY_BYTES_MAX ? bound : prefixEnd(Arrays.copyOf(bound, Limits.KEY_BYTES_MAX));
-    }
-
-    /** Returns the smallest byte string that is greater than the key. */
-    static byte[] successor(final byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
-    }
-
-    /** Returns the smallest byte string that is greater than all strings with the prefix; empty if there is none. */
-    private static byte[] prefixEnd(final byte[] prefix) {
-        int length = prefix.length;
-        while (length > 0 && prefix[length - 1] == (byte)0xFF) {
-            length--;
-        }
-        final byte[] end = Arrays.copyOf(prefix, length);
-        if (length > 0) {
-            end[length - 1]++;
-        }
-        return end;
+        return new KeyBounds(shortLow, RangeBounds.shortened(high));
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.key.RangeBounds;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,7 +108,7 @@ final class TransactionTable implements Transaction {
         final int fetchMax = (int)Math.min(rowsMax + deleted, Integer.MAX_VALUE);
         final List<Row> stored = fetch(range, fetchMax);
         final byte[] last = stored.size() == fetchMax ? stored.get(fetchMax - 1).key() : null;
-        final KeyBounds covered = last == null ? asked : range.isReversed() ? asked.from(last) : asked.to(KeyBounds.successor(last));
+        final KeyBounds covered = last == null ? asked : range.isReversed() ? asked.from(last) : asked.to(RangeBounds.successor(last));
         scans.add(new ScannedRange(asked, covered.shortened(), stored.size()));
 
         final NavigableMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);

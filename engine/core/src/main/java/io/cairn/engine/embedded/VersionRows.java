@@ -5,13 +5,14 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
-import io.cairn.engine.node.events.LeakEvents;
+import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.key.RangeBounds;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -61,7 +62,7 @@ final class VersionRows implements RowIterator {
         public void run() {
             version.close();
             if (isLeaked) {
-                LeakEvents.onIteratorLeaked(openingThreadName, version.index());
+                ApiEvents.onIteratorLeaked(openingThreadName, version.index());
             }
         }
     }
@@ -174,7 +175,7 @@ final class VersionRows implements RowIterator {
         pageRows = SEEK_ROWS;
         if (rowsLeft > 0) {
             final KeyBounds all = KeyBounds.of(range);
-            final KeyBounds bounds = (range.isReversed() ? all.to(KeyBounds.successor(key)) : all.from(key)).shortened();
+            final KeyBounds bounds = (range.isReversed() ? all.to(RangeBounds.successor(key)) : all.from(key)).shortened();
             final KeyRange part = KeyRange.between(bounds.low(), bounds.high());
             fetch(range.isReversed() ? part.reversed() : part);
         }

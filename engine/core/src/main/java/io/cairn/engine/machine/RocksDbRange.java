@@ -2,6 +2,7 @@ package io.cairn.engine.machine;
 
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.key.RangeBounds;
 import org.agrona.DirectBuffer;
 import org.rocksdb.RocksIterator;
 
@@ -18,7 +19,7 @@ final class RocksDbRange {
             iterator.seek(max(max(range.from(), range.prefix()), range.startAfter()).toArray());
             return;
         }
-        final byte[] prefixEnd = prefixEnd(range.prefix());
+        final byte[] prefixEnd = RangeBounds.prefixEnd(range.prefix().toArray());
         byte[] end = null;
         for (final byte[] bound : new byte[][] {range.to().toArray(), range.startAfter().toArray(), prefixEnd}) {
             if (bound.length > 0 && (end == null || Arrays.compareUnsigned(bound, end) < 0)) {
@@ -72,18 +73,5 @@ final class RocksDbRange {
 
     private static Bytes max(final Bytes a, final Bytes b) {
         return a.compareTo(b) >= 0 ? a : b;
-    }
-
-    /** Returns the smallest key that is greater than all keys with the prefix; empty if there is none. */
-    private static byte[] prefixEnd(final Bytes prefix) {
-        final byte[] bytes = prefix.toArray();
-        int length = bytes.length;
-        while (length > 0 && bytes[length - 1] == (byte)0xFF) {
-            length--;
-        }
-        if (length > 0) {
-            bytes[length - 1]++;
-        }
-        return Arrays.copyOf(bytes, length);
     }
 }

@@ -5,7 +5,7 @@ import org.slf4j.LoggerFactory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Logs problems that are found on an application's thread, which may block. Thread-safe. */
+/** Logs problems that are found on an application's thread or a cleaner thread, which may block. Thread-safe. */
 public final class ApiEvents {
     private static final int CALL_SITES_MAX = 1024;
     private static final Set<String> REPORTED_CALL_SITES = ConcurrentHashMap.newKeySet();
@@ -21,6 +21,18 @@ public final class ApiEvents {
     /** Logs a failure of a backup that follows the log. */
     public static void onBackupProblem(final String problem) {
         LoggerFactory.getLogger(EventTopic.SNAPSHOT.loggerName()).warn(problem);
+    }
+
+    /**
+     * Logs an iterator that the application failed to close. Called on a cleaner thread, possibly after the engine is closed.
+     *
+     * @param opener the name of the thread that opened the iterator.
+     * @param index the last log index in the state that the iterator was reading.
+     */
+    public static void onIteratorLeaked(final String opener, final long index) {
+        LoggerFactory.getLogger(EventTopic.WARNING.loggerName()).warn(
+            "an iterator that thread '{}' opened at entry {} was never closed and kept pages from being reused: use try-with-resources",
+            opener, index);
     }
 
     /** Logs a write that bypassed its transaction, once for each place in the application's code. */
