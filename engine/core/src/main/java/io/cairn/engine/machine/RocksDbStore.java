@@ -140,15 +140,10 @@ final class RocksDbStore implements AutoCloseable {
     /** Hard-links an immutable SST file if the file system allows. Copies all other files, because RocksDB modifies them. */
     private static void linkOrCopy(final Path source, final Path target) throws IOException {
         if (source.toString().endsWith(TABLE_SUFFIX)) {
-            try {
-                Files.createLink(target, source);
-                return;
-            } catch (final IOException | UnsupportedOperationException ex) {
-                // The link failed, probably across file systems, so fall back to a copy.
-                Files.deleteIfExists(target);
-            }
+            link(source, target);
+        } else {
+            Files.copy(source, target);
         }
-        Files.copy(source, target);
     }
 
     void put(final byte[] key, final int keyLength, final byte[] value, final int valueLength) throws RocksDBException {

@@ -62,36 +62,18 @@ public final class StateSum {
     }
 
     private static long filesOf(final MachineSnapshot snapshot) {
-        final Path[] scratch = new Path[1];
-        try {
-            final Sink sink = new Sink(scratch);
+        try (Sink sink = new Sink()) {
             snapshot.writeTo(sink);
             return sink.sum();
-        } finally {
-            if (scratch[0] != null) {
-                delete(scratch[0]);
-            }
-        }
-    }
-
-    private static void delete(final Path dir) {
-        try {
-            FileTrees.delete(dir);
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
         }
     }
 
     /** Hashes each file of a machine's snapshot and adds up the hashes, so that the order of the files does not matter. */
-    private static final class Sink implements SnapshotSink {
-        private final Path[] scratch;
+    private static final class Sink implements SnapshotSink, AutoCloseable {
         private final ContentHash hash = new ContentHash();
+        private Path scratch;
         private boolean isBegun;
         private long sum;
-
-        private Sink(final Path[] scratch) {
-            this.scratch = scratch;
-        }
 
         @Override
         public void begin(final String name) {
@@ -118,14 +100,14 @@ public final class StateSum {
 
         @Override
         public String scratchDirectory() {
-            if (scratch[0] == null) {
+            if (scratch == null) {
                 try {
-                    scratch[0] = Files.createTempDirectory("cairn-replay");
+                    scratch = Files.createTempDirectory("cairn-replay");
                 } catch (final IOException ex) {
                     throw new UncheckedIOException(ex);
                 }
             }
-            return scratch[0].toString();
+            return scratch.toString();
         }
 
         @Override
@@ -133,7 +115,7 @@ public final class StateSum {
             begin(name);
             final byte[] bytes = new byte[1 << 16];
             final UnsafeBuffer buffer = new UnsafeBuffer(bytes);
-            try (InputStream in = Files.newInputStream(scratch[0].resolve(scratchPath))) {
+            try (InputStream in = Files.newInputStream(scratch.resolve(scratchPath))) {
                 for (int length = in.read(bytes); length >= 0; length = in.read(bytes)) {
                     write(buffer, 0, length);
                 }
@@ -150,6 +132,17 @@ public final class StateSum {
         private long sum() {
             endFile();
             return sum;
+        }
+
+        @Override
+        public void close() {
+            try {
+                if (scratch != null) {
+                    FileTrees.delete(scratch);
+                }
+            } catch (final IOException ex) {
+                throw new UncheckedIOException(ex);
+            }
         }
     }
 }

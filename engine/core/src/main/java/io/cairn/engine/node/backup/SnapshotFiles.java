@@ -72,11 +72,7 @@ public final class SnapshotFiles implements Version {
     private CompletableFuture<SnapshotManifest> pendingSnapshot;
     private String openManifest = "";
 
-    public SnapshotFiles(final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots) {
-        this(io, directory, snapshots, SnapshotCopy.Holds.NONE);
-    }
-
-    SnapshotFiles(
+    public SnapshotFiles(
         final StorageIo io, final Path directory, final Supplier<CompletableFuture<SnapshotManifest>> snapshots, final SnapshotCopy.Holds holds) {
         this.holds = holds;
         this.io = io;

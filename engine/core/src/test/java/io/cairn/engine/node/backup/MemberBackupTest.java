@@ -149,7 +149,8 @@ final class MemberBackupTest {
     void shouldDemandAReadIndexOfAnOlderMember() {
         final StorageEngine member = cluster.member(0);
         final Version.Source older =
-            least -> new SnapshotFiles(new MappedStorageIo(), EngineInternals.storage(member).snapshotDirectory(), member::takeSnapshot);
+            least -> new SnapshotFiles(new MappedStorageIo(), EngineInternals.storage(member).snapshotDirectory(), member::takeSnapshot,
+                SnapshotCopy.Holds.NONE);
         assertRefused("before entry 1000", () -> EngineInternals.take(backup, older, () -> 1_000, cluster::cycle));
         EngineInternals.take(backup, older, member::committedIndex, cluster::cycle);
         assertTrue(backup.report().isCurrent());

@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ class SnapshotFilesTest {
             Files.createDirectories(dir.resolve(path).getParent());
             Files.writeString(dir.resolve(path), "content");
         }
-        try (SnapshotFiles files = new SnapshotFiles(new MappedStorageIo(), dir, CompletableFuture::new)) {
+        try (SnapshotFiles files = new SnapshotFiles(new MappedStorageIo(), dir, CompletableFuture::new, SnapshotCopy.Holds.NONE)) {
             status(files, SnapshotFiles.OPEN, "a/pages");
             status(files, SnapshotFiles.OPEN, "a/" + SnapshotManifest.FILE_NAME);
             status(files, SnapshotFiles.OPEN, "b/" + SnapshotManifest.FILE_NAME);
@@ -42,7 +43,7 @@ class SnapshotFilesTest {
         final Path snapshots = Files.createDirectories(dir.resolve("snapshots/one")).getParent();
         Files.writeString(snapshots.resolve("one/pages"), "content");
         Files.writeString(dir.resolve("secret"), "not for readers");
-        try (SnapshotFiles files = new SnapshotFiles(new MappedStorageIo(), snapshots, CompletableFuture::new)) {
+        try (SnapshotFiles files = new SnapshotFiles(new MappedStorageIo(), snapshots, CompletableFuture::new, SnapshotCopy.Holds.NONE)) {
             assertEquals("one", SnapshotFiles.text(files.query(SnapshotFiles.encode(SnapshotFiles.LIST, 0, 0, "")).body()));
             assertEquals(SnapshotFiles.OK, status(files, SnapshotFiles.EXISTS, "one/pages"));
             assertEquals(SnapshotFiles.NOT_FOUND, status(files, SnapshotFiles.OPEN, "one/missing"));
