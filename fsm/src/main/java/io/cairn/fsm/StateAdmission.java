@@ -2,6 +2,7 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.page.PageArena;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -24,17 +25,10 @@ import java.lang.invoke.VarHandle;
  * @hidden
  */
 public final class StateAdmission {
-    private static final VarHandle RELEASED;
-    private static final VarHandle TIMER_PAGES;
-
-    static {
-        try {
-            RELEASED = MethodHandles.lookup().findVarHandle(StateAdmission.class, "released", long.class);
-            TIMER_PAGES = MethodHandles.lookup().findVarHandle(StateAdmission.class, "timerPages", long.class);
-        } catch (final ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
+    private static final VarHandle RELEASED =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "released", VarHandle.class, StateAdmission.class, long.class);
+    private static final VarHandle TIMER_PAGES =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "timerPages", VarHandle.class, StateAdmission.class, long.class);
 
     private final long headroomPages;
     private final long reservePages;

@@ -10,6 +10,7 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
@@ -48,17 +49,10 @@ final class WriteBuffer {
     private static final int PUT_BYTES_MAX = 4096;
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
     private static final Outlined<WriteBuffer> FLUSH = WriteBuffer::flushFirst;
-    private static final VarHandle COUNT;
-    private static final VarHandle REUSED;
-
-    static {
-        try {
-            COUNT = MethodHandles.lookup().findVarHandle(WriteBuffer.class, "count", int.class);
-            REUSED = MethodHandles.lookup().findVarHandle(WriteBuffer.class, "reusedVersion", long.class);
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
-        }
-    }
+    private static final VarHandle COUNT =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "count", VarHandle.class, WriteBuffer.class, int.class);
+    private static final VarHandle REUSED =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "reusedVersion", VarHandle.class, WriteBuffer.class, long.class);
 
     private final PageVersions versions;
     private final LookupBatch lookups;

@@ -8,6 +8,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -22,15 +23,8 @@ import java.lang.invoke.VarHandle;
  */
 public final class LogCursor implements AutoCloseable {
     private static final int CHUNK_LENGTH = 128 << 10;
-    private static final VarHandle CURRENT_INDEX;
-
-    static {
-        try {
-            CURRENT_INDEX = MethodHandles.lookup().findVarHandle(LogCursor.class, "currentIndex", long.class);
-        } catch (final ReflectiveOperationException failure) {
-            throw new ExceptionInInitializerError(failure);
-        }
-    }
+    private static final VarHandle CURRENT_INDEX =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "currentIndex", VarHandle.class, LogCursor.class, long.class);
 
     private final WriteAheadLog log;
     private final CursorRegistry registry;

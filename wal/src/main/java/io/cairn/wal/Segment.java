@@ -12,6 +12,7 @@ import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.file.Path;
@@ -27,15 +28,8 @@ import java.util.List;
  * thread read the published records.
  */
 final class Segment {
-    private static final VarHandle PUBLISHED_END;
-
-    static {
-        try {
-            PUBLISHED_END = MethodHandles.lookup().findVarHandle(Segment.class, "publishedEnd", int.class);
-        } catch (final ReflectiveOperationException failure) {
-            throw new ExceptionInInitializerError(failure);
-        }
-    }
+    private static final VarHandle PUBLISHED_END =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "publishedEnd", VarHandle.class, Segment.class, int.class);
 
     private final StorageFile file;
     private final MappedRegion region;

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.function.IntPredicate;
@@ -18,19 +19,12 @@ import java.util.function.IntPredicate;
  */
 final class Epochs {
     private static final int NARROWED_PIN = 1 << 30;
-    private static final VarHandle EPOCH_PINS;
-    private static final VarHandle PINS;
-    private static final VarHandle RELEASE_COUNT;
-
-    static {
-        try {
-            EPOCH_PINS = MethodHandles.lookup().findVarHandle(Epoch.class, "pins", int.class);
-            PINS = MethodHandles.lookup().findVarHandle(Epochs.class, "pins", int.class);
-            RELEASE_COUNT = MethodHandles.lookup().findVarHandle(Epochs.class, "releaseCount", long.class);
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
-        }
-    }
+    private static final VarHandle EPOCH_PINS =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "pins", VarHandle.class, Epoch.class, int.class);
+    private static final VarHandle PINS =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "pins", VarHandle.class, Epochs.class, int.class);
+    private static final VarHandle RELEASE_COUNT =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "releaseCount", VarHandle.class, Epochs.class, long.class);
 
     /** A frozen root and its pin count. */
     static final class Epoch {

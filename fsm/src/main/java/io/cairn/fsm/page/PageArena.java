@@ -2,6 +2,7 @@ package io.cairn.fsm.page;
 
 import org.agrona.UnsafeApi;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.function.IntConsumer;
@@ -28,15 +29,8 @@ public final class PageArena implements AutoCloseable {
     private static final int IDLE_DROP_STEPS = 16;
     private static final int IDLE_RECLAIM_STEPS = 256;
     private static final int[] NO_PAGES = {};
-    private static final VarHandle AVAILABLE;
-
-    static {
-        try {
-            AVAILABLE = MethodHandles.lookup().findVarHandle(PageArena.class, "available", long.class);
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
-        }
-    }
+    private static final VarHandle AVAILABLE =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "available", VarHandle.class, PageArena.class, long.class);
 
     private final PageMemory memory;
     private final boolean evicts;

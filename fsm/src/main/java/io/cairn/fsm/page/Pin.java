@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.function.IntPredicate;
@@ -11,15 +12,8 @@ import java.util.function.IntPredicate;
  * @hidden
  */
 public final class Pin implements AutoCloseable {
-    private static final VarHandle HELD;
-
-    static {
-        try {
-            HELD = MethodHandles.lookup().findVarHandle(Pin.class, "held", Epochs.Epoch.class);
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
-        }
-    }
+    private static final VarHandle HELD =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "held", VarHandle.class, Pin.class, Epochs.Epoch.class);
 
     private final PageArena arena;
     private final Epochs epochs;
