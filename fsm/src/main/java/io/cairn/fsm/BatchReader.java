@@ -292,11 +292,7 @@ final class BatchReader {
     }
 
     private int checkKeyAndValue(final int valueBytesMax) {
-        final int status = CommandReader.checkKey(key, keyBytesMax);
-        if (status < 0) {
-            return status;
-        }
-        return value.length() > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : ApplyStatus.OK;
+        return CommandReader.checkRow(key, keyBytesMax, value.length(), valueBytesMax);
     }
 
     private int groupCount(final int header) {

@@ -192,12 +192,7 @@ public final class CommandChanges {
             return true;
         }
         final boolean isWantedTable = wantedTable == NO_TABLE || wantedTable == tableId;
-        return isWantedTable && (kind == Kind.DELETE_RANGE || keyStartsWith(wantedPrefix));
-    }
-
-    private boolean keyStartsWith(final Bytes prefix) {
-        return prefix.length() <= key.length() &&
-            Bytes.compare(key.buffer(), key.offset(), prefix.length(), prefix.buffer(), prefix.offset(), prefix.length()) == 0;
+        return isWantedTable && (kind == Kind.DELETE_RANGE || key.startsWith(wantedPrefix));
     }
 
     /** Returns the type of the current change. */

@@ -149,6 +149,11 @@ public final class CommandReader {
         return key.length() > keyBytesMax ? ApplyStatus.KEY_TOO_LONG : ApplyStatus.OK;
     }
 
+    static int checkRow(final Bytes key, final int keyBytesMax, final int valueLength, final int valueBytesMax) {
+        final int status = checkKey(key, keyBytesMax);
+        return status == ApplyStatus.OK && valueLength > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : status;
+    }
+
     private int checkBound(final Bytes key) {
         return key.length() > keyBytesMax ? ApplyStatus.KEY_TOO_LONG : ApplyStatus.OK;
     }
@@ -196,11 +201,7 @@ public final class CommandReader {
         if (number < 0 || !reader.next(key) || !reader.next(value)) {
             return ApplyStatus.MALFORMED;
         }
-        final int status = checkKey(key, keyBytesMax);
-        if (status < 0) {
-            return status;
-        }
-        return value.length() > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : ApplyStatus.OK;
+        return checkRow(key, keyBytesMax, value.length(), valueBytesMax);
     }
 
     /** Decodes a get or a delete, which have the same layout. */
@@ -221,11 +222,7 @@ public final class CommandReader {
         if (number < 0 || !reader.next(key) || !reader.next(second) || !reader.next(value)) {
             return ApplyStatus.MALFORMED;
         }
-        final int status = checkKey(key, keyBytesMax);
-        if (status < 0) {
-            return status;
-        }
-        return Math.max(value.length(), second.length()) > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : ApplyStatus.OK;
+        return checkRow(key, keyBytesMax, Math.max(value.length(), second.length()), valueBytesMax);
     }
 
     private int deleteRange(final DirectBuffer buffer, final int block) {

@@ -1,5 +1,7 @@
 package io.cairn.fsm;
 
+import java.util.Arrays;
+
 /**
  * Maps log indexes to the epochs that were frozen at those indexes. The changes since a log entry can then be found from the epochs of the current
  * pages, without keeping the old state pinned. Owned by the Applier thread.
@@ -77,16 +79,7 @@ public final class EpochHistory {
     }
 
     private int floorPosition(final long index) {
-        int low = 0;
-        int high = count - 1;
-        while (low <= high) {
-            final int middle = (low + high) >>> 1;
-            if (indexes[middle] <= index) {
-                low = middle + 1;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return high;
+        final int found = Arrays.binarySearch(indexes, 0, count, index);
+        return found >= 0 ? found : ~found - 1;
     }
 }

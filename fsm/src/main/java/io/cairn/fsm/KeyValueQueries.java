@@ -37,45 +37,32 @@ final class KeyValueQueries {
     void query(final DirectBuffer request, final int offset, final int length, final long logTimeMs, final Reply reply) {
         final int templateId = reader.read(request, offset, length, Limits.VALUE_BYTES_CAP);
         switch (templateId) {
-            case GetDecoder.TEMPLATE_ID:
-                get(logTimeMs, reply);
-                break;
-            case EstimateSizeDecoder.TEMPLATE_ID:
-                estimateSize(reply);
-                break;
-            case ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID:
-                scan(logTimeMs, templateId == ScanDecoder.TEMPLATE_ID, reply);
-                break;
-            case GetManyDecoder.TEMPLATE_ID:
-                getMany(logTimeMs, reply);
-                break;
-            case CountDecoder.TEMPLATE_ID:
-                count(logTimeMs, reply);
-                break;
-            case ListLeasesDecoder.TEMPLATE_ID:
-                LeaseQueries.list(tables, reader.lease().leaseId(), reader.lease().number(), reply);
-                break;
-            case LeaseKeysDecoder.TEMPLATE_ID:
-                LeaseQueries.keys(tables, reader.lease().leaseId(), reader.lease().number(), reply);
-                break;
-            case TableByNameDecoder.TEMPLATE_ID:
-                tableByName(reply);
-                break;
-            case ListTablesDecoder.TEMPLATE_ID:
-                listTables(reply);
-                break;
-            default:
-                reply.only(templateId < 0 ? templateId : ApplyStatus.MALFORMED);
-                break;
+            case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, EstimateSizeDecoder.TEMPLATE_ID,
+                ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, logTimeMs, reply);
+            case ListLeasesDecoder.TEMPLATE_ID -> LeaseQueries.list(tables, reader.lease().leaseId(), reader.lease().number(), reply);
+            case LeaseKeysDecoder.TEMPLATE_ID -> LeaseQueries.keys(tables, reader.lease().leaseId(), reader.lease().number(), reply);
+            case TableByNameDecoder.TEMPLATE_ID -> tableByName(reply);
+            case ListTablesDecoder.TEMPLATE_ID -> listTables(reply);
+            default -> reply.only(templateId < 0 ? templateId : ApplyStatus.MALFORMED);
         }
     }
 
-    private void get(final long logTimeMs, final Reply reply) {
+    private void queryTable(final int templateId, final long logTimeMs, final Reply reply) {
         final ReadTable table = tables.readTable(reader.tableId());
         if (table == null) {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
             return;
         }
+        switch (templateId) {
+            case GetDecoder.TEMPLATE_ID -> get(table, logTimeMs, reply);
+            case GetManyDecoder.TEMPLATE_ID -> getMany(table, logTimeMs, reply);
+            case CountDecoder.TEMPLATE_ID -> count(logTimeMs, reply);
+            case EstimateSizeDecoder.TEMPLATE_ID -> estimateSize(table, reply);
+            default -> scan(table, logTimeMs, templateId == ScanDecoder.TEMPLATE_ID, reply);
+        }
+    }
+
+    private void get(final ReadTable table, final long logTimeMs, final Reply reply) {
         final Bytes key = reader.key();
         final int length = table.get(key.buffer(), key.offset(), key.length(), reply.buffer(), reply.offset(), reply.capacity());
         if (length < 0) {
@@ -89,12 +76,7 @@ final class KeyValueQueries {
         }
     }
 
-    private void getMany(final long logTimeMs, final Reply reply) {
-        final ReadTable table = tables.readTable(reader.tableId());
-        if (table == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-            return;
-        }
+    private void getMany(final ReadTable table, final long logTimeMs, final Reply reply) {
         if (multiGet == null) {
             // Created lazily, because most read views never run a multi-get.
             multiGet = new MultiGetQuery(new LookupBatch(arena));
@@ -103,19 +85,12 @@ final class KeyValueQueries {
     }
 
     private void count(final long logTimeMs, final Reply reply) {
-        if (tables.readTable(reader.tableId()) == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-        } else if (!reply.appendLong(tables.keyCount(reader.tableId(), logTimeMs))) {
+        if (!reply.appendLong(tables.keyCount(reader.tableId(), logTimeMs))) {
             reply.only(ApplyStatus.REPLY_TOO_LONG);
         }
     }
 
-    private void estimateSize(final Reply reply) {
-        final ReadTable table = tables.readTable(reader.tableId());
-        if (table == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-            return;
-        }
+    private void estimateSize(final ReadTable table, final Reply reply) {
         final RangeSize size = table.cursor().estimateSize(
             new UnsafeBuffer(reader.key().toArray()), new UnsafeBuffer(reader.second().toArray()), value -> StoredValue.headerLength(value, 0));
         if (!reply.appendLong(size.rows()) || !reply.appendLong(size.bytes())) {
@@ -123,12 +98,7 @@ final class KeyValueQueries {
         }
     }
 
-    private void scan(final long logTimeMs, final boolean withValues, final Reply reply) {
-        final ReadTable table = tables.readTable(reader.tableId());
-        if (table == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-            return;
-        }
+    private void scan(final ReadTable table, final long logTimeMs, final boolean withValues, final Reply reply) {
         final ScanRange range = reader.range();
         final int bytesMax = range.bytesMax() == 0 ? reply.capacity() : Math.min(range.bytesMax(), reply.capacity());
         int rows = 0;
@@ -146,26 +116,14 @@ final class KeyValueQueries {
                 rows++;
             }
         }
-        finishRows(reply, rows, length, isTruncated, isTruncated || cursor.hasMore());
+        KeyValueReplies.finishRows(reply, rows, length, isTruncated, isTruncated || cursor.hasMore());
     }
 
     private void appendRow(final MutableDirectBuffer buffer, final int offset, final int valueLength) {
         final int keyLength = cursor.keyLength();
-        buffer.putInt(offset, keyLength, LITTLE_ENDIAN);
-        buffer.putInt(offset + Integer.BYTES, valueLength, LITTLE_ENDIAN);
-        buffer.putLong(offset + Integer.BYTES + Integer.BYTES, cursor.expiryMs(), LITTLE_ENDIAN);
-        buffer.putBytes(offset + KeyValueReplies.ROW_HEADER, cursor.key(), 0, keyLength);
-        cursor.copyValue(buffer, offset + KeyValueReplies.ROW_HEADER + keyLength, valueLength);
-    }
-
-    private static void finishRows(final Reply reply, final int rows, final int length, final boolean isTruncated, final boolean hasMore) {
-        if (length > reply.capacity() || isTruncated && rows == 0) {
-            reply.only(ApplyStatus.REPLY_TOO_LONG);
-            return;
-        }
-        reply.buffer().putInt(reply.offset(), rows, LITTLE_ENDIAN);
-        reply.buffer().putByte(reply.offset() + Integer.BYTES, (byte) (hasMore ? 1 : 0));
-        reply.length(length);
+        final int keyAt = KeyValueReplies.putRowHeader(buffer, offset, keyLength, valueLength, cursor.expiryMs());
+        buffer.putBytes(keyAt, cursor.key(), 0, keyLength);
+        cursor.copyValue(buffer, keyAt + keyLength, valueLength);
     }
 
     private void tableByName(final Reply reply) {
@@ -181,7 +139,7 @@ final class KeyValueQueries {
         final TableLister lister = new TableLister(reply, reader.number() == 0 ? Long.MAX_VALUE : reader.number());
         lister.add(KeyValueCommands.DEFAULT_TABLE, KeyValueStateMachine.DEFAULT_TABLE_NAME);
         tables.forEachNamed((tableId, name, size) -> lister.add(tableId, name));
-        finishRows(reply, lister.rows, lister.length, lister.isTruncated, lister.hasMore);
+        KeyValueReplies.finishRows(reply, lister.rows, lister.length, lister.isTruncated, lister.hasMore);
     }
 
     /** Appends table names and ids to a reply as rows. Allocated per query, which is acceptable because listing tables is not on the hot path. */
@@ -206,12 +164,9 @@ final class KeyValueQueries {
                 return;
             }
             final MutableDirectBuffer buffer = reply.buffer();
-            final int offset = reply.offset() + length;
-            buffer.putInt(offset, name.length(), LITTLE_ENDIAN);
-            buffer.putInt(offset + Integer.BYTES, Integer.BYTES, LITTLE_ENDIAN);
-            buffer.putLong(offset + Integer.BYTES + Integer.BYTES, Long.MAX_VALUE, LITTLE_ENDIAN);
-            buffer.putStringWithoutLengthAscii(offset + KeyValueReplies.ROW_HEADER, name);
-            buffer.putInt(offset + KeyValueReplies.ROW_HEADER + name.length(), tableId, LITTLE_ENDIAN);
+            final int keyAt = KeyValueReplies.putRowHeader(buffer, reply.offset() + length, name.length(), Integer.BYTES, Long.MAX_VALUE);
+            buffer.putStringWithoutLengthAscii(keyAt, name);
+            buffer.putInt(keyAt + name.length(), tableId, LITTLE_ENDIAN);
             length = rowEnd;
             rows++;
         }

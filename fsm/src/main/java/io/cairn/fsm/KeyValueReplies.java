@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
@@ -166,5 +167,24 @@ public final class KeyValueReplies {
     /** Returns the table id in the current row of a list-tables reply. */
     public int rowTableId() {
         return buffer.getInt(rowOffset + ROW_HEADER + keyLength, LITTLE_ENDIAN);
+    }
+
+    /** Writes the header of a row, and returns the offset of its key. */
+    static int putRowHeader(final MutableDirectBuffer target, final int at, final int keyLength, final int valueLength, final long expiryMs) {
+        target.putInt(at, keyLength, LITTLE_ENDIAN);
+        target.putInt(at + Integer.BYTES, valueLength, LITTLE_ENDIAN);
+        target.putLong(at + Integer.BYTES + Integer.BYTES, expiryMs, LITTLE_ENDIAN);
+        return at + ROW_HEADER;
+    }
+
+    /** Completes a reply of rows. It fails if not even the first row fits. */
+    static void finishRows(final Reply reply, final int rows, final int length, final boolean isTruncated, final boolean hasMore) {
+        if (length > reply.capacity() || isTruncated && rows == 0) {
+            reply.only(ApplyStatus.REPLY_TOO_LONG);
+            return;
+        }
+        reply.buffer().putInt(reply.offset(), rows, LITTLE_ENDIAN);
+        reply.buffer().putByte(reply.offset() + Integer.BYTES, (byte) (hasMore ? 1 : 0));
+        reply.length(length);
     }
 }

@@ -4,8 +4,6 @@ import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.ValueView;
 import org.agrona.MutableDirectBuffer;
 
-import static java.nio.ByteOrder.LITTLE_ENDIAN;
-
 /** Executes a multi-get on one table. Keys are prefetched in groups, so that their cache misses overlap. Not thread-safe. */
 final class MultiGetQuery {
     private final LookupBatch lookups;
@@ -33,13 +31,7 @@ final class MultiGetQuery {
             keys.next();
             isFull = !append(table, Math.min(bytesMax, reply.capacity()), logTimeMs, reply);
         }
-        if (length > reply.capacity() || isFull && rows == 0) {
-            reply.only(ApplyStatus.REPLY_TOO_LONG);
-            return;
-        }
-        reply.buffer().putInt(reply.offset(), rows, LITTLE_ENDIAN);
-        reply.buffer().putByte(reply.offset() + Integer.BYTES, (byte) (isFull ? 1 : 0));
-        reply.length(length);
+        KeyValueReplies.finishRows(reply, rows, length, isFull, isFull);
     }
 
     private void prefetch(final ReadTable table, final int count) {
@@ -64,12 +56,9 @@ final class MultiGetQuery {
             return false;
         }
         final MutableDirectBuffer buffer = reply.buffer();
-        final int offset = reply.offset() + length;
-        buffer.putInt(offset, key.length(), LITTLE_ENDIAN);
-        buffer.putInt(offset + Integer.BYTES, valueLength, LITTLE_ENDIAN);
-        buffer.putLong(offset + Integer.BYTES + Integer.BYTES, expiryMs, LITTLE_ENDIAN);
-        buffer.putBytes(offset + KeyValueReplies.ROW_HEADER, key.buffer(), key.offset(), key.length());
-        value.copyTo(headerLength, buffer, offset + KeyValueReplies.ROW_HEADER + key.length(), valueLength);
+        final int keyAt = KeyValueReplies.putRowHeader(buffer, reply.offset() + length, key.length(), valueLength, expiryMs);
+        buffer.putBytes(keyAt, key.buffer(), key.offset(), key.length());
+        value.copyTo(headerLength, buffer, keyAt + key.length(), valueLength);
         length = (int) rowEnd;
         rows++;
         return true;

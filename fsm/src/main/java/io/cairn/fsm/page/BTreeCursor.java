@@ -39,7 +39,7 @@ public final class BTreeCursor {
         if (!seekSlot(keyBuffer, keyOffset, keyLength)) {
             return false;
         }
-        return index < count || nextLeaf();
+        return index < count || moveToLeaf(true);
     }
 
     /** Moves to the last entry whose key is less than the given key. Returns false if there is none. */
@@ -48,7 +48,7 @@ public final class BTreeCursor {
             return false;
         }
         index--;
-        return index >= 0 || previousLeaf();
+        return index >= 0 || moveToLeaf(false);
     }
 
     /**
@@ -76,14 +76,14 @@ public final class BTreeCursor {
     public boolean next() {
         checkPositioned();
         isKeyLoaded = false;
-        return ++index < count || nextLeaf();
+        return ++index < count || moveToLeaf(true);
     }
 
     /** Moves to the previous entry. Returns false if there is none, after which the cursor must seek again. */
     public boolean previous() {
         checkPositioned();
         isKeyLoaded = false;
-        return --index >= 0 || previousLeaf();
+        return --index >= 0 || moveToLeaf(false);
     }
 
     /** Returns the length of the current key in bytes. */
@@ -186,26 +186,11 @@ public final class BTreeCursor {
         return version != -1;
     }
 
-    private boolean nextLeaf() {
+    private boolean moveToLeaf(final boolean isNext) {
         final int guard = arena.enter();
         try {
             path.refresh();
-            if (!path.nextLeaf()) {
-                version = -1;
-                return false;
-            }
-            enterLeaf();
-            return true;
-        } finally {
-            arena.exit(guard);
-        }
-    }
-
-    private boolean previousLeaf() {
-        final int guard = arena.enter();
-        try {
-            path.refresh();
-            if (!path.previousLeaf()) {
+            if (!(isNext ? path.nextLeaf() : path.previousLeaf())) {
                 version = -1;
                 return false;
             }

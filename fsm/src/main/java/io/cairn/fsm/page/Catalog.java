@@ -26,13 +26,15 @@ final class Catalog {
     private final PageArena arena;
     private final BTree tree;
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[KEY_LENGTH]);
-    /** The ids of the existing tables, in ascending order. The parallel arrays below hold each table's tree, name and catalog entry. */
+    /** The ids of the existing tables, in ascending order. {@link #tables} has the same order. */
     private int[] ids = new int[8];
-    private BTree[] trees = new BTree[8];
-    private String[] names = new String[8];
-    private UnsafeBuffer[] values = new UnsafeBuffer[8];
+    private Table[] tables = new Table[8];
     private int nextTableId = 1;
     private int tableCount;
+
+    /** @param value the table's entry in the catalog. */
+    private record Table(BTree tree, String name, UnsafeBuffer value) {
+    }
 
     Catalog(final PageArena arena, final int catalogRoot) {
         this.arena = arena;
@@ -86,7 +88,7 @@ final class Catalog {
         value.putBytes(NAME_OFFSET, bytes);
         write(tableId, value);
         register(tableId, value);
-        return trees[tableCount - 1];
+        return tables[tableCount - 1].tree;
     }
 
     /** Creates a table with an id that another replica assigned. The id must be at least {@link #nextTableId()}. */
@@ -122,23 +124,19 @@ final class Catalog {
             return false;
         }
         final int at = positionOf(tableId);
-        trees[at].clear();
+        tables[at].tree.clear();
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
         PageStateException.check(tree.remove(key, 0, KEY_LENGTH), "a table is missing in the catalog");
         tableCount--;
         System.arraycopy(ids, at + 1, ids, at, tableCount - at);
-        System.arraycopy(trees, at + 1, trees, at, tableCount - at);
-        System.arraycopy(names, at + 1, names, at, tableCount - at);
-        System.arraycopy(values, at + 1, values, at, tableCount - at);
-        trees[tableCount] = null;
-        names[tableCount] = null;
-        values[tableCount] = null;
+        System.arraycopy(tables, at + 1, tables, at, tableCount - at);
+        tables[tableCount] = null;
         return true;
     }
 
     int tableId(final String name) {
         for (int at = 0; at < tableCount; at++) {
-            if (name.equals(names[at])) {
+            if (name.equals(tables[at].name)) {
                 return ids[at];
             }
         }
@@ -147,17 +145,17 @@ final class Catalog {
 
     String name(final int tableId) {
         final int at = positionOf(tableId);
-        return at < 0 ? null : names[at];
+        return at < 0 ? null : tables[at].name;
     }
 
     BTree tree(final int tableId) {
         final int at = positionOf(tableId);
-        return at < 0 ? null : trees[at];
+        return at < 0 ? null : tables[at].tree;
     }
 
     void forEach(final TableConsumer consumer) {
         for (int at = 0; at < tableCount; at++) {
-            consumer.onTable(ids[at], names[at], trees[at].size());
+            consumer.onTable(ids[at], tables[at].name, tables[at].tree.size());
         }
     }
 
@@ -167,8 +165,8 @@ final class Catalog {
         if (at < 0) {
             throw new IllegalStateException("table " + tableId + " has been dropped");
         }
-        values[at].putInt(ROOT_OFFSET, rootPageId, ByteOrder.LITTLE_ENDIAN);
-        write(tableId, values[at]);
+        tables[at].value.putInt(ROOT_OFFSET, rootPageId, ByteOrder.LITTLE_ENDIAN);
+        write(tableId, tables[at].value);
     }
 
     private void write(final int tableId, final UnsafeBuffer value) {
@@ -183,11 +181,12 @@ final class Catalog {
         if (tableCount > 0 && tableId <= ids[tableCount - 1]) {
             throw new PageStateException("catalog: table id " + tableId + " follows " + ids[tableCount - 1]);
         }
-        ensureCapacity();
+        if (tableCount == ids.length) {
+            ids = Arrays.copyOf(ids, 2 * tableCount);
+            tables = Arrays.copyOf(tables, 2 * tableCount);
+        }
         ids[tableCount] = tableId;
-        names[tableCount] = name(value);
-        values[tableCount] = value;
-        trees[tableCount] = new BTree(arena, this, tableId, value.getInt(ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN));
+        tables[tableCount] = new Table(new BTree(arena, this, tableId, value.getInt(ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN)), name(value), value);
         tableCount++;
     }
 
@@ -197,15 +196,5 @@ final class Catalog {
      */
     private int positionOf(final int tableId) {
         return Arrays.binarySearch(ids, 0, tableCount, tableId);
-    }
-
-    private void ensureCapacity() {
-        if (tableCount == ids.length) {
-            final int capacity = tableCount * 2;
-            ids = Arrays.copyOf(ids, capacity);
-            trees = Arrays.copyOf(trees, capacity);
-            names = Arrays.copyOf(names, capacity);
-            values = Arrays.copyOf(values, capacity);
-        }
     }
 }
