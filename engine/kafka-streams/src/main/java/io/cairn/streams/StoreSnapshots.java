@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * <p>The files have their own lock, which must be taken before the lock of the {@link StorePages}.
  */
 final class StoreSnapshots {
-    /** The format version of the tables, described in docs/kafka-streams.md. */
+    /** The format version of the tables, described in docs/formats/kafka-streams.md. */
     static final int TABLES_VERSION = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreSnapshots.class);

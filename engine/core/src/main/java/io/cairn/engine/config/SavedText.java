@@ -17,7 +17,6 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
@@ -299,10 +298,5 @@ public final class SavedText extends InputStream {
         public void close() throws IOException {
             reader.close();
         }
-    }
-
-    @Override
-    public String toString() {
-        return "SavedText: " + Arrays.toString(Arrays.copyOf(head, Math.min(headLength, SHOWN_BYTES_MAX)));
     }
 }

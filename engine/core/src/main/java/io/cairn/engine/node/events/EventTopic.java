@@ -1,7 +1,7 @@
 package io.cairn.engine.node.events;
 
 /**
- * The categories of events, each with its own SLF4J logger. The logger names are documented in docs/operations.md and used in users' logging
+ * The categories of events, each with its own SLF4J logger. The logger names are documented in docs/monitoring.md and used in users' logging
  * configurations.
  */
 public enum EventTopic {
