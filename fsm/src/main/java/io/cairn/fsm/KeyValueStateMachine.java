@@ -76,50 +76,15 @@ public final class KeyValueStateMachine implements StateMachine {
         }
         flush();
         switch (templateId) {
-            case PutDecoder.TEMPLATE_ID:
-                final BTree tree = tables.tree(reader.tableId());
-                if (tree == null) {
-                    reply.only(ApplyStatus.UNKNOWN_TABLE);
-                } else {
-                    operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
-                }
-                break;
-            case DeleteDecoder.TEMPLATE_ID:
-                delete(entry, reply);
-                break;
-            case IncrementDecoder.TEMPLATE_ID:
-                increment(entry, reply);
-                break;
-            case CompareAndSetDecoder.TEMPLATE_ID:
-                compareAndSet(entry, reply);
-                break;
-            case PutIfAbsentDecoder.TEMPLATE_ID:
-                putIfAbsent(entry, reply);
-                break;
-            case BatchDecoder.TEMPLATE_ID:
-                batches.apply(reader.batch(), entry, reply);
-                break;
-            case DeleteRangeDecoder.TEMPLATE_ID:
-                deleteRange(entry, reply);
-                break;
-            case CreateTableDecoder.TEMPLATE_ID:
-                createTable(entry, reply);
-                break;
-            case DropTableDecoder.TEMPLATE_ID:
-                dropTable(entry, reply);
-                break;
-            case GrantLeaseDecoder.TEMPLATE_ID:
-                leases.grant(reader.lease().leaseId(), reader.lease().number(), entry, reply);
-                break;
-            case RenewLeaseDecoder.TEMPLATE_ID:
-                leases.renew(reader.lease().leaseId(), entry, reply);
-                break;
-            case RevokeLeaseDecoder.TEMPLATE_ID:
-                leases.revoke(reader.lease().leaseId(), entry, reply);
-                break;
-            default:
-                reply.only(ApplyStatus.BAD_COMMAND);
-                break;
+            case PutDecoder.TEMPLATE_ID, DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID,
+                PutIfAbsentDecoder.TEMPLATE_ID, DeleteRangeDecoder.TEMPLATE_ID -> applyToTable(templateId, entry, reply);
+            case BatchDecoder.TEMPLATE_ID -> batches.apply(reader.batch(), entry, reply);
+            case CreateTableDecoder.TEMPLATE_ID -> createTable(entry, reply);
+            case DropTableDecoder.TEMPLATE_ID -> dropTable(entry, reply);
+            case GrantLeaseDecoder.TEMPLATE_ID -> leases.grant(reader.lease().leaseId(), reader.lease().number(), entry, reply);
+            case RenewLeaseDecoder.TEMPLATE_ID -> leases.renew(reader.lease().leaseId(), entry, reply);
+            case RevokeLeaseDecoder.TEMPLATE_ID -> leases.revoke(reader.lease().leaseId(), entry, reply);
+            default -> reply.only(ApplyStatus.BAD_COMMAND);
         }
     }
 
@@ -313,52 +278,36 @@ public final class KeyValueStateMachine implements StateMachine {
         }
     }
 
-    private void delete(final LogEntry entry, final Reply reply) {
-        final BTree tree = tables.tree(reader.tableId());
-        if (tree == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-        } else if (!operations.delete(tree, reader.key(), entry)) {
-            reply.only(ApplyStatus.NOT_FOUND);
-        }
-    }
-
-    private void increment(final LogEntry entry, final Reply reply) {
+    private void applyToTable(final int templateId, final LogEntry entry, final Reply reply) {
         final BTree tree = tables.tree(reader.tableId());
         if (tree == null) {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
             return;
         }
-        operations.increment(tree, reader.key(), reader.number(), entry, reply);
+        switch (templateId) {
+            case PutDecoder.TEMPLATE_ID -> operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
+            case DeleteDecoder.TEMPLATE_ID -> {
+                if (!operations.delete(tree, reader.key(), entry)) {
+                    reply.only(ApplyStatus.NOT_FOUND);
+                }
+            }
+            case IncrementDecoder.TEMPLATE_ID -> operations.increment(tree, reader.key(), reader.number(), entry, reply);
+            case CompareAndSetDecoder.TEMPLATE_ID ->
+                putIf(operations.isEqual(tree, reader.key(), reader.second(), entry.timestampMs()), tree, entry, reply);
+            case PutIfAbsentDecoder.TEMPLATE_ID -> putIf(!operations.isPresent(tree, reader.key(), entry.timestampMs()), tree, entry, reply);
+            default -> deleteRange(tree, entry, reply);
+        }
     }
 
-    private void compareAndSet(final LogEntry entry, final Reply reply) {
-        final BTree tree = tables.tree(reader.tableId());
-        if (tree == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-        } else if (!operations.isEqual(tree, reader.key(), reader.second(), entry.timestampMs())) {
-            reply.only(ApplyStatus.NOT_MATCHED);
-        } else {
+    private void putIf(final boolean isMatched, final BTree tree, final LogEntry entry, final Reply reply) {
+        if (isMatched) {
             operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
-        }
-    }
-
-    private void putIfAbsent(final LogEntry entry, final Reply reply) {
-        final BTree tree = tables.tree(reader.tableId());
-        if (tree == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-        } else if (operations.isPresent(tree, reader.key(), entry.timestampMs())) {
-            reply.only(ApplyStatus.NOT_MATCHED);
         } else {
-            operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
+            reply.only(ApplyStatus.NOT_MATCHED);
         }
     }
 
-    private void deleteRange(final LogEntry entry, final Reply reply) {
-        final BTree tree = tables.tree(reader.tableId());
-        if (tree == null) {
-            reply.only(ApplyStatus.UNKNOWN_TABLE);
-            return;
-        }
+    private void deleteRange(final BTree tree, final LogEntry entry, final Reply reply) {
         final long removed = operations.deleteRange(
             tree, tables.readTable(reader.tableId()).cursor(), reader.key(), reader.second(), reader.number(), entry.timestampMs());
         if (reader.number() > 0) {
