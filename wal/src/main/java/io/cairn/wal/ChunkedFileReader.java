@@ -1,7 +1,6 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.NativeMemory;
-import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -66,15 +65,7 @@ final class ChunkedFileReader {
      */
     static ChunkedFileReader forRecovery(final int chunkLength, final StorageIo io, final Path dir) {
         return new ChunkedFileReader(chunkLength, true,
-            () -> isFileReadable(io, dir.resolve(LogIdentity.FILE_NAME)) || isFileReadable(io, dir.resolve(StableFile.FILE_NAME)));
-    }
-
-    private static boolean isFileReadable(final StorageIo io, final Path path) {
-        try (StorageFile other = io.open(path, OpenMode.READ)) {
-            return ReadRetry.isReadable(other, 0);
-        } catch (final StorageException failure) {
-            return false;
-        }
+            () -> ReadRetry.isReadable(io, dir.resolve(LogIdentity.FILE_NAME)) || ReadRetry.isReadable(io, dir.resolve(StableFile.FILE_NAME)));
     }
 
     /**

@@ -102,13 +102,7 @@ public final class SnapshotChain implements AutoCloseable {
 
     /** Returns the names of the damaged snapshots. */
     public List<String> damaged() {
-        final List<String> names = new ArrayList<>();
-        for (final Findings one : findings) {
-            if (!one.isEmpty()) {
-                names.add(one.snapshot());
-            }
-        }
-        return names;
+        return findings.stream().filter(one -> !one.isEmpty()).map(Findings::snapshot).toList();
     }
 
     @Override

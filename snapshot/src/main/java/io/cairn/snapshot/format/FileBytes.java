@@ -62,17 +62,9 @@ public final class FileBytes {
     /** Returns true if another file of this snapshot, or the manifest of another snapshot, can be read. */
     private static boolean isDeviceUsable(final StorageIo io, final Path dir, final Path failed) {
         return Stream.of(SnapshotLayout.MANIFEST_NAME, PageIndex.FILE_NAME, PageFile.FILE_NAME).map(dir::resolve)
-            .anyMatch(file -> !file.equals(failed) && isReadable(io, file)) ||
+            .anyMatch(file -> !file.equals(failed) && ReadRetry.isReadable(io, file)) ||
             io.list(dir.getParent()).stream().map(dir::resolveSibling).filter(other -> !other.equals(dir))
-                .anyMatch(other -> isReadable(io, other.resolve(SnapshotLayout.MANIFEST_NAME)));
-    }
-
-    private static boolean isReadable(final StorageIo io, final Path path) {
-        try (StorageFile file = io.open(path, OpenMode.READ)) {
-            return ReadRetry.isReadable(file, 0);
-        } catch (final StorageException e) {
-            return false;
-        }
+                .anyMatch(other -> ReadRetry.isReadable(io, other.resolve(SnapshotLayout.MANIFEST_NAME)));
     }
 
     /** Reads a whole file, and treats one longer than {@code lengthMax} as damaged. */

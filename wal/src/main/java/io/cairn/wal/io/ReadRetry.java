@@ -5,6 +5,7 @@ import io.cairn.wal.platform.OperatingSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -113,6 +114,15 @@ public final class ReadRetry {
             }
         }
         return true;
+    }
+
+    /** Returns true if a file can be opened and its start can be read. */
+    public static boolean isReadable(final StorageIo io, final Path path) {
+        try (StorageFile file = io.open(path, OpenMode.READ)) {
+            return isReadable(file, 0);
+        } catch (final StorageException failure) {
+            return false;
+        }
     }
 
     private static boolean isMediaError(final StorageException failure) {

@@ -5,6 +5,7 @@ import io.cairn.telemetry.LatencyHistogram;
 import org.agrona.concurrent.status.CountersReader;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** An immutable copy of a latency histogram, cumulative since the node started. */
@@ -41,11 +42,7 @@ public final class HistogramSample {
 
     /** Returns the number of operations recorded. */
     public long count() {
-        long count = 0;
-        for (final long inBucket : counts) {
-            count += inBucket;
-        }
-        return count;
+        return Arrays.stream(counts).sum();
     }
 
     /** Returns the total duration of the recorded operations, in nanoseconds. */
