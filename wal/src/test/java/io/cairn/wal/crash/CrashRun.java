@@ -454,9 +454,6 @@ final class CrashRun {
     }
 
     private void lookTorn(final SimulatedStorageIo before, final String where) {
-        if (watching) {
-            return;
-        }
         watching = true;
         for (int i = 0; i < states; i++) {
             final Kind kind = i % 2 == 0 ? Kind.TORN_STORES : Kind.TORN_STORES_POWER_LOSS;
@@ -551,7 +548,8 @@ final class CrashRun {
         final UnsafeBuffer payload = look ? mainPayload : forkPayload;
         entry.payload(payload);
         final int crc = Crc32c.compute(payload, 0, length);
-        final SimulatedStorageIo before = look ? disk.afterProcessCrash() : null;
+        final boolean tearsStores = look && !watching;
+        final SimulatedStorageIo before = tearsStores ? disk.afterProcessCrash() : null;
         final long operations = disk.operations();
         // From here on the entry may be there after a crash.
         truth.appended(entry);
@@ -573,7 +571,7 @@ final class CrashRun {
             throw new AssertionError("append of " + entry + " answered " + result + context());
         }
         target.publish();
-        if (look) {
+        if (tearsStores) {
             if (disk.operations() == operations) {
                 lookTorn(before, "amid the append of " + entry);
             }
