@@ -493,10 +493,10 @@ public final class PageArena implements AutoCloseable {
         if (freeHead == NULL_PAGE) {
             pageCount++;
         } else {
-            beforeChange(pageId);
             freeHead = lists.link(pageId);
             freePages--;
         }
+        beforeChange(pageId);
         memory.claim(pageId);
         lists.markAllocated(pageId, epoch);
         livePages++;
