@@ -36,6 +36,8 @@ final class SimulatedContent {
     private long minSize;
     private long allocatedBytes;
     private int mappedRegionCount;
+    /** The number of directory entries that the process can see for this file. Its {@link SimulatedTree} keeps it current. */
+    private int nameCount;
 
     SimulatedContent(final MemoryPool pool) {
         this.pool = pool;
@@ -55,12 +57,27 @@ final class SimulatedContent {
         return allocatedBytes;
     }
 
+    int nameCount() {
+        return nameCount;
+    }
+
+    void addNames(final int change) {
+        nameCount += change;
+    }
+
     boolean isMapped() {
         return mappedRegionCount > 0;
     }
 
-    void regionOpened() {
+    /** Returns the address of the page cache, which stays valid while a region is open. */
+    long openRegion() {
+        if (cache.byteArray() != null) {
+            final UnsafeBuffer offHeap = pool.acquireOffHeap(cache.capacity());
+            offHeap.putBytes(0, cache, 0, cache.capacity());
+            cache = offHeap;
+        }
         mappedRegionCount++;
+        return cache.addressOffset();
     }
 
     void regionClosed() {

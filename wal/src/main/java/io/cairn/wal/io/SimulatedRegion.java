@@ -16,8 +16,7 @@ final class SimulatedRegion implements MappedRegion {
         this.content = content;
         this.position = position;
         this.processGeneration = file.io().processGeneration();
-        this.buffer = new UnsafeBuffer(content.cache().addressOffset() + position, lengthBytes);
-        content.regionOpened();
+        this.buffer = new UnsafeBuffer(content.openRegion() + position, lengthBytes);
         file.io().regionOpened();
     }
 

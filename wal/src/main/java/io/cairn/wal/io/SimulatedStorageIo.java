@@ -207,9 +207,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     /** Injects damage by durably removing a file. This does not count as an operation. */
     public void damageByLoss(final Path path) {
-        final SimulatedInode directory = tree.directory(path.getParent());
-        directory.entries().remove(SimulatedTree.name(path));
-        directory.durableEntries().remove(SimulatedTree.name(path));
+        tree.lose(path);
     }
 
     /** Injects damage by durably swapping two files. This does not count as an operation. */
@@ -333,8 +331,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
             if (next == null) {
                 beforeOperation(SimulatedOperation.MAKE_DIRECTORY, path);
                 next = SimulatedInode.directory();
-                directory.entries().put(element.toString(), next);
-                tree.addPendingChange(DirectoryChange.added(directory, element.toString(), next));
+                tree.add(path, next);
                 forceDirectory(parent);
             } else if (!next.isDirectory()) {
                 throw new StorageException(StorageException.Kind.EXISTS, path, "is a file, not a directory");
@@ -360,13 +357,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     public StorageFile open(final Path path, final OpenMode mode) {
         if (mode == OpenMode.CREATE_NEW) {
             beforeOperation(SimulatedOperation.CREATE, path);
-            final SimulatedInode directory = tree.directory(path.getParent());
-            if (directory.entries().containsKey(SimulatedTree.name(path))) {
-                throw new StorageException(StorageException.Kind.EXISTS, path, "the file is there already");
-            }
             final SimulatedInode created = SimulatedInode.file(new SimulatedContent(pool));
-            directory.entries().put(SimulatedTree.name(path), created);
-            tree.addPendingChange(DirectoryChange.added(directory, SimulatedTree.name(path), created));
+            tree.add(path, created);
             return new SimulatedFile(this, path, created.content(), true);
         }
         beforeOperation(SimulatedOperation.OPEN, path);
@@ -391,13 +383,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         if (!linksSupported) {
             throw new StorageException(StorageException.Kind.UNSUPPORTED, link, "this file system has no hard links");
         }
-        final SimulatedInode inode = tree.file(existing);
-        final SimulatedInode directory = tree.directory(link.getParent());
-        if (directory.entries().containsKey(SimulatedTree.name(link))) {
-            throw new StorageException(StorageException.Kind.EXISTS, link, "the file is there already");
-        }
-        directory.entries().put(SimulatedTree.name(link), inode);
-        tree.addPendingChange(DirectoryChange.added(directory, SimulatedTree.name(link), inode));
+        tree.add(link, tree.file(existing));
     }
 
     @Override
@@ -447,7 +433,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     @Override
     public boolean isUnshared(final Path file) {
         final SimulatedInode inode = tree.find(file);
-        return inode != null && !openFiles.contains(inode.content()) && files().stream().filter(path -> tree.find(path) == inode).count() == 1;
+        return inode != null && !inode.isDirectory() && inode.content().nameCount() == 1 && !openFiles.contains(inode.content());
     }
 
     @Override
@@ -476,7 +462,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         return random;
     }
 
-    /** Returns true if {@code bytes} more bytes fit. Counting the used bytes walks the entire tree, so it is skipped on a disk too large to fill. */
+    /** Returns true if {@code bytes} more bytes fit. Counting the used bytes visits every file, so it is skipped on a disk too large to fill. */
     boolean hasSpace(final Path path, final long bytes) {
         final boolean isTooLargeToFill = mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES;
         return bytes <= 0 || isTooLargeToFill || bytes <= freeBytes(path);

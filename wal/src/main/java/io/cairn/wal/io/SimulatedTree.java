@@ -13,6 +13,8 @@ import java.util.function.Consumer;
 final class SimulatedTree {
     private final SimulatedInode root;
     private final List<DirectoryChange> pending = new ArrayList<>();
+    /** The files that have at least one name that the process can see, each once. */
+    private final List<SimulatedContent> named = new ArrayList<>();
 
     SimulatedTree() {
         this(SimulatedInode.directory());
@@ -26,8 +28,47 @@ final class SimulatedTree {
         return root;
     }
 
-    void addPendingChange(final DirectoryChange change) {
-        pending.add(change);
+    /** Gives a file or an empty directory a new name. */
+    void add(final Path path, final SimulatedInode inode) {
+        final SimulatedInode directory = directory(path.getParent());
+        final String name = name(path);
+        if (directory.entries().putIfAbsent(name, inode) != null) {
+            throw new StorageException(StorageException.Kind.EXISTS, path, "the file is there already");
+        }
+        countNames(inode, 1);
+        pending.add(DirectoryChange.added(directory, name, inode));
+    }
+
+    /** Removes an entry durably, with all that is below it. */
+    void lose(final Path path) {
+        final SimulatedInode directory = directory(path.getParent());
+        countNames(directory.entries().remove(name(path)), -1);
+        directory.durableEntries().remove(name(path));
+    }
+
+    /** Records that an inode, if there is one, and all files below it have gained or lost a name. */
+    private void countNames(final SimulatedInode inode, final int change) {
+        if (inode == null) {
+            return;
+        }
+        if (inode.isDirectory()) {
+            inode.entries().values().forEach(child -> countNames(child, change));
+            return;
+        }
+        final SimulatedContent content = inode.content();
+        if (content.nameCount() == 0) {
+            named.add(content);
+        }
+        content.addNames(change);
+        if (content.nameCount() == 0) {
+            named.remove(content);
+        }
+    }
+
+    /** Counts the names of a new tree, whose files belong to no other. */
+    private SimulatedTree withNamesCounted() {
+        countNames(root, 1);
+        return this;
     }
 
     void rename(final Path from, final Path to) {
@@ -46,7 +87,8 @@ final class SimulatedTree {
         }
         fromDirectory.entries().remove(name(from));
         toDirectory.entries().put(name(to), inode);
-        addPendingChange(DirectoryChange.renamed(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
+        countNames(replaced, -1);
+        pending.add(DirectoryChange.renamed(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
     }
 
     void delete(final Path path) {
@@ -59,7 +101,8 @@ final class SimulatedTree {
             throw new StorageException(StorageException.Kind.EXISTS, path, "the directory is not empty");
         }
         directory.entries().remove(name(path));
-        addPendingChange(DirectoryChange.removed(directory, name(path), inode));
+        countNames(inode, -1);
+        pending.add(DirectoryChange.removed(directory, name(path), inode));
     }
 
     int pendingChanges() {
@@ -84,14 +127,14 @@ final class SimulatedTree {
 
     /** Returns a deep copy of the tree, including file contents and pending changes. */
     SimulatedTree copy() {
-        return copy(true);
+        return copy(true).withNamesCounted();
     }
 
     /** Returns a random one of the trees that a power loss could leave on disk. */
     SimulatedTree afterPowerLoss(final SplittableRandom draw, final SectorSurvival survival) {
         final SimulatedTree onDisk = copy(false);
         onDisk.commitRandomChanges(draw);
-        return new SimulatedTree(inodeAfterPowerLoss(onDisk.root, draw, survival, new IdentityHashMap<>()));
+        return new SimulatedTree(inodeAfterPowerLoss(onDisk.root, draw, survival, new IdentityHashMap<>())).withNamesCounted();
     }
 
     /**
@@ -100,10 +143,13 @@ final class SimulatedTree {
      * @param open the open files, which count even if they have been deleted.
      */
     long usedBytes(final List<SimulatedContent> open) {
-        final Map<SimulatedContent, Boolean> seen = new IdentityHashMap<>();
-        long sum = usedBytes(root, seen);
-        for (final SimulatedContent content : open) {
-            sum += usedBytes(content, seen);
+        long sum = 0;
+        for (final SimulatedContent content : named) {
+            sum += content.allocatedBytes();
+        }
+        for (int i = 0; i < open.size(); i++) {
+            final SimulatedContent content = open.get(i);
+            sum += content.nameCount() == 0 && open.indexOf(content) == i ? content.allocatedBytes() : 0;
         }
         return sum;
     }
@@ -257,13 +303,9 @@ final class SimulatedTree {
         inode.durableEntries().values().forEach(child -> forEachContent(child, action, seen));
     }
 
-    private static long usedBytes(final SimulatedContent content, final Map<SimulatedContent, Boolean> seen) {
-        return seen.put(content, Boolean.TRUE) == null ? content.allocatedBytes() : 0;
-    }
-
     private static long usedBytes(final SimulatedInode inode, final Map<SimulatedContent, Boolean> seen) {
         if (!inode.isDirectory()) {
-            return usedBytes(inode.content(), seen);
+            return seen.put(inode.content(), Boolean.TRUE) == null ? inode.content().allocatedBytes() : 0;
         }
         long sum = 0;
         for (final SimulatedInode child : inode.entries().values()) {

@@ -17,7 +17,9 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Parses the snapshots on a simulated disk. It resolves chains independently of the production catalog, so that a bug there cannot mislead the
@@ -26,8 +28,10 @@ import java.util.TreeMap;
 final class StoredSnapshots {
     private static final int INDEX_BLOCK_BYTES = 4_096;
     private static final int INDEX_PAYLOAD_BYTES = 4_088;
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,8}");
 
     private final SimulatedStorageIo disk;
+    private final Set<Path> files;
     private final TreeMap<String, Element> elements = new TreeMap<>();
 
     /** A published snapshot directory, with its manifest as key-value pairs. */
@@ -42,7 +46,7 @@ final class StoredSnapshots {
 
         private int number(final String key) {
             final String text = manifest.getOrDefault(key, "");
-            return text.matches("\\d{1,8}") ? Integer.parseInt(text) : 0;
+            return NUMBER.matcher(text).matches() ? Integer.parseInt(text) : 0;
         }
     }
 
@@ -52,7 +56,8 @@ final class StoredSnapshots {
 
     StoredSnapshots(final SimulatedStorageIo disk, final Path dir) {
         this.disk = disk;
-        for (final Path file : disk.files()) {
+        files = Set.copyOf(disk.files());
+        for (final Path file : files) {
             final Path own = file.getParent();
             if (file.endsWith(SnapshotManifest.FILE_NAME) && dir.equals(own.getParent()) && SnapshotNames.isSnapshot(own.getFileName().toString())) {
                 final Map<String, String> manifest = new HashMap<>();
@@ -96,16 +101,18 @@ final class StoredSnapshots {
     List<StoredPage> pages(final Element element) {
         final List<StoredPage> pages = new ArrayList<>();
         final ByteBuffer index = ByteBuffer.wrap(disk.bytesOf(element.dir().resolve(PageIndex.FILE_NAME))).order(ByteOrder.LITTLE_ENDIAN);
-        final int fileLength = disk.bytesOf(element.dir().resolve(PageFile.FILE_NAME)).length;
+        final Path pageFile = element.dir().resolve(PageFile.FILE_NAME);
+        final long fileLength = files.contains(pageFile) ? disk.sizeOf(pageFile) : 0;
         final boolean hasEntries = element.manifest().containsKey("live-stored-bytes");
         final int stride = hasEntries ? Long.BYTES : Integer.BYTES;
         final int bitmapBytes = (element.number("page-count") + Long.SIZE - 1) / Long.SIZE * Long.BYTES;
         final int first = PageHeader.LENGTH + (element.isIncremental() ? 2 : 1) * bitmapBytes;
         final int count = element.number("stored-pages");
+        final int rawEntry = PageRecord.entry(PageRecord.RAW, element.number("page-size"));
         int position = PageFile.HEADER_LENGTH;
         for (int rank = 0; rank < count; rank++) {
             final int at = first + rank * stride;
-            final int entry = hasEntries ? indexWord(index, at + Integer.BYTES) : PageRecord.entry(PageRecord.RAW, element.number("page-size"));
+            final int entry = hasEntries ? indexWord(index, at + Integer.BYTES) : rawEntry;
             final int length = PageRecord.length(entry);
             if (length == 0 || position + length > fileLength) {
                 break;
