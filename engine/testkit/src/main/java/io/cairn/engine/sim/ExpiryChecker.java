@@ -5,6 +5,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
@@ -12,7 +13,8 @@ import java.time.Duration;
 
 /**
  * Checks that key expiry keeps up on a healed cluster. The backlog of expired keys must stay bounded even if each batch adds more keys than one entry
- * can expire. An idle leader must remove a burst of expired keys without waiting for its periodic ticks. Single-threaded.
+ * can expire. An idle leader must remove a burst of expired keys without waiting for its periodic ticks. A single node gets the batches on the
+ * caller's thread. Single-threaded.
  */
 final class ExpiryChecker {
     private static final long MS = 1_000_000L;
@@ -28,9 +30,12 @@ final class ExpiryChecker {
     private final StorageEngine engine;
     private final FeatureScenario.Host host;
     private final long term;
+    /** Null if the batches go through the rings. */
+    private final CallerWrites callerWrites;
     private int status;
 
-    ExpiryChecker(final SimulatedMember leader, final FeatureScenario.Host host) {
+    ExpiryChecker(final SimulatedMember leader, final CallerWrites callerWrites, final FeatureScenario.Host host) {
+        this.callerWrites = callerWrites;
         this.leader = leader;
         this.host = host;
         engine = leader.engine();
@@ -65,11 +70,11 @@ final class ExpiryChecker {
         for (int i = 0; i < BATCHES; i++) {
             final WriteBatch batch = batch("x" + i, Math.max(1, (dueNs - host.simulatedNs()) / MS));
             status = ReplyStatus.UNKNOWN;
-            client.command(batch.buffer(), 0, batch.lengthBytes());
             final long deadlineNs = host.simulatedNs() + ANSWER_MAX_NS;
-            while (client.inFlight() > 0 && host.simulatedNs() < deadlineNs && advance()) {
-                client.poll((correlationId, answer, index, buffer, offset, length) -> status = answer, 1);
-                host.onWork(leader.id());
+            if (callerWrites == null) {
+                send(client, batch, deadlineNs);
+            } else {
+                writeOnOwnThread(batch, deadlineNs);
             }
             if (status == ApplyStatus.STATE_FULL) {
                 throw new AssertionError("expiry does not keep up: the state is full with " + storedCount() + " expiring keys");
@@ -79,6 +84,25 @@ final class ExpiryChecker {
             }
         }
         return true;
+    }
+
+    private void send(final AsyncKeyValue client, final WriteBatch batch, final long deadlineNs) {
+        client.command(batch.buffer(), 0, batch.lengthBytes());
+        while (client.inFlight() > 0 && host.simulatedNs() < deadlineNs && advance()) {
+            client.poll((correlationId, answer, index, buffer, offset, length) -> status = answer, 1);
+            host.onWork(leader.id());
+        }
+    }
+
+    private void writeOnOwnThread(final WriteBatch batch, final long deadlineNs) {
+        final LocalWrite write = callerWrites.write(batch.buffer(), batch.lengthBytes());
+        host.onWork(leader.id());
+        while (write != null && host.simulatedNs() < deadlineNs && advance()) {
+            if (callerWrites.isDone(write)) {
+                status = write.status();
+                return;
+            }
+        }
     }
 
     private boolean awaitRemoval(final long dueNs) {

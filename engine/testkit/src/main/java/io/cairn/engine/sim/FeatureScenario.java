@@ -106,7 +106,7 @@ final class FeatureScenario {
         mirrors.forEach(mirror -> mirror.follow(core.get(random.nextInt(core.size()))));
         if (features.isExpiryBurst() && backupsOfLostCluster == null) {
             final SimulatedMember leader = core.stream().filter(member -> member.engine().isLeader()).findFirst().orElse(null);
-            if (leader != null && new ExpiryChecker(leader, host).check()) {
+            if (leader != null && new ExpiryChecker(leader, callerWritesOf(leader), host).check()) {
                 coverage.add(Coverage.Event.EXPIRY_BURST);
             }
         }
@@ -116,6 +116,10 @@ final class FeatureScenario {
                 backupsOfLostCluster.backUpRestoredCluster(source, restoredIndex);
             }
         }
+    }
+
+    private CallerWrites callerWritesOf(final SimulatedMember leader) {
+        return mix.variant().hasCallerClients() ? new CallerWrites(leader.engine(), coverage) : null;
     }
 
     /** Returns the backup from which this run restores its cluster, or null if the run has no restore. */

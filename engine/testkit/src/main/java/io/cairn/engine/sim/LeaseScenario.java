@@ -56,7 +56,7 @@ final class LeaseScenario {
     /** Runs the scenario. Returns false if the cluster needs an operator; otherwise the caller must let it converge again. */
     boolean check(final FinalChecks checks) {
         for (int i = 0; i < CONTENDERS; i++) {
-            contenders.add(new LockContender(FIRST_CLIENT_ID + i, this, random.split(), shared, cluster.mix.sessionTimeoutMs()));
+            contenders.add(new LockContender(FIRST_CLIENT_ID + i, this, random.split(), shared, cluster.mix));
             shared.clients().add(contenders.get(i).client);
         }
         shared.members().forEach(member -> member.clocks().runAtInitialRate());

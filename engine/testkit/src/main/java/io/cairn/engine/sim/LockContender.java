@@ -48,14 +48,14 @@ final class LockContender implements Workload {
     private enum Step { GRANT, RENEW, ENQUEUE, WAIT, WRITE, RELEASE, LIST, DONE }
 
     LockContender(
-        final int id, final LeaseScenario scenario, final SplittableRandom random, final SimulatedCluster.Shared shared, final long sessionMs) {
+        final int id, final LeaseScenario scenario, final SplittableRandom random, final SimulatedCluster.Shared shared, final FaultMix mix) {
         this.id = id;
         this.scenario = scenario;
         this.random = random;
         timeline = shared.timeline();
         coverage = shared.coverage();
         clockRate = random.nextDouble(0.9, 1.1);
-        client = new SimulatedClient(id, random.split(), timeline::readClock, coverage, this, sessionMs);
+        client = new SimulatedClient(id, random.split(), shared, mix, this);
         client.useLongestTimeout();
     }
 

@@ -5,6 +5,7 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.SessionIdentity;
+import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
@@ -19,12 +20,15 @@ import java.util.function.Supplier;
 
 /**
  * A client with at most one operation in flight. It finds the leader, opens or resumes its session, and retries with the same sequence number if a
- * reply is lost. It reports each outcome to its workload. Single-threaded.
+ * reply is lost. It reports each outcome to its workload. On a single node it may instead write on its own thread, which needs no session.
+ * Single-threaded.
  */
 final class SimulatedClient implements ReplyHandler {
     private static final long REPLY_TIMEOUT_MAX_NS = 1_000_000_000L;
     private static final int WINDOW = 8;
     private static final int NONE = -1;
+    /** A write on the caller's thread may complete in one step, so it waits about as many steps as one through the rings takes. */
+    private static final int STEPS_PER_CALLER_WRITE = 6;
 
     private final int id;
     private final SplittableRandom random;
@@ -32,6 +36,7 @@ final class SimulatedClient implements ReplyHandler {
     private final Coverage coverage;
     private final Workload workload;
     private final long sessionTimeoutMs;
+    private final boolean writesOnOwnThread;
     private final int ignoreLeaderPercent;
     private final int reconnectPercent;
     private long replyTimeoutNs;
@@ -45,6 +50,9 @@ final class SimulatedClient implements ReplyHandler {
 
     private StorageEngine engine;
     private EmbeddedClient link;
+    /** The write that this client has run on its own thread, until it takes the result; otherwise null. */
+    private LocalWrite ownWrite;
+    private CallerWrites ownWriter;
     private int restartCount;
     private long awaitedId = NONE;
     private long sentNs;
@@ -64,18 +72,14 @@ final class SimulatedClient implements ReplyHandler {
     private boolean keepsOldSession;
 
     SimulatedClient(
-        final int id,
-        final SplittableRandom random,
-        final LongSupplier clock,
-        final Coverage coverage,
-        final Workload workload,
-        final long sessionTimeoutMs) {
+        final int id, final SplittableRandom random, final SimulatedCluster.Shared shared, final FaultMix mix, final Workload workload) {
         this.id = id;
         this.random = random;
-        this.clock = clock;
-        this.coverage = coverage;
         this.workload = workload;
-        this.sessionTimeoutMs = sessionTimeoutMs;
+        clock = shared.timeline()::readClock;
+        coverage = shared.coverage();
+        sessionTimeoutMs = mix.sessionTimeoutMs();
+        writesOnOwnThread = id % 2 == 1 && shared.machine().isKeyValue() && mix.variant().hasCallerClients();
         ignoreLeaderPercent = random.nextInt(100);
         reconnectPercent = random.nextInt(3) == 0 ? random.nextInt(100) : 0;
         replyTimeoutNs = (long)(REPLY_TIMEOUT_MAX_NS * Math.exp(-4.6 * random.nextDouble()));
@@ -113,6 +117,9 @@ final class SimulatedClient implements ReplyHandler {
     /** Drops the client's connections to an engine that has stopped. */
     void onEngineStopped(final StorageEngine gone) {
         idleLinks.remove(gone);
+        if (engine == gone && ownWrite != null) {
+            abandonOwnWrite();
+        }
         if (engine == gone) {
             resetConnection();
         }
@@ -121,6 +128,8 @@ final class SimulatedClient implements ReplyHandler {
     private void resetConnection() {
         engine = null;
         link = null;
+        ownWriter = null;
+        ownWrite = null;
         awaitedId = NONE;
         isOpening = false;
         readBack = NONE;
@@ -171,10 +180,14 @@ final class SimulatedClient implements ReplyHandler {
             }
         } else if (awaitedId != NONE) {
             awaitAnswer();
+        } else if (ownWrite != null) {
+            awaitOwnWrite();
         } else if (!isBusy) {
             if (!isStopped) {
                 begin();
             }
+        } else if (!workload.isQuery() && writesOnOwnThread) {
+            writeOnOwnThread();
         } else if (!workload.isQuery() && link.session() == null) {
             open();
         } else {
@@ -208,6 +221,43 @@ final class SimulatedClient implements ReplyHandler {
         if (link.poll(this, 1) == 0 && link != null && clock.getAsLong() - sentNs > replyTimeoutNs) {
             disconnect();
         }
+    }
+
+    private void writeOnOwnThread() {
+        if (random.nextInt(STEPS_PER_CALLER_WRITE) == 0) {
+            ownWriter = ownWriter != null ? ownWriter : new CallerWrites(engine, coverage);
+            ownWrite = ownWriter.write(command, commandLength);
+            isSent |= ownWrite != null;
+        }
+    }
+
+    /** Runs the engine until the write is done. There is no timeout, because the engine finishes every write that it has accepted. */
+    private void awaitOwnWrite() {
+        final LocalWrite write = ownWrite;
+        if (!ownWriter.isDone(write)) {
+            link.poll(this, 1);
+        } else if (write.status() == ReplyStatus.UNKNOWN) {
+            abandonOwnWrite();
+        } else if (write.status() == ReplyStatus.UNSUPPORTED) {
+            crash();
+        } else if (isRetryable(write.status())) {
+            disconnect();
+        } else {
+            ownWrite = null;
+            coverage.add(Coverage.Event.CALLER_THREAD_WRITE_CHECKED);
+            onAnswer(write.index(), write.status(), write.buffer(), 0, write.length());
+        }
+    }
+
+    /** Without a session, a write whose outcome is unknown cannot be repeated. */
+    private void abandonOwnWrite() {
+        ownWrite = null;
+        abandonOperation();
+        restartCount++;
+    }
+
+    private static boolean isRetryable(final int status) {
+        return status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED || status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL;
     }
 
     private void open() {
@@ -258,8 +308,7 @@ final class SimulatedClient implements ReplyHandler {
             return;
         }
         awaitedId = NONE;
-        if (status == ReplyStatus.UNKNOWN || status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED ||
-            status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
+        if (status == ReplyStatus.UNKNOWN || isRetryable(status)) {
             disconnect();
         } else if (status == ReplyStatus.UNSUPPORTED) {
             // Give up the operation: the leader does not know every member's feature level, and a missing member may never return.

@@ -73,7 +73,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         for (int id = clients.size(); id < mix.clients(); id++) {
             final SplittableRandom own = random.current().split();
             final Workload workload = features.wrapWorkload(id, machine.newWorkload(id, own, timeline::readClock, coverage));
-            clients.add(new SimulatedClient(id, own, timeline::readClock, coverage, workload, mix.sessionTimeoutMs()));
+            clients.add(new SimulatedClient(id, own, shared, mix, workload));
         }
         logTime = new LogTimeChecker(mix, coverage);
         changes = new MemberChanges(members, network, mix, random.current().split(), coverage);

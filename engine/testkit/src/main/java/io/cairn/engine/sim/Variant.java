@@ -61,6 +61,14 @@ record Variant(
     }
 
     /**
+     * Returns true if some clients write on their own threads, as the stores of a single node do by default. In a run that fills a volume, the
+     * {@link VolumeFiller} does.
+     */
+    boolean hasCallerClients() {
+        return isSingleNode && !hasVolume();
+    }
+
+    /**
      * Shortens the fault phase so that all runs cost about the same. Randomized settings take more snapshots, and a single node gets all simulation
      * steps.
      */
