@@ -171,6 +171,8 @@ final class Coverage {
         SENT_TO_AN_OLD_ADDRESS,
         MACHINE_UPGRADED,
         LOCK_ACQUIRED,
+        CRASH_BESIDE_A_LOCK,
+        PARTITION_BESIDE_A_LOCK,
         FORMER_HOLDER_REFUSED,
         COPY_COMPARED,
         COPY_WARNED,

@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.StorageEngine;
 import io.cairn.fsm.lease.LeaseRules;
 
 import java.util.ArrayList;
@@ -10,8 +11,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Lets {@link LockContender}s compete for a lock in a healed cluster, while they and the members are paused, members restart, clocks jump, and
- * everything stops once for longer than a lease. It checks that:
+ * Lets {@link LockContender}s compete for a lock in a healed cluster, while they and the members are paused, leaders restart, crash or are
+ * cut off, clocks jump, and everything stops once for longer than a lease. It checks that:
  * <ul>
  * <li>no fenced write is accepted after one with a higher token;</li>
  * <li>nobody acquires the lock while another holder is certain of its lease;</li>
@@ -40,6 +41,9 @@ final class LeaseScenario {
     private long faultAtNs;
     private long outageAtNs;
     private boolean hasOutageBegun;
+    /** The member that is cut off until {@link #reconnectAtNs}, or null. */
+    private SimulatedMember isolated;
+    private long reconnectAtNs;
 
     LeaseScenario(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
         this.shared = shared;
@@ -76,11 +80,15 @@ final class LeaseScenario {
             shared.clients().remove(contender.client);
         }
         shared.members().forEach(SimulatedMember::wake);
+        reconnect();
         return isWorking;
     }
 
     private boolean step(final FinalChecks checks, final long deadlineNs) {
         final long nowNs = timeline.nowNs();
+        if (nowNs >= reconnectAtNs) {
+            reconnect();
+        }
         if (!hasOutageBegun && nowNs >= outageAtNs) {
             beginOutage(nowNs);
         } else if (nowNs >= faultAtNs) {
@@ -107,15 +115,36 @@ final class LeaseScenario {
     }
 
     private void injectFault(final SimulatedMember leader) {
-        final int choice = random.nextInt(4);
+        final int choice = random.nextInt(6);
+        final boolean mayStop = leader.isAwake() && shared.members().stream().noneMatch(SimulatedMember::isDamaged);
         if (choice == 0) {
             leader.clocks().step(random.nextLong(-100 * LeaseRules.TTL_MIN_MS, 100 * LeaseRules.TTL_MIN_MS));
             timeline.event("the wall clock of member " + leader.id() + " jumps");
-        } else if (choice == 1 && leader.isAwake() && shared.members().stream().noneMatch(SimulatedMember::isDamaged)) {
+        } else if (choice == 1 && mayStop) {
             cluster.restart(leader);
+        } else if (choice == 2 && mayStop) {
+            final StorageEngine engine = leader.engine();
+            leader.crashNow(random.nextBoolean());
+            cluster.onStopped(leader.id(), engine, "dies while a lock is in use");
+            shared.coverage().add(Coverage.Event.CRASH_BESIDE_A_LOCK);
+        } else if (choice == 3 && shared.members().size() > 1) {
+            // The next fault comes after the end of this one, so that a cluster without a spare voter works in between.
+            final long durationNs = random.nextLong(TTL_NS);
+            faultAtNs += durationNs;
+            reconnectAtNs = timeline.nowNs() + durationNs;
+            isolated = leader;
+            cluster.partitions.isolate(leader.id(), true);
+            shared.coverage().add(Coverage.Event.PARTITION_BESIDE_A_LOCK);
         } else {
             leader.pauseUntil(timeline.nowNs() + random.nextLong(FAULT_MEAN_NS / 2));
             timeline.event("member " + leader.id() + " is paused");
+        }
+    }
+
+    private void reconnect() {
+        if (isolated != null) {
+            cluster.partitions.isolate(isolated.id(), false);
+            isolated = null;
         }
     }
 
