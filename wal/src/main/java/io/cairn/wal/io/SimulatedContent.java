@@ -260,7 +260,7 @@ final class SimulatedContent {
         final long end = truncationKept ? kept : stable;
         for (int offset = 0; offset < end; offset += SECTOR) {
             final int length = (int)Math.min(SECTOR, end - offset);
-            if (cacheDiffersFrom(after.disk, offset, length) && isWritable(offset) && survival.survives()) {
+            if (!rangesEqual(cache, after.disk, offset, length) && isWritable(offset) && survival.survives()) {
                 after.disk.putBytes(offset, cache, offset, length);
             }
         }
@@ -341,24 +341,8 @@ final class SimulatedContent {
         return !rangesEqual(cache, disk, offset, length);
     }
 
-    private boolean cacheDiffersFrom(final UnsafeBuffer other, final int offset, final int length) {
-        return !rangesEqual(cache, other, offset, length);
-    }
-
     private static boolean rangesEqual(final UnsafeBuffer a, final UnsafeBuffer b, final int offset, final int length) {
-        int i = offset;
-        final int end = offset + length;
-        for (; i + Long.BYTES <= end; i += Long.BYTES) {
-            if (a.getLong(i) != b.getLong(i)) {
-                return false;
-            }
-        }
-        for (; i < end; i++) {
-            if (a.getByte(i) != b.getByte(i)) {
-                return false;
-            }
-        }
-        return true;
+        return a.byteBuffer().slice(offset, length).equals(b.byteBuffer().slice(offset, length));
     }
 
     private UnsafeBuffer copyInto(final UnsafeBuffer small, final UnsafeBuffer source) {

@@ -101,13 +101,7 @@ final class Campaign {
             long seed = nextSeed.getAndIncrement();
             while (mayRun(seed)) {
                 final Simulation simulation = new Simulation(seed, reduction);
-                AssertionError failure = null;
-                try {
-                    simulation.run();
-                } catch (final AssertionError ex) {
-                    failure = ex;
-                }
-                onRunFinished(seed, simulation, failure);
+                onRunFinished(seed, simulation, simulation.tryRun());
                 seed = nextSeed.getAndIncrement();
             }
         } catch (final Throwable ex) {

@@ -119,7 +119,7 @@ public final class ClusterSimulation<M extends StateMachine> {
         long operations = 0;
         long simulatedNs = 0;
         for (long seed = first; seed < first + runs; seed++) {
-            final Simulation simulation = new Simulation(seed, new UserMachineUnderTest<>(this));
+            final Simulation simulation = new Simulation(seed, new UserMachineUnderTest<>(this), Reduction.NONE);
             simulation.run();
             operations += simulation.operationCount();
             simulatedNs += simulation.simulatedNs();

@@ -13,7 +13,6 @@ final class CommittedHistory implements ChangeStream.Handler {
 
     private final Long2LongHashMap hashes = new Long2LongHashMap(MISSING);
     private int member;
-    private long commandCount;
 
     /**
      * Checks the commands that a member has committed since the last call. Returns false if the log was compacted past the stream's position, so the
@@ -41,16 +40,9 @@ final class CommittedHistory implements ChangeStream.Handler {
         }
         hash = hash == MISSING ? 0 : hash;
         final long before = hashes.putIfAbsent(index, hash);
-        if (before == MISSING) {
-            commandCount++;
-        } else if (before != hash) {
+        if (before != MISSING && before != hash) {
             throw new AssertionError("state machine safety: member " + member + " committed another command at index " + index +
                 " (term " + term + ", log time " + timestampMs + ") than was committed there before");
         }
-    }
-
-    /** Returns the number of distinct log indexes at which a command was committed. */
-    long commandCount() {
-        return commandCount;
     }
 }

@@ -37,7 +37,7 @@ final class DiskDamage {
     }
 
     private static void injectOne(final SimulatedStorageIo disk, final SplittableRandom random, final Coverage coverage) {
-        final List<Path> files = disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
+        final List<Path> files = nonEmptyFiles(disk);
         if (files.isEmpty()) {
             return;
         }
@@ -85,7 +85,7 @@ final class DiskDamage {
     /** Damages exactly one file, half of the time the last log segment, and returns what it has done. */
     static String injectInOneFile(final SimulatedStorageIo disk, final SplittableRandom random) {
         final List<Path> segments = segments(disk);
-        final List<Path> files = disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
+        final List<Path> files = nonEmptyFiles(disk);
         final Path path = segments.isEmpty() || random.nextBoolean() ? files.get(random.nextInt(files.size())) : segments.get(segments.size() - 1);
         final int size = (int)disk.sizeOf(path);
         final int end = dataEnd(disk, path);
@@ -105,7 +105,7 @@ final class DiskDamage {
                 return path + " is zeroed from " + at;
             }
             default -> {
-                disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
+                flipBit(disk, path, at, random);
                 return path + " has a flipped bit at " + at;
             }
         }
@@ -128,7 +128,7 @@ final class DiskDamage {
                 at = isIntact && distance % 5 != 0 ?
                     lastRecord(disk, path) + distance % RecordDescriptor.HEADER_LENGTH : Math.max(0, dataEnd(disk, path) - 1 - distance);
             }
-            disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
+            flipBit(disk, path, at, random);
             coverage.add(Coverage.Event.BIT_OF_THE_LOG_FLIPPED);
         }
     }
@@ -139,7 +139,7 @@ final class DiskDamage {
      */
     private static List<Path> segments(final SimulatedStorageIo disk) {
         final Map<Path, String> names = new HashMap<>();
-        disk.files().stream().filter(path -> disk.sizeOf(path) > 0).forEach(path -> names.put(path, path.getFileName().toString()));
+        nonEmptyFiles(disk).forEach(path -> names.put(path, path.getFileName().toString()));
         for (final Path path : disk.files()) {
             final Matcher marker = PENDING_RENAME.matcher(path.getFileName().toString());
             if (marker.matches()) {
@@ -172,7 +172,7 @@ final class DiskDamage {
 
     /** Flips a few bits in a random file. */
     static void flip(final SimulatedStorageIo disk, final SplittableRandom random) {
-        final List<Path> files = disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
+        final List<Path> files = nonEmptyFiles(disk);
         if (!files.isEmpty()) {
             flip(disk, files.get(random.nextInt(files.size())), random);
         }
@@ -181,9 +181,16 @@ final class DiskDamage {
     private static void flip(final SimulatedStorageIo disk, final Path path, final SplittableRandom random) {
         final int bound = offsetBound(disk, path, random);
         for (int i = random.nextInt(FLIPS_MAX); i >= 0; i--) {
-            final int at = random.nextInt(bound);
-            disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(8)));
+            flipBit(disk, path, random.nextInt(bound), random);
         }
+    }
+
+    static void flipBit(final SimulatedStorageIo disk, final Path path, final int at, final SplittableRandom random) {
+        disk.damage(path, at, (byte)(disk.byteAt(path, at) ^ 1 << random.nextInt(Byte.SIZE)));
+    }
+
+    private static List<Path> nonEmptyFiles(final SimulatedStorageIo disk) {
+        return disk.files().stream().filter(path -> disk.sizeOf(path) > 0).toList();
     }
 
     /** Returns an upper bound for a random offset. It favours the start of the file, because most of a segment is unused space. */

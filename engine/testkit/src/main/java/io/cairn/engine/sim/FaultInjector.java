@@ -1,6 +1,5 @@
 package io.cairn.engine.sim;
 
-import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.raft.Message;
@@ -9,7 +8,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.LongSupplier;
 
 /**
  * Injects faults at critical moments: a crash right after a vote or acknowledgement, the loss of a newly elected leader, and a power loss of all
@@ -24,33 +22,16 @@ final class FaultInjector {
     private static final int FLOOD_VALUE_LENGTH = 600;
     private static final int NONE = -1;
 
-    /** The injector's callbacks into the simulation. */
-    interface Host {
-        /** Adds a line to the simulation's event log. */
-        void event(String text);
-
-        /** Reports that a member has crashed. */
-        void onStopped(int id, StorageEngine engine, String how);
-
-        /** Returns true once all initial members have finished bootstrap. */
-        boolean isBootstrapped();
-
-        /** Starts the next scheduled fault and assigns it a number. Returns false if that fault is to be skipped. */
-        boolean beginFault();
-
-        /** Returns the random stream of the current scheduled fault. */
-        SplittableRandom faultRandom();
-    }
-
+    private final SimulatedCluster cluster;
     private final List<SimulatedMember> members;
     private final SimulatedNetwork network;
     private final ClusterInvariants invariants;
     private final FaultMix mix;
     private final SplittableRandom random;
     private final SplittableRandom schedule;
-    private final LongSupplier clock;
+    private final Timeline timeline;
+    private final RandomStreams streams;
     private final Coverage coverage;
-    private final Host host;
     private final UnsafeBuffer text = new UnsafeBuffer(new byte[16 + FLOOD_VALUE_LENGTH]);
     private final Bytes key = new Bytes();
     private final Bytes value = new Bytes();
@@ -67,37 +48,30 @@ final class FaultInjector {
     private long healAtNs = Long.MAX_VALUE;
 
     FaultInjector(
-        final List<SimulatedMember> members,
-        final SimulatedNetwork network,
-        final ClusterInvariants invariants,
-        final FaultMix mix,
-        final SplittableRandom random,
-        final LongSupplier clock,
-        final Coverage coverage,
-        final boolean isKeyValue,
-        final Host host) {
-        this.members = members;
+        final SimulatedCluster.Shared shared, final SimulatedCluster cluster, final SimulatedNetwork network, final SplittableRandom random) {
+        this.cluster = cluster;
         this.network = network;
-        this.invariants = invariants;
-        this.mix = mix;
         this.random = random;
         schedule = random.split();
-        this.clock = clock;
-        this.coverage = coverage;
-        this.host = host;
+        invariants = cluster.invariants;
+        mix = cluster.mix;
+        members = shared.members();
+        timeline = shared.timeline();
+        streams = shared.random();
+        coverage = shared.coverage();
         powerLossAtNs = nextFaultNs(mix.moments().blackoutMeanNs());
-        floodAtNs = nextFaultNs(isKeyValue ? mix.bounds().floodMeanNs() : 0);
+        floodAtNs = nextFaultNs(shared.machine().isKeyValue() ? mix.bounds().floodMeanNs() : 0);
         bitRotAtNs = nextFaultNs(mix.bounds().rotMeanNs());
         pageFlipAtNs = nextFaultNs(mix.hasPageDamage() ? mix.cache().pageFlipMeanNs() : 0);
         readErrorAtNs = nextFaultNs(mix.hasPageDamage() ? mix.cache().readErrorMeanNs() : 0);
     }
 
     private long nextFaultNs(final long meanNs) {
-        return meanNs == 0 ? Long.MAX_VALUE : clock.getAsLong() + 1 + schedule.nextLong(2 * meanNs);
+        return meanNs == 0 ? Long.MAX_VALUE : timeline.readClock() + 1 + schedule.nextLong(2 * meanNs);
     }
 
     private boolean shouldInject(final double probability) {
-        return !isStopped && pendingCrashId == NONE && probability > 0 && clock.getAsLong() >= quietUntilNs && random.nextDouble() < probability;
+        return !isStopped && pendingCrashId == NONE && probability > 0 && timeline.readClock() >= quietUntilNs && random.nextDouble() < probability;
     }
 
     /** Suppresses message-triggered faults until the given time. */
@@ -141,9 +115,9 @@ final class FaultInjector {
             network.setLinkDown(message.from, other, true);
             network.setLinkDown(other, message.from, true);
         }
-        healAtNs = clock.getAsLong() + random.nextLong(PARTITION_MAX_NS);
+        healAtNs = timeline.readClock() + random.nextLong(PARTITION_MAX_NS);
         coverage.add(Coverage.Event.CUT_OF_A_YOUNG_LEADER);
-        host.event("member " + message.from + " is cut off as a young leader of term " + message.term);
+        timeline.event("member " + message.from + " is cut off as a young leader of term " + message.term);
         return isHeard;
     }
 
@@ -159,15 +133,9 @@ final class FaultInjector {
             final int id = pendingCrashId;
             pendingCrashId = NONE;
             if (members.get(id).isUp()) {
-                kill(id, pendingCrashReason);
+                cluster.crash(members.get(id), random.nextBoolean(), pendingCrashReason);
             }
         }
-    }
-
-    private void kill(final int id, final String how) {
-        final StorageEngine engine = members.get(id).engine();
-        members.get(id).crashNow(random.nextBoolean());
-        host.onStopped(id, engine, how);
     }
 
     /** Called after a client receives a reply. Cuts the power to all members if a blackout is pending. */
@@ -175,41 +143,35 @@ final class FaultInjector {
         if (isPowerLossDue && !isStopped) {
             isPowerLossDue = false;
             coverage.add(Coverage.Event.BLACKOUT);
-            host.event("blackout");
-            for (int id = 0; id < members.size(); id++) {
-                if (members.get(id).isUp()) {
-                    final StorageEngine engine = members.get(id).engine();
-                    members.get(id).crashNow(true);
-                    host.onStopped(id, engine, "dies with all others");
-                }
-            }
+            timeline.event("blackout");
+            members.stream().filter(SimulatedMember::isUp).forEach(member -> cluster.crash(member, true, "dies with all others"));
         }
     }
 
     /** Injects all timed faults that are due. */
     void injectDueFaults() {
-        final long nowNs = clock.getAsLong();
+        final long nowNs = timeline.readClock();
         if (nowNs >= powerLossAtNs) {
             powerLossAtNs = nextFaultNs(mix.moments().blackoutMeanNs());
-            isPowerLossDue |= host.beginFault() && host.isBootstrapped();
+            isPowerLossDue |= cluster.beginFault() && cluster.isBootstrapped();
         }
         if (nowNs >= healAtNs) {
             healAtNs = Long.MAX_VALUE;
             network.restoreLinks();
-            host.event("all links are mended");
+            timeline.event("all links are mended");
         }
         if (nowNs >= floodAtNs) {
             floodAtNs = nextFaultNs(mix.bounds().floodMeanNs());
-            if (host.beginFault()) {
-                flood(members.get(host.faultRandom().nextInt(members.size())), host.faultRandom());
+            if (cluster.beginFault()) {
+                flood(members.get(streams.current().nextInt(members.size())), streams.current());
             }
         }
         if (nowNs >= bitRotAtNs) {
             bitRotAtNs = nextFaultNs(mix.bounds().rotMeanNs());
-            final boolean isDue = host.beginFault();
-            final SimulatedMember member = members.get(host.faultRandom().nextInt(members.size()));
-            if (isDue && member.isUp() && member.injectBitRot(host.faultRandom())) {
-                host.event("bits flip on the disk of member " + member.id());
+            final boolean isDue = cluster.beginFault();
+            final SimulatedMember member = members.get(streams.current().nextInt(members.size()));
+            if (isDue && member.isUp() && member.injectBitRot(streams.current())) {
+                timeline.event("bits flip on the disk of member " + member.id());
             }
         }
         if (nowNs >= pageFlipAtNs) {
@@ -223,11 +185,11 @@ final class FaultInjector {
     }
 
     private void damagePages(final boolean isUnreadable) {
-        if (host.beginFault()) {
+        if (cluster.beginFault()) {
             final List<SimulatedMember> weak = members.stream().filter(SimulatedMember::hasUnreliableDisk).toList();
-            final SimulatedMember member = weak.get(host.faultRandom().nextInt(weak.size()));
-            if (member.isUp() && member.damagePages(host.faultRandom(), isUnreadable)) {
-                host.event("pages of member " + member.id() + (isUnreadable ? " cannot be read" : " have flipped bits"));
+            final SimulatedMember member = weak.get(streams.current().nextInt(weak.size()));
+            if (member.isUp() && member.damagePages(streams.current(), isUnreadable)) {
+                timeline.event("pages of member " + member.id() + (isUnreadable ? " cannot be read" : " have flipped bits"));
             }
         }
     }
@@ -252,7 +214,7 @@ final class FaultInjector {
                 }
             }
         }
-        host.event("a flood of requests to member " + member.id());
+        timeline.event("a flood of requests to member " + member.id());
     }
 
     /** Stops injecting message-triggered faults and blackouts. */

@@ -70,9 +70,4 @@ final class KeyValueUnderTest implements MachineUnderTest {
     public int undecidedCount() {
         return undecided;
     }
-
-    @Override
-    public String replayCommand(final long seed) {
-        return "bench/bin/cairn-bench simulate --seed " + seed;
-    }
 }

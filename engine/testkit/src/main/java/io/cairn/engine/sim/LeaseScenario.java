@@ -1,6 +1,5 @@
 package io.cairn.engine.sim;
 
-import io.cairn.engine.StorageEngine;
 import io.cairn.fsm.lease.LeaseRules;
 
 import java.util.ArrayList;
@@ -123,9 +122,7 @@ final class LeaseScenario {
         } else if (choice == 1 && mayStop) {
             cluster.restart(leader);
         } else if (choice == 2 && mayStop) {
-            final StorageEngine engine = leader.engine();
-            leader.crashNow(random.nextBoolean());
-            cluster.onStopped(leader.id(), engine, "dies while a lock is in use");
+            cluster.crash(leader, random.nextBoolean(), "dies while a lock is in use");
             shared.coverage().add(Coverage.Event.CRASH_BESIDE_A_LOCK);
         } else if (choice == 3 && shared.members().size() > 1) {
             // The next fault comes after the end of this one, so that a cluster without a spare voter works in between.

@@ -111,10 +111,10 @@ final class LockContender implements Workload {
         return switch (step) {
             case GRANT -> copy(LeaseCommands.grant(leaseId, LeaseRules.TTL_MIN_MS), buffer);
             case RENEW -> copy(LeaseCommands.renew(leaseId), buffer);
-            case ENQUEUE -> copy(entry.enqueue(new byte[0]), buffer);
+            case ENQUEUE -> Payloads.copy(entry.enqueue(new byte[0]), buffer);
             case WAIT -> new KeyValueCommands().encodeScan(buffer, 0, 0, selfAndPredecessor());
-            case WRITE -> copy(entry.fence(new WriteBatch()).delete(Rows.bytes("fenced")), buffer);
-            case RELEASE -> random.nextInt(8) == 0 ? revoke(buffer) : copy(new WriteBatch().delete(entry.key()), buffer);
+            case WRITE -> Payloads.copy(entry.fence(new WriteBatch()).delete(Rows.bytes("fenced")), buffer);
+            case RELEASE -> random.nextInt(8) == 0 ? revoke(buffer) : Payloads.copy(new WriteBatch().delete(entry.key()), buffer);
             default -> copy(LeaseCommands.list(LeaseRules.FIRST_ID, 1), buffer);
         };
     }
@@ -130,11 +130,6 @@ final class LockContender implements Workload {
         range.from().wrap(new UnsafeBuffer(PREFIX), 0, PREFIX.length);
         range.to().wrap(new UnsafeBuffer(to), 0, to.length);
         return range;
-    }
-
-    private static int copy(final WriteBatch batch, final MutableDirectBuffer buffer) {
-        buffer.putBytes(0, batch.buffer(), 0, batch.lengthBytes());
-        return batch.lengthBytes();
     }
 
     private static int copy(final byte[] command, final MutableDirectBuffer buffer) {

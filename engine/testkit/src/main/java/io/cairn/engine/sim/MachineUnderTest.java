@@ -62,5 +62,7 @@ interface MachineUnderTest {
     }
 
     /** Returns instructions for reproducing the run with this seed. */
-    String replayCommand(long seed);
+    default String replayCommand(final long seed) {
+        return "bench/bin/cairn-bench simulate --seed " + seed;
+    }
 }

@@ -27,14 +27,12 @@ final class MemberChanges {
     /** The highest term of a leader that {@link #moveRemovedMember} has seen. Earlier leaders may have an outdated configuration. */
     private long highestTerm;
 
-    MemberChanges(
-        final List<SimulatedMember> members, final SimulatedNetwork network, final FaultMix mix, final SplittableRandom random,
-        final Coverage coverage) {
-        this.members = members;
+    MemberChanges(final SimulatedCluster.Shared shared, final SimulatedNetwork network, final FaultMix mix, final SplittableRandom random) {
         this.network = network;
         this.mix = mix;
         this.random = random;
-        this.coverage = coverage;
+        members = shared.members();
+        coverage = shared.coverage();
     }
 
     String endpoint(final int id) {

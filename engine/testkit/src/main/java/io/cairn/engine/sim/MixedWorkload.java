@@ -78,8 +78,8 @@ final class MixedWorkload implements Workload {
             case PUT_IF_ABSENT -> commands.encodePutIfAbsent(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), ttlMs());
             case INCREMENT -> commands.encodeIncrement(buffer, 0, table(), key, 0, length, 1);
             case DELETE_RANGE -> commands.encodeDeleteRange(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), random.nextInt(3));
-            case BATCH -> copy(batch(), buffer);
-            case EXPIRING_BATCH -> copy(ExpiryChecker.batch("m" + random.nextInt(KEYS), 1 + random.nextInt(TTL_MAX_MS)), buffer);
+            case BATCH -> Payloads.copy(batch(), buffer);
+            case EXPIRING_BATCH -> Payloads.copy(ExpiryChecker.batch("m" + random.nextInt(KEYS), 1 + random.nextInt(TTL_MAX_MS)), buffer);
             case CREATE_TABLE -> commands.encodeCreateTable(buffer, 0, key, 0, length);
             case DROP_TABLE -> commands.encodeDropTable(buffer, 0, key, 0, length);
         };
@@ -105,12 +105,6 @@ final class MixedWorkload implements Workload {
             }
         }
         return batch;
-    }
-
-    private static int copy(final WriteBatch batch, final MutableDirectBuffer buffer) {
-        final int length = batch.lengthBytes();
-        buffer.putBytes(0, batch.buffer(), 0, length);
-        return length;
     }
 
     private String uniqueKey() {

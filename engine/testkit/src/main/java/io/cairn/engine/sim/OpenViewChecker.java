@@ -29,16 +29,11 @@ final class OpenViewChecker {
     private final long[] digests;
     private final long[] untilNs;
 
-    OpenViewChecker(
-        final List<SimulatedMember> members,
-        final FaultMix mix,
-        final SplittableRandom random,
-        final LongSupplier clock,
-        final Coverage coverage) {
-        this.members = members;
+    OpenViewChecker(final SimulatedCluster.Shared shared, final FaultMix mix, final SplittableRandom random) {
         this.random = random;
-        this.clock = clock;
-        this.coverage = coverage;
+        members = shared.members();
+        clock = shared.timeline()::readClock;
+        coverage = shared.coverage();
         // Open views less often if the state is large, because each view is scanned twice in full.
         meanNs = mix.bounds().viewMeanNs() * (mix.variant().isLargeState() || mix.variant().hasVolume() ? 10 : 1);
         final int all = mix.members() + mix.spares();

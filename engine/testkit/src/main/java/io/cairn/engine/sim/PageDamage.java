@@ -61,7 +61,7 @@ final class PageDamage {
         }
         final List<Path> files = disk.files().stream().filter(path -> path.startsWith(element.dir())).toList();
         final Path file = files.get(random.nextInt(files.size()));
-        flip(file, random.nextInt((int)disk.sizeOf(file)));
+        DiskDamage.flipBit(disk, file, random.nextInt((int)disk.sizeOf(file)), random);
         return true;
     }
 
@@ -76,14 +76,10 @@ final class PageDamage {
             disk.damageUnreadable(file, page.position(), page.length());
         } else {
             final int tailBytes = Math.min(page.length(), page.encoding() == PageRecord.RAW ? TAIL_BYTES : ENCODED_TAIL_BYTES);
-            flip(file, page.position() + page.length() - 1 - random.nextInt(tailBytes));
+            DiskDamage.flipBit(disk, file, page.position() + page.length() - 1 - random.nextInt(tailBytes), random);
             coverage.add(page.encoding() == PageRecord.LZ4 ? Coverage.Event.COMPRESSED_PAGE_FLIPPED : Coverage.Event.UNCOMPRESSED_PAGE_FLIPPED);
         }
         coverage.add(Coverage.Event.PAGE_DAMAGED_AHEAD_OF_CLEANING, chain.size() > 1 && element == chain.get(chain.size() - 1) ? 1 : 0);
         return true;
-    }
-
-    private void flip(final Path file, final int at) {
-        disk.damage(file, at, (byte)(disk.byteAt(file, at) ^ 1 << random.nextInt(Byte.SIZE)));
     }
 }

@@ -1,6 +1,8 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.client.WriteBatch;
 import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -21,6 +23,12 @@ final class Payloads {
             buffer.getBytes(offset, bytes);
         }
         return bytes;
+    }
+
+    /** Copies a batch to the start of a buffer, and returns its length. */
+    static int copy(final WriteBatch batch, final MutableDirectBuffer buffer) {
+        buffer.putBytes(0, batch.buffer(), 0, batch.lengthBytes());
+        return batch.lengthBytes();
     }
 
     /** Returns a deterministic value that starts with its version and row number, followed by repeated text or by random bytes. */

@@ -34,22 +34,18 @@ public final class Simulate {
 
     /** Runs the simulator with the options described in the class comment, and exits the process. */
     public static void main(final String[] args) {
-        try {
-            System.exit(execute(args) ? 0 : 1);
-        } catch (final InterruptedException ex) {
-            System.exit(1);
-        }
-    }
-
-    /** Runs the simulator like {@link #main}, but returns instead of exiting. Returns true if all seeds passed, or if all defects were caught. */
-    static boolean execute(final String[] args) throws InterruptedException {
         final Simulate command = new Simulate();
         if (!command.parse(args)) {
             System.err.println("usage: simulate [--seed N | --seeds A..B] [--minutes M] [--trace] | " +
                 "--defects [--within SEEDS] | --defect PATTERN [--within SEEDS]");
             System.exit(2);
         }
-        return command.isHunting ? command.hunt() : command.run();
+        try {
+            final boolean hasPassed = command.isHunting ? hunt(command.defectName, command.seedsMax) : command.run();
+            System.exit(hasPassed ? 0 : 1);
+        } catch (final InterruptedException ex) {
+            System.exit(1);
+        }
     }
 
     /** Runs one seed. Returns the failure message, or null if every invariant held. */
@@ -59,15 +55,12 @@ public final class Simulate {
 
     /** Runs one seed like {@link #failure(long)}, with the given kinds of fault disabled. */
     static String failure(final long seed, final Set<String> without) {
-        try {
-            new Simulation(seed, Reduction.NONE.withoutKinds(without)).run();
-            return null;
-        } catch (final AssertionError ex) {
-            return ex.getMessage();
-        }
+        final AssertionError failure = new Simulation(seed, Reduction.NONE.withoutKinds(without)).tryRun();
+        return failure == null ? null : failure.getMessage();
     }
 
-    private boolean hunt() {
+    /** Injects each defect whose name matches, or all if the pattern is null, and prints the results. Returns true if each was caught. */
+    static boolean hunt(final String defectName, final int seedsMax) {
         final List<Defect> hunted = Defect.all().stream()
             .filter(defect -> defectName == null || defect.name().matches(defectName))
             .map(defect -> defect.within(seedsMax)).toList();

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -88,8 +87,7 @@ public final class SimulateCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (defects || defect != null) {
-            final List<String> args = defect == null ? List.of("--defects") : List.of("--defect", defect);
-            return Simulate.execute(args.toArray(new String[0])) ? 0 : 1;
+            return Simulate.hunt(defect, Integer.MAX_VALUE) ? 0 : 1;
         }
         final Reduction reduction = parse();
         return seed != null ? runOne(reduction) : runMany(reduction);
@@ -126,16 +124,12 @@ public final class SimulateCommand implements Callable<Integer> {
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seed " + seed + reduction.options());
         final Simulation simulation = new Simulation(seed, reduction);
-        String failure = null;
         final long startNs = System.nanoTime();
-        try {
-            simulation.run();
-            if (trace) {
-                out.println("seed " + seed + " trace " + Long.toHexString(simulation.trace()));
-            }
-        } catch (final AssertionError ex) {
-            failure = ex.getMessage();
-            Campaign.print(ex, spec.commandLine().getErr());
+        final AssertionError failure = simulation.tryRun();
+        if (failure != null) {
+            Campaign.print(failure, spec.commandLine().getErr());
+        } else if (trace) {
+            out.println("seed " + seed + " trace " + Long.toHexString(simulation.trace()));
         }
         out.printf("%.1f s, %.1f simulated seconds, %d operations, %d steps%n%s%n", (System.nanoTime() - startNs) / 1e9,
             simulation.simulatedNs() / 1e9, simulation.operationCount(), simulation.stepCount(), simulation.coverage());
@@ -150,7 +144,7 @@ public final class SimulateCommand implements Callable<Integer> {
             final Json document = new Json().object().put("schemaVersion", 1).put("command", "simulate").put("first", seed).put("last", seed)
                 .put("runs", 1).put("failed", failure == null ? 0 : 1).array("failures");
             if (failure != null) {
-                document.object().put("seed", seed).put("failure", failure).put("again", replay(seed, least)).endObject();
+                document.object().put("seed", seed).put("failure", failure.getMessage()).put("again", replay(seed, least)).endObject();
             }
             write(document.endArray(), simulation.coverage());
         }
@@ -164,13 +158,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
     /** Runs a simulation and returns its result for the {@link Shrinker}. */
     static Shrinker.Outcome outcome(final Simulation simulation) {
-        String failure = null;
-        try {
-            simulation.run();
-        } catch (final AssertionError ex) {
-            failure = ex.getMessage();
-        }
-        return new Shrinker.Outcome(failure, simulation.simulatedNs(), simulation.scheduledCount(), simulation.clientCount());
+        final AssertionError failure = simulation.tryRun();
+        final String message = failure == null ? null : failure.getMessage();
+        return new Shrinker.Outcome(message, simulation.simulatedNs(), simulation.scheduledCount(), simulation.clientCount());
     }
 
     private int runMany(final Reduction reduction) throws IOException, InterruptedException {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * One cluster with its members, network and clients, executed one step at a time. A restore from backup replaces the cluster but keeps the clients.
  * Single-threaded.
  */
-final class SimulatedCluster implements FaultInjector.Host {
+final class SimulatedCluster {
     /** The state that all clusters of one simulation share. The cluster's constructor fills the lists of members and clients. */
     record Shared(
         Timeline timeline, RandomStreams random, Coverage coverage, MachineUnderTest machine, FeatureScenario features,
@@ -62,8 +62,7 @@ final class SimulatedCluster implements FaultInjector.Host {
         invariants = new ClusterInvariants(members, mix, coverage);
         network = new SimulatedNetwork(all, mix, random.current().split(), timeline::readClock, coverage, this::onSent);
         network.quietUntil(reduction.fromNs());
-        injector = new FaultInjector(
-            members, network, invariants, mix, random.current().split(), timeline::readClock, coverage, machine.isKeyValue(), this);
+        injector = new FaultInjector(shared, this, network, random.current().split());
         injector.quietUntil(reduction.fromNs());
         partitions = new Partitions(members, network, mix, coverage, timeline::event);
         restartNs = new long[all];
@@ -76,8 +75,8 @@ final class SimulatedCluster implements FaultInjector.Host {
             clients.add(new SimulatedClient(id, own, shared, mix, workload));
         }
         logTime = new LogTimeChecker(mix, coverage);
-        changes = new MemberChanges(members, network, mix, random.current().split(), coverage);
-        views = new OpenViewChecker(members, mix, random.current().split(), timeline::readClock, coverage);
+        changes = new MemberChanges(shared, network, mix, random.current().split());
+        views = new OpenViewChecker(shared, mix, random.current().split());
         volume = mix.variant().hasVolume() && machine.isKeyValue() ? new FullVolumeChecker(shared, this, random.current().split()) : null;
         if (mix.isClockDrifting()) {
             coverage.add(Coverage.Event.CLOCK_DRIFT);
@@ -157,8 +156,14 @@ final class SimulatedCluster implements FaultInjector.Host {
         }
     }
 
-    @Override
-    public void onStopped(final int id, final StorageEngine engine, final String how) {
+    /** Crashes a running member now; see {@link SimulatedMember#crashNow(boolean)}. The simulation restarts it after a random delay. */
+    void crash(final SimulatedMember member, final boolean withPower, final String how) {
+        final StorageEngine engine = member.engine();
+        member.crashNow(withPower);
+        onStopped(member.id(), engine, how);
+    }
+
+    void onStopped(final int id, final StorageEngine engine, final String how) {
         invariants.onStopped(id, engine, members.get(id).mayHaveLostEntries());
         clients.forEach(client -> client.onEngineStopped(engine));
         restartNs[id] = timeline.nowNs() + random.current().nextLong(mix.moments().restartMaxNs());
@@ -305,24 +310,14 @@ final class SimulatedCluster implements FaultInjector.Host {
         return isHealed;
     }
 
-    @Override
-    public boolean isBootstrapped() {
+    /** Returns true once all initial members have finished bootstrap. */
+    boolean isBootstrapped() {
         return isBootstrapped;
     }
 
-    @Override
-    public boolean beginFault() {
+    /** Starts the next scheduled fault and assigns it a number. Returns false if that fault is to be skipped. */
+    boolean beginFault() {
         return random.beginFault(timeline.nowNs());
-    }
-
-    @Override
-    public SplittableRandom faultRandom() {
-        return random.current();
-    }
-
-    @Override
-    public void event(final String text) {
-        timeline.event(text);
     }
 
     private boolean onSent(final Message message) {

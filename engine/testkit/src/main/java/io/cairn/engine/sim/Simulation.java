@@ -30,17 +30,9 @@ final class Simulation implements FeatureScenario.Host {
     private final ReaderChecker readers;
     private SimulatedCluster cluster;
 
-    Simulation(final long seed) {
-        this(seed, Reduction.NONE);
-    }
-
     Simulation(final long seed, final Reduction reduction) {
         this(seed, reduction, (mix, counts) ->
             mix.variant().isUpgrade() ? new UpgradeUnderTest(mix, counts) : new KeyValueUnderTest(mix.variant()));
-    }
-
-    Simulation(final long seed, final MachineUnderTest machine) {
-        this(seed, machine, Reduction.NONE);
     }
 
     Simulation(final long seed, final MachineUnderTest machine, final Reduction reduction) {
@@ -82,6 +74,16 @@ final class Simulation implements FeatureScenario.Host {
                 "\n  again with: " + machine.replayCommand(seed) + reduction.options(), ex);
         } finally {
             members.forEach(SimulatedMember::abandon);
+        }
+    }
+
+    /** Works like {@link #run}, but returns the violation, or null if every invariant held. */
+    AssertionError tryRun() {
+        try {
+            run();
+            return null;
+        } catch (final AssertionError ex) {
+            return ex;
         }
     }
 

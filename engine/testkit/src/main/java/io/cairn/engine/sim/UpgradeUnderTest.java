@@ -82,9 +82,4 @@ final class UpgradeUnderTest implements MachineUnderTest {
     public long operationCount() {
         return checks.operationCount();
     }
-
-    @Override
-    public String replayCommand(final long seed) {
-        return "bench/bin/cairn-bench simulate --seed " + seed;
-    }
 }

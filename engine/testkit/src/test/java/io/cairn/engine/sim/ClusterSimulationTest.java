@@ -53,9 +53,9 @@ final class ClusterSimulationTest {
 
     @Test
     void shouldDoTheSameWithTheSameSeed() {
-        final Simulation first = new Simulation(5, new UserMachineUnderTest<>(simulation(Bank::new)));
+        final Simulation first = new Simulation(5, new UserMachineUnderTest<>(simulation(Bank::new)), Reduction.NONE);
         first.run();
-        final Simulation second = new Simulation(5, new UserMachineUnderTest<>(simulation(Bank::new)));
+        final Simulation second = new Simulation(5, new UserMachineUnderTest<>(simulation(Bank::new)), Reduction.NONE);
         second.run();
         assertEquals(first.trace(), second.trace());
         assertEquals(first.operationCount(), second.operationCount());

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class LeaseScenarioTest {
     @Test
     void shouldHandALockOver() {
-        final Simulation simulation = new Simulation(13);
+        final Simulation simulation = new Simulation(13, Reduction.NONE);
         simulation.run();
         final Coverage coverage = simulation.coverage();
         assertTrue(coverage.count(Coverage.Event.LOCK_ACQUIRED) > 1, coverage.toString());

@@ -70,7 +70,7 @@ final class ReductionTest {
     void shouldDoTheSameAgainWithLess() {
         final Reduction reduction = Reduction.NONE.withoutKinds(Set.of("loss", "partition")).withSkipped(Set.of(1, 2)).withTimeRange(
             0, 2_000_000_000L);
-        final Simulation whole = new Simulation(7);
+        final Simulation whole = new Simulation(7, Reduction.NONE);
         whole.run();
         final Simulation first = new Simulation(7, reduction);
         first.run();
