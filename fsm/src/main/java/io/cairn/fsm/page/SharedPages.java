@@ -19,10 +19,16 @@ final class SharedPages {
         return OverflowPages.pieceLengthMax(pageSize) / 2;
     }
 
-    /** Allocates a shared page, writes the bytes to its first half, and returns its id. */
+    /**
+     * Allocates a shared page, writes the bytes to its first half, and returns its id. The rest is zeroed, because a snapshot stores the whole page
+     * and must not keep what its memory held before.
+     */
     static int write(final PageArena arena, final Object base, final long address, final int length) {
-        final int pageId = OverflowPages.allocate(arena, OverflowPages.pieceLengthMax(arena.pageSize()), NULL_PAGE);
-        Bytes.copy(base, address, null, arena.address(pageId) + HEADER_LENGTH, length);
+        final int pieceLength = OverflowPages.pieceLengthMax(arena.pageSize());
+        final int pageId = OverflowPages.allocate(arena, pieceLength, NULL_PAGE);
+        final long piece = arena.address(pageId) + HEADER_LENGTH;
+        Bytes.copy(base, address, null, piece, length);
+        UnsafeApi.setMemory(piece + length, pieceLength - length, (byte)0);
         return pageId;
     }
 
