@@ -4,6 +4,7 @@ import io.cairn.engine.ChangeStream;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.fixture.CallerStore;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.wal.io.SimulatedStorageIo;
@@ -11,6 +12,8 @@ import org.agrona.collections.MutableLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,21 +79,24 @@ final class ExpiryPaceTest {
         }
     }
 
-    @Test
-    void shouldWorkOffABacklogWhenIdleAndThenStopTicking() {
-        try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore()) {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWorkOffABacklogWhenIdleAndThenStopTicking(final boolean writesOnCaller) {
+        try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = CallerStore.open(engine, writesOnCaller)) {
             for (int i = 0; i < 40; i++) {
                 store.write(batch(i, 1, 100));
             }
             final long written = engine.committedIndex();
-            assertEquals(40 * BATCH_KEYS, idle(engine, 300));
+            // Each millisecond runs one random agent, so the time depends on the schedule. Periodic ticks alone would take 8 s.
+            assertEquals(40 * BATCH_KEYS, idle(engine, writesOnCaller ? 1_000 : 300));
             assertTrue(engine.committedIndex() - written <= 40 * BATCH_KEYS / Limits.EXPIRIES_PER_ENTRY_MAX + 1);
         }
     }
 
-    @Test
-    void shouldWaitForExpiryWhenTheStateIsFullOfExpiredKeys() {
-        try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore()) {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWaitForExpiryWhenTheStateIsFullOfExpiredKeys(final boolean writesOnCaller) {
+        try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = CallerStore.open(engine, writesOnCaller)) {
             final KeyValueException full = assertThrows(KeyValueException.class, () -> {
                 for (int i = 0; i < 1_000; i++) {
                     store.write(batch(i, 200, 100));

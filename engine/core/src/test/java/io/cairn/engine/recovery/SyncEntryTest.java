@@ -6,6 +6,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.fixture.CallerStore;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.wal.WriteAheadLog;
@@ -13,7 +14,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 
@@ -49,9 +50,10 @@ final class SyncEntryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"os", "interval"})
-    void shouldHaveFsyncedEveryEarlierWriteOfASingleNode(final String durability) {
-        try (StorageEngine engine = launch(new SimulatedStorageIo(1), durability, 1); KeyValueStore store = engine.keyValueStore()) {
+    @CsvSource({"os, false", "interval, false", "os, true", "interval, true"})
+    void shouldHaveFsyncedEveryEarlierWriteOfASingleNode(final String durability, final boolean writesOnCaller) {
+        try (StorageEngine engine = launch(new SimulatedStorageIo(1), durability, 1);
+            KeyValueStore store = CallerStore.open(engine, writesOnCaller)) {
             for (int round = 0; round < 50; round++) {
                 final long written = store.put(KEY, KEY);
                 sync(engine, Thread::onSpinWait);

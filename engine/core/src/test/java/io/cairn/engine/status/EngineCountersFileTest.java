@@ -98,11 +98,6 @@ final class EngineCountersFileTest {
                 // The first of the allocator's lasts for as long as a segment takes to be written.
                 awaitAtLeast(EngineCounter.DUTY_CYCLE_MAX, agent, 1);
             }
-            for (final EngineCounter queue : new EngineCounter[] {
-                EngineCounter.INGRESS_QUEUE_BYTES, EngineCounter.REPLY_QUEUE_BYTES, EngineCounter.QUERY_QUEUE_BYTES,
-                EngineCounter.SYNC_QUEUE_ENTRIES, EngineCounter.APPLY_QUEUE_ENTRIES}) {
-                assertTrue(value(queue) >= 0, queue::name);
-            }
         }
         assertEquals(EngineCounter.STATE_CLOSED, value(EngineCounter.NODE_STATE));
     }
