@@ -5,28 +5,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /** An atomic change to a simulated directory that may not be durable yet. It removes an entry, adds one, or does both for a rename. */
-final class DirectoryChange {
-    private final SimulatedInode fromDirectory;
-    private final String fromName;
-    private final SimulatedInode toDirectory;
-    private final String toName;
-    private final SimulatedInode inode;
-    private final SimulatedInode replaced;
-
-    private DirectoryChange(
-        final SimulatedInode fromDirectory,
-        final String fromName,
-        final SimulatedInode toDirectory,
-        final String toName,
-        final SimulatedInode inode,
-        final SimulatedInode replaced) {
-        this.fromDirectory = fromDirectory;
-        this.fromName = fromName;
-        this.toDirectory = toDirectory;
-        this.toName = toName;
-        this.inode = inode;
-        this.replaced = replaced;
-    }
+record DirectoryChange(
+    SimulatedInode fromDirectory, String fromName, SimulatedInode toDirectory, String toName, SimulatedInode inode, SimulatedInode replaced) {
 
     static DirectoryChange added(final SimulatedInode directory, final String name, final SimulatedInode inode) {
         return new DirectoryChange(null, null, directory, name, inode, null);
@@ -34,16 +14,6 @@ final class DirectoryChange {
 
     static DirectoryChange removed(final SimulatedInode directory, final String name, final SimulatedInode inode) {
         return new DirectoryChange(directory, name, null, null, inode, null);
-    }
-
-    static DirectoryChange renamed(
-        final SimulatedInode fromDirectory,
-        final String fromName,
-        final SimulatedInode toDirectory,
-        final String toName,
-        final SimulatedInode inode,
-        final SimulatedInode replaced) {
-        return new DirectoryChange(fromDirectory, fromName, toDirectory, toName, inode, replaced);
     }
 
     boolean changesDirectory(final SimulatedInode directory) {

@@ -40,9 +40,13 @@ final class SimulatedContent {
     private int nameCount;
 
     SimulatedContent(final MemoryPool pool) {
+        this(pool, pool.acquire(PAGE), pool.acquire(PAGE));
+    }
+
+    private SimulatedContent(final MemoryPool pool, final UnsafeBuffer cache, final UnsafeBuffer disk) {
         this.pool = pool;
-        cache = pool.acquire(PAGE);
-        disk = pool.acquire(PAGE);
+        this.cache = cache;
+        this.disk = disk;
     }
 
     UnsafeBuffer cache() {
@@ -225,18 +229,15 @@ final class SimulatedContent {
 
     /** Copies both the page cache and the disk image, which is the state that a new process sees after this one crashes. */
     SimulatedContent copy() {
-        final SimulatedContent copy = new SimulatedContent(pool);
-        copy.resize(size);
+        final SimulatedContent copy = new SimulatedContent(pool, copyOf(cache, cache.capacity()), copyOf(disk, disk.capacity()));
+        copy.size = size;
         copy.durableSize = durableSize;
         copy.minSize = minSize;
         copy.allocatedBytes = allocatedBytes;
-        copy.cache = copyInto(copy.cache, cache);
-        copy.disk = copyInto(copy.disk, disk);
         copy.unreadable.or(unreadable);
         copy.unreadableOnDisk.or(unreadableOnDisk);
         if (lostImage != null) {
-            copy.lostImage = pool.acquire(lostImage.capacity());
-            copy.lostImage.putBytes(0, lostImage, 0, lostImage.capacity());
+            copy.lostImage = copyOf(lostImage, lostImage.capacity());
             copy.lostPages.or(lostPages);
         }
         return copy;
@@ -345,19 +346,14 @@ final class SimulatedContent {
         return a.byteBuffer().slice(offset, length).equals(b.byteBuffer().slice(offset, length));
     }
 
-    private UnsafeBuffer copyInto(final UnsafeBuffer small, final UnsafeBuffer source) {
-        UnsafeBuffer target = small;
-        if (small.capacity() != source.capacity()) {
-            pool.release(small);
-            target = pool.acquire(source.capacity());
-        }
-        target.putBytes(0, source, 0, source.capacity());
-        return target;
+    private UnsafeBuffer copyOf(final UnsafeBuffer source, final long lengthBytes) {
+        final UnsafeBuffer copy = pool.acquire(lengthBytes);
+        copy.putBytes(0, source, 0, source.capacity());
+        return copy;
     }
 
     private UnsafeBuffer growBuffer(final UnsafeBuffer old, final long lengthBytes) {
-        final UnsafeBuffer larger = pool.acquire(lengthBytes);
-        larger.putBytes(0, old, 0, old.capacity());
+        final UnsafeBuffer larger = copyOf(old, lengthBytes);
         pool.release(old);
         return larger;
     }

@@ -88,7 +88,7 @@ final class SimulatedTree {
         fromDirectory.entries().remove(name(from));
         toDirectory.entries().put(name(to), inode);
         countNames(replaced, -1);
-        pending.add(DirectoryChange.renamed(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
+        pending.add(new DirectoryChange(fromDirectory, name(from), toDirectory, name(to), inode, replaced));
     }
 
     void delete(final Path path) {

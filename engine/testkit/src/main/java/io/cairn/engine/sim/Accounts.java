@@ -14,18 +14,10 @@ import java.util.stream.IntStream;
  * A workload of transactions on accounts whose balances must sum to zero. A concurrent batch often transfers money between a transaction's reads and
  * its commit, so a missed conflict or an inconsistent read changes the sum. Single-threaded.
  */
-final class Accounts {
+record Accounts(SplittableRandom random, Coverage coverage) {
     private static final String PREFIX = "b";
     private static final int COUNT = 6;
     private static final int HALF = COUNT / 2;
-
-    private final SplittableRandom random;
-    private final Coverage coverage;
-
-    Accounts(final SplittableRandom random, final Coverage coverage) {
-        this.random = random;
-        this.coverage = coverage;
-    }
 
     void call(final KeyValueStore store) {
         switch (random.nextInt(6)) {

@@ -1,18 +1,19 @@
 package io.cairn.engine.sim;
 
 import io.cairn.fsm.LogEntry;
-import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.Reply;
-import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
-import io.cairn.fsm.StateMachineContext;
-import org.agrona.DirectBuffer;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 
 /**
- * Wraps a user's state machine in a simulated member, and records every applied entry and reply in the shared {@link AppliedHistory}.
- * Single-threaded.
+ * Wraps a user's state machine in a simulated member, and records every applied entry and reply in the shared {@link AppliedHistory}. As a proxy, it
+ * forwards every method, including any that the interface gains with a default. Single-threaded.
  */
-final class RecordingMachine implements StateMachine {
+final class RecordingMachine implements InvocationHandler {
     private final int member;
     private final StateMachine machine;
     private final AppliedHistory history;
@@ -25,6 +26,15 @@ final class RecordingMachine implements StateMachine {
         this.history = history;
     }
 
+    /** Returns the machine to give to the engine. */
+    StateMachine newProxy() {
+        return (StateMachine)Proxy.newProxyInstance(StateMachine.class.getClassLoader(), new Class<?>[] {StateMachine.class}, this);
+    }
+
+    StateMachine machine() {
+        return machine;
+    }
+
     /** Returns the index of the last entry applied by this instance, or -1 if it has applied none. */
     long lastIndex() {
         return lastIndex;
@@ -35,113 +45,23 @@ final class RecordingMachine implements StateMachine {
     }
 
     @Override
-    public void open(final StateMachineContext context) {
-        machine.open(context);
-    }
-
-    @Override
-    public void apply(final LogEntry entry, final Reply reply) {
-        machine.apply(entry, reply);
-        lastIndex = entry.index();
-        history.onApplied(member, entry, reply);
-    }
-
-    @Override
-    public int version() {
-        return machine.version();
-    }
-
-    @Override
-    public void upgrade(final LogEntry entry, final int fromVersion) {
-        machine.upgrade(entry, fromVersion);
-        history.onUpgrade(member, entry);
-    }
-
-    @Override
-    public boolean isLookingAhead() {
-        return machine.isLookingAhead();
-    }
-
-    @Override
-    public void expect(final DirectBuffer command, final int offset, final int length) {
-        machine.expect(command, offset, length);
-    }
-
-    @Override
-    public void prepare() {
-        machine.prepare();
-    }
-
-    @Override
-    public void tick(final LogEntry entry) {
-        machine.tick(entry);
-        lastIndex = entry.index();
-        history.onTick(member, entry);
-    }
-
-    @Override
-    public void query(final DirectBuffer request, final int offset, final int length, final long logTimeMs, final Reply reply) {
-        machine.query(request, offset, length, logTimeMs, reply);
-    }
-
-    @Override
-    public boolean hasTimers() {
-        return machine.hasTimers();
-    }
-
-    @Override
-    public long nextTimerMs() {
-        return machine.nextTimerMs();
-    }
-
-    @Override
-    public long timerPagesBound() {
-        return machine.timerPagesBound();
-    }
-
-    @Override
-    public int ticksDue(final long logTimeMs, final int limit) {
-        return machine.ticksDue(logTimeMs, limit);
-    }
-
-    @Override
-    public int ticksBound(final DirectBuffer command, final int offset, final int length) {
-        return machine.ticksBound(command, offset, length);
-    }
-
-    @Override
-    public int featureLevel(final DirectBuffer command, final int offset, final int length) {
-        return machine.featureLevel(command, offset, length);
-    }
-
-    @Override
-    public MachineSnapshot snapshot() {
-        return machine.snapshot();
-    }
-
-    @Override
-    public void restore(final SnapshotSource source) {
-        machine.restore(source);
-    }
-
-    @Override
-    public int validate(final DirectBuffer command, final int offset, final int length) {
-        return machine.validate(command, offset, length);
-    }
-
-    @Override
-    public int pagesBound(final DirectBuffer command, final int offset, final int length) {
-        return machine.pagesBound(command, offset, length);
-    }
-
-    @Override
-    public int pagesGrowth(final DirectBuffer command, final int offset, final int length) {
-        return machine.pagesGrowth(command, offset, length);
-    }
-
-    @Override
-    public void close() {
-        isClosed = true;
-        machine.close();
+    public Object invoke(final Object proxy, final Method method, final Object[] arguments) throws Throwable {
+        isClosed |= "close".equals(method.getName());
+        final Object result;
+        try {
+            result = method.invoke(machine, arguments);
+        } catch (final InvocationTargetException ex) {
+            throw ex.getCause();
+        }
+        if (arguments != null && arguments[0] instanceof LogEntry entry) {
+            lastIndex = entry.index();
+            switch (method.getName()) {
+                case "apply" -> history.onApplied(member, entry, (Reply)arguments[1]);
+                case "tick" -> history.onTick(member, entry);
+                case "upgrade" -> history.onUpgrade(member, entry);
+                default -> throw new AssertionError("the simulator cannot record " + method);
+            }
+        }
+        return result;
     }
 }

@@ -49,14 +49,8 @@ final class SimulatedNetwork {
         boolean onSent(Message message);
     }
 
-    private static final class Packet implements Comparable<Packet> {
-        private long atNs;
-        private long sequence;
-        private int length;
-        private UnsafeBuffer bytes;
-        /** Set instead of {@code bytes} for a handshake message, whose codec is private to the transport's package. */
-        private Hello handshake;
-
+    /** @param handshake set instead of {@code bytes} for a handshake message, whose codec is private to the transport's package. */
+    private record Packet(long atNs, long sequence, UnsafeBuffer bytes, int length, Hello handshake) implements Comparable<Packet> {
         @Override
         public int compareTo(final Packet other) {
             return atNs != other.atNs ? Long.compare(atNs, other.atNs) : Long.compare(sequence, other.sequence);
@@ -167,10 +161,7 @@ final class SimulatedNetwork {
     }
 
     /** Builds a packet with its delivery time, possibly corrupting or delaying it. */
-    private Packet newPacket(final UnsafeBuffer bytes, final int length) {
-        final Packet packet = new Packet();
-        packet.bytes = bytes;
-        packet.length = length;
+    private Packet newPacket(final UnsafeBuffer bytes, final int length, final Hello handshake) {
         if (bytes != null && shouldInject(mix.corruption(), Coverage.Event.MESSAGE_CORRUPTED)) {
             final int at = random.nextInt(length);
             bytes.putByte(at, (byte)(bytes.getByte(at) ^ 1 << random.nextInt(8)));
@@ -179,9 +170,7 @@ final class SimulatedNetwork {
         if (shouldInject(mix.delay(), Coverage.Event.MESSAGE_DELAYED)) {
             latencyNs += random.nextLong(mix.delayMaxNs());
         }
-        packet.atNs = clock.getAsLong() + latencyNs;
-        packet.sequence = sequence++;
-        return packet;
+        return new Packet(clock.getAsLong() + latencyNs, sequence++, bytes, length, handshake);
     }
 
     private final class SimulatedTransport implements Transport {
@@ -251,7 +240,7 @@ final class SimulatedNetwork {
             final UnsafeBuffer bytes = takeBuffer(length);
             codec.encodePrefix(out, run, bytes, 0);
             bytes.putBytes(MessageCodec.PREFIX_LENGTH, run.buffer(), 0, run.length());
-            to.inbox.add(newPacket(bytes, length));
+            to.inbox.add(newPacket(bytes, length, null));
         }
 
         @Override
@@ -263,9 +252,7 @@ final class SimulatedNetwork {
         public boolean send(final Hello out) {
             final SimulatedTransport to = receiver(this, out.to);
             if (to != null && to.inbox.size() < QUEUE_MAX && !shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
-                final Packet packet = newPacket(null, 0);
-                packet.handshake = out.copy();
-                to.inbox.add(packet);
+                to.inbox.add(newPacket(null, 0, out.copy()));
                 coverage.add(Coverage.Event.INTRODUCTION);
             }
             return true;
@@ -366,7 +353,7 @@ final class SimulatedNetwork {
                     final UnsafeBuffer bytes = takeBuffer(prefixLength + dataLength);
                     bytes.putBytes(0, prefix, 0, prefixLength);
                     bytes.putBytes(prefixLength, data, dataOffset, dataLength);
-                    to.transfers.inbox.add(newPacket(bytes, prefixLength + dataLength));
+                    to.transfers.inbox.add(newPacket(bytes, prefixLength + dataLength, null));
                 }
             }
             return true;

@@ -77,7 +77,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         context.stateMachine(simulation.name(), () -> {
             final RecordingMachine machine = new RecordingMachine(member, factory.apply(member), history);
             made.add(machine);
-            return machine;
+            return machine.newProxy();
         });
     }
 
@@ -105,7 +105,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     private void verifyStates(final List<Integer> members) {
         Long sum = null;
         for (final int member : members) {
-            final long own = StateSum.ofFiles(activeMachine(member));
+            final long own = StateSum.ofFiles(activeMachine(member).machine());
             if (sum != null && sum != own) {
                 throw new AssertionError("the states of members " + members.get(0) + " and " + member + " differ once all is quiet: the machine" +
                     " depends on something that is not in the log, its snapshot does not hold all of its state, or equal states write different" +
