@@ -50,6 +50,15 @@ public final class SnapshotReceiver implements AutoCloseable {
 
         /** Called when the received data was unusable and has been discarded. */
         void onFailed(RuntimeException cause);
+
+        /** Returns true if no snapshot will fit before {@link #makeRoom} is called. The bases of the next chain are then skipped. */
+        default boolean needsRoom() {
+            return false;
+        }
+
+        /** Called with the last snapshot of that chain. The transfer is then refused, and the sender begins another. */
+        default void makeRoom(final SnapshotManifest offered) {
+        }
     }
 
     private enum State {
@@ -271,9 +280,14 @@ public final class SnapshotReceiver implements AutoCloseable {
         if (manifest.lengthBytes() != offer.limit - offer.manifestLength || isLastItem() && manifest.index() != offer.index) {
             throw new SnapshotException("the received manifest does not match what was announced");
         }
-        if (!isLastItem() && store.contains(manifest)) {
+        if (!isLastItem() && (store.contains(manifest) || host.needsRoom())) {
             isDoneDue = true;
             return;
+        }
+        if (host.needsRoom()) {
+            host.makeRoom(manifest);
+            throw new SnapshotException("the snapshot " + manifest.name() + " does not fit beside this member's log, which cannot be applied "
+                + "without it: the log up to entry " + manifest.index() + " is discarded, and the snapshot is received again");
         }
         sink = new SnapshotTransferSink(manifest, store.install(manifest, offer.index, isLastItem()));
     }

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.storage.NodeState;
+import io.cairn.snapshot.SnapshotManifest;
 
 /**
  * Passes a state restored from another member's snapshot from the Snapshotter to the Applier. The Sequencer takes part because it owns the log and
@@ -19,6 +20,12 @@ public final class InstallHandover {
     public static final long UNNEEDED = 4;
     public static final long INSTALLED = 5;
     public static final long DECLINED = 6;
+
+    /**
+     * Not null while the Sequencer is asked to discard the log up to this snapshot of a peer, which found no room. The Snapshotter sets it while the
+     * handover is idle, and offers no state until the Sequencer has cleared it.
+     */
+    public volatile SnapshotManifest discardUpTo;
 
     private final Position state = new Position(IDLE);
     /** The restored state. It is null exactly while the handover is idle. */

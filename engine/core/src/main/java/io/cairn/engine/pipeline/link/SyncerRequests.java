@@ -30,6 +30,8 @@ public final class SyncerRequests {
     public final RequestSlot<Long, Void> truncation;
     /** Discards the log and restarts it after an installed snapshot. Nothing may be appended until it is done. */
     public final RequestSlot<LastIncluded, Void> reset;
+    /** Deletes the segments below the given index, although no snapshot of this member covers them. */
+    public final RequestSlot<Long, Void> discard;
     /** Stores the configuration that the cluster was bootstrapped with, or the id of the cluster that added this member. */
     public final RequestSlot<byte[], Void> bootstrap;
     /** Stores log time minus wall-clock time, in milliseconds. The result is true if the write succeeded. */
@@ -62,12 +64,13 @@ public final class SyncerRequests {
         hardState = new RequestSlot<>(wakeup);
         truncation = new RequestSlot<>(wakeup);
         reset = new RequestSlot<>(wakeup);
+        discard = new RequestSlot<>(wakeup);
         bootstrap = new RequestSlot<>(wakeup);
         clock = new RequestSlot<>(wakeup);
         repair = new RequestSlot<>(wakeup);
         endRecovered = new RequestSlot<>(wakeup);
         logVerified = new RequestSlot<>(wakeup);
-        slots = new RequestSlot<?, ?>[] {hardState, truncation, reset, bootstrap, clock, repair, endRecovered, logVerified};
+        slots = new RequestSlot<?, ?>[] {hardState, truncation, reset, discard, bootstrap, clock, repair, endRecovered, logVerified};
     }
 
     /** Returns true if any slot awaits the Syncer. Called by the Sequencer. */

@@ -320,7 +320,8 @@ final class DiskSpace {
         upkeep.pauseCompaction(grants.cleaningBytes == 0 && (use.isFreeing || !compaction.isRequested()));
         // The log may be under a quota, or on a smaller volume that was not recognized as another one. It still gets its share of the spare space.
         log.allocator().leaveFree(grants.logMustLeaveBytes - Math.max(0, use.freeBytes - use.logFreeBytes));
-        log.allocator().trim(now.isIdle || state().isShort() || compaction.isFreeingLog() || now.isClosing && !isMember);
+        final boolean awaitsSnapshot = positions.stateIndex() + 1 < log.firstIndex();
+        log.allocator().trim(now.isIdle || state().isShort() || awaitsSnapshot || compaction.isFreeingLog() || now.isClosing && !isMember);
         positions.headroomBytes.set(grants.headroomBytes);
         final long freeBytes = use.isLogOnOtherVolume ? Math.min(use.freeBytes, use.logFreeBytes) : use.freeBytes;
         if (state().refusesGrowth() != published.refusesGrowth()) {

@@ -36,6 +36,9 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         /** Returns false while a snapshot is being written or the state is being rebuilt. */
         boolean isIdle();
 
+        /** Returns true while the log does not continue the state. */
+        boolean hasLogGap();
+
         long term();
 
         void requestSnapshot();
@@ -52,6 +55,9 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
 
         void onInstallFailed(SnapshotException cause);
     }
+
+    /** The first refusal for lack of space deletes damaged and unused snapshots, which may be enough. */
+    private static final int REFUSALS_BEFORE_DISCARD = 2;
 
     private final NodeStorage storage;
     private final SnapshotStore store;
@@ -72,6 +78,8 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     private boolean isInstalling;
     /** True from the arrival of an incremental snapshot until its installation ends or fails. */
     private boolean isInstallingIncremental;
+    /** The transfers that have found no space since the last installation, or since the log was last discarded. */
+    private int noSpaceCount;
 
     ReceivedSnapshots(
         final NodeSettings settings,
@@ -95,7 +103,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     }
 
     boolean isActive() {
-        return assembly != null || isInstalling;
+        return assembly != null || isInstalling || installs.discardUpTo != null;
     }
 
     /** Advances the installation by one step. Call it only while {@link #isActive()}. */
@@ -103,7 +111,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         if (isInstalling) {
             return awaitInstallation(nowNs);
         }
-        return pacer.allows(nowNs) ? pacer.chargeBudget(nowNs, assemble(nowNs)) : 0;
+        return assembly != null && pacer.allows(nowNs) ? pacer.chargeBudget(nowNs, assemble(nowNs)) : 0;
     }
 
     /**
@@ -197,7 +205,21 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
 
     @Override
     public void onFailed(final RuntimeException cause) {
+        noSpaceCount += cause.getCause() instanceof StorageException failure && failure.kind() == StorageException.Kind.NO_SPACE ? 1 : 0;
         statistics.onSnapshotFailure(cause);
+    }
+
+    /** Without a snapshot that it continues, the log is never applied and so never compacted. It must not keep that snapshot out. */
+    @Override
+    public boolean needsRoom() {
+        final WriteAheadLog log = storage.log();
+        return noSpaceCount >= REFUSALS_BEFORE_DISCARD && owner.hasLogGap() && mayPublish() && log.sizeBytesBefore(positions.appended.get() + 1) > 0;
+    }
+
+    @Override
+    public void makeRoom(final SnapshotManifest offered) {
+        noSpaceCount = 0;
+        installs.discardUpTo = offered;
     }
 
     private int awaitInstallation(final long nowNs) {
@@ -224,6 +246,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         installs.finish();
         isInstallingIncremental = false;
         isInstalling = false;
+        noSpaceCount = 0;
         try {
             storage.removeInstallIntent();
         } catch (final StorageException ex) {

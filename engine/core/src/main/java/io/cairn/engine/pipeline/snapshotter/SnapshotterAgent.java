@@ -498,6 +498,11 @@ public final class SnapshotterAgent implements Agent {
         }
 
         @Override
+        public boolean hasLogGap() {
+            return hasLogGap;
+        }
+
+        @Override
         public long term() {
             return transferMailbox.term();
         }

@@ -123,6 +123,11 @@ public final class SyncerAgent implements Agent {
             Invariants.checkEqual(log.lastIndex(), last.index(), "the reset log is not empty");
             work += complete(requests.reset);
         }
+        if (requests.discard.isDue()) {
+            final long firstIndex = log.firstIndex();
+            log.relievePrefix(requests.discard.request());
+            work += log.firstIndex() == firstIndex ? complete(requests.discard) : 1;
+        }
         if (requests.bootstrap.isDue()) {
             bootstrapFile.write(requests.bootstrap.request());
             work += complete(requests.bootstrap);
