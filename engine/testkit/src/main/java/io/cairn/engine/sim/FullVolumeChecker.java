@@ -98,12 +98,10 @@ final class FullVolumeChecker {
         for (int id = 0; id < seenApplied.length; id++) {
             final StorageEngine engine = members.get(id).engine();
             final boolean isFollower = engine != null && !engine.isLeader();
-            // A blank member must find room by itself. One whose snapshots were all damaged has applied nothing either, but still has its log.
-            final boolean needsSnapshot = isFollower && (applied[id] > 0 || engine.firstIndex() > 1) && applied[id] < firstIndex - 1;
+            final boolean needsSnapshot = isFollower && applied[id] > 0 && applied[id] < firstIndex - 1;
             final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
             if (isHeldByFallback || isStuck) {
-                // As the manual says, all members get the same space. A leader with a larger volume would take the others' reserve.
-                members.forEach(SimulatedMember::enlargeVolume);
+                members.get(id).enlargeVolume();
             }
         }
         seenProgress = filler.progressCount();
