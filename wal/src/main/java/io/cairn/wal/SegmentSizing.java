@@ -16,6 +16,8 @@ final class SegmentSizing {
     private static final double PEAK_MS = 15_000;
     /** A segment is at least 1/32 of the log at any write rate, because each segment needs a file descriptor and a mapping. */
     private static final int LOG_SIZE_DIVISOR = 32;
+    /** A segment is at most 1/16 of what has been logged, rounded up, because the log of a young store is kept in whole segments. */
+    private static final int LOGGED_DIVISOR = 16;
     private static final int FREE_SPACE_DIVISOR = 16;
     /** A segment is oversized if it is more than this many times as long as the write rate requires. */
     private static final int OVERSIZE_FACTOR = 4;
@@ -26,6 +28,8 @@ final class SegmentSizing {
     /** The time of the last update, when the running total of appended bytes was {@link #appendedBytes}. */
     private long lastMs;
     private long appendedBytes;
+    /** The bytes appended since the log was opened, plus as many as its last segment then stood for. */
+    private long loggedBytes;
     /** The appended bytes, decayed with the time constant {@link #RECENT_MS}. */
     private double recentBytes;
     /** The peak of {@link #recentBytes}, decayed with the time constant {@link #PEAK_MS}. At most twice the longest segment. */
@@ -50,6 +54,7 @@ final class SegmentSizing {
         lastMs = nowMs;
         appendedBytes = appended;
         peakBytes = tailLength > lengthMin ? tailLength : 0;
+        loggedBytes = (long)LOGGED_DIVISOR * tailLength;
     }
 
     /**
@@ -62,6 +67,7 @@ final class SegmentSizing {
             recentBytes *= StrictMath.exp((lastMs - nowMs) / RECENT_MS);
             peakBytes *= StrictMath.exp((lastMs - nowMs) / PEAK_MS);
         }
+        loggedBytes += Math.max(0, appended - appendedBytes);
         recentBytes += Math.max(0, appended - appendedBytes);
         peakBytes = Math.max(trimming ? 0 : peakBytes, Math.min(recentBytes, 2.0 * lengthMax));
         lastMs = nowMs;
@@ -104,7 +110,7 @@ final class SegmentSizing {
     }
 
     int nextLength() {
-        return Math.min(lengthFor(recentBytes), lengthForFreeSpace());
+        return Math.min(lengthFor(Math.min(recentBytes, (double)loggedBytes / LOGGED_DIVISOR)), lengthForFreeSpace());
     }
 
     /** Returns true if a compacted segment of this length can be recycled instead of creating a new one. */

@@ -84,8 +84,11 @@ final class SegmentSizingTest {
         assertTrue(log.diskBytes() < 6 * MIN, () -> log.diskBytes() + " bytes");
 
         assertTrue(write(100, 0));
+        assertEquals(2 * MIN, longest(""), "a young log grows its segments slowly");
+        assertTrue(write(1_000, 0));
         assertEquals(MAX, longest("spare"));
 
+        releaseAll();
         assertTrue(write(10, 10_000));
         log.force();
         assertEquals(MIN, longest("spare"));
@@ -144,7 +147,7 @@ final class SegmentSizingTest {
     @Test
     void shouldShortenItsSparesWhenNoNewFileIsAllowed() {
         open(false);
-        assertTrue(write(300, 0));
+        assertTrue(write(1_300, 0));
         log.allocator().leaveFree(Long.MAX_VALUE);
         releaseAll();
         assertEquals(2, log.allocator().readyCount());
