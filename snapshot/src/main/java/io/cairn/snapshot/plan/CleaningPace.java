@@ -24,8 +24,6 @@ public final class CleaningPace {
     /** Cleaning that frees at least this many times what it copies starts at once, regardless of the write volume. */
     private static final int CHEAP_FILE_FACTOR = 8;
     private static final int CHEAP_CHAIN_FACTOR = 3;
-    /** The log that is kept for the fallback is replaced by a second copy of the state once it is this many times as large. */
-    static final double LOG_PER_COPY_MAX = 1.5;
     /** A cleaning step may cover at least 1 / STEPS_PER_CYCLE of the state. */
     private static final int STEPS_PER_CYCLE = 16;
     /** Keeps chains below the 1,000 snapshots that a reader will follow. */
@@ -83,13 +81,25 @@ public final class CleaningPace {
         final double excess = (double)(wasteBytes() - allowance) / Math.max(1, stateBytes());
         final double copiedPerWritten = Math.max(0, excess) + GAIN_BEYOND_KNEE * Math.max(0, excess - KNEE);
         final long paced = roundToFiles((long)((changedBytes + logAndMachineBytes) * Math.min(COPIED_PER_WRITTEN_MAX, copiedPerWritten)));
-        final boolean isCopySmallerThanLog = logBytes >= Math.max(LOG_PER_COPY_MAX * stateBytes(), stepBytes / 4);
-        int dueCount = isCopySmallerThanLog || wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : compactedCount;
+        int dueCount = wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : Math.max(compactedCount, countForLog());
         while (dueCount < liveBytes.length && liveBytes[dueCount] * CHEAP_FILE_FACTOR <= storedBytes[dueCount]) {
             dueCount++;
         }
         final long due = Arrays.stream(liveBytes, 0, dueCount).sum();
         return boundLength(Math.min(copyBytesMax, Math.max(paced, Math.min(due, step))), step);
+    }
+
+    /**
+     * Returns how many of the oldest files to clean, so that the log kept for the fallback is no larger than the state. Each cleaned file advances
+     * the fallback, and is assumed to release its share of that log. Cleaning more at once would raise the peak, because copies come first.
+     */
+    private int countForLog() {
+        final double excessBytes = logBytes - Math.max(stateBytes(), stepBytes / 4);
+        int count = 0;
+        for (long cleaned = 0; count < liveBytes.length && cleaned < excessBytes / logBytes * stateBytes(); count++) {
+            cleaned += liveBytes[count];
+        }
+        return count;
     }
 
     /** Rounds the bytes to copy to a file boundary, unless the file at that point is larger than the new data of this snapshot. */

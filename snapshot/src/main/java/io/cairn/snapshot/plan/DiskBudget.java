@@ -9,7 +9,7 @@ package io.cairn.snapshot.plan;
  * different threads and see their grants late, so the shares must not overlap.
  */
 public final class DiskBudget {
-    /** How short of space the node is. These are the rows of the table in docs/operations.md. */
+    /** How short of space the node is. These are the rows of the table in docs/decisions/disk-space.md. */
     public enum State {
         AMPLE,
         /** Snapshots are early and unthrottled. The trailing log, spare segments and older snapshots are deleted. */

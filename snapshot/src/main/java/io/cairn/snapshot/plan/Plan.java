@@ -16,6 +16,8 @@ public final class Plan {
 
     public Action action = Action.NONE;
     public Reason reason = Reason.NONE;
+    /** True if a snapshot that starts now should not be incremental. */
+    public boolean isFull;
     /** True if the running snapshot or compaction should ignore {@code snapshot.rate}. */
     public boolean isUnthrottled;
     /** True if a compaction that the planner started should continue. */

@@ -20,6 +20,11 @@ public final class Planner {
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
     private static final int IDLE_WASTE_UNITS = 4;
+    /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state. */
+    private static final double LOG_PER_COPY_MAX = 1.25;
+    /** When writes have ended, a state of up to this many units is written whole if one page in so many has changed. */
+    private static final int REWRITTEN_UNITS_MAX = 256;
+    private static final int REWRITTEN_PAGES_PER_CHANGED = 8;
 
     /** The input, together with the budget's {@link DiskUse}. */
     public final Measurements now = new Measurements();
@@ -55,6 +60,9 @@ public final class Planner {
         chooseAction();
         budget.settle(plan.action != Plan.Action.NONE);
         plan.continuesCompaction = now.isIdle || budget.needsCompactionFinished();
+        // No further writes would pay for cleaning the pages that this snapshot replaces.
+        plan.isFull = (now.isIdle || now.isClosing) && use.liveBytes <= REWRITTEN_UNITS_MAX * limits.unitBytes() && budget.fitsFallback() &&
+            now.dirtyBytes >= Math.max(IDLE_WASTE_UNITS * limits.unitBytes(), use.liveBytes / REWRITTEN_PAGES_PER_CHANGED);
         limitReplay();
         final boolean areWritersWaiting = now.isCacheDirty || now.hasTooManyCopies || plan.throttleAfterBytes == 0 || isLate();
         plan.isUnthrottled = now.isClosing || budget.isShort() || now.isWriting && areWritersWaiting;
@@ -137,7 +145,7 @@ public final class Planner {
         }
         // A fallback keeps the log for two snapshots instead of one.
         final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes / Math.max(1, use.liveBytes));
-        final boolean exceedsCopy = limits.boundsFallbackLog() && budget.keepsFallback() && now.logBytes >= CleaningPace.LOG_PER_COPY_MAX * copyBytes;
+        final boolean exceedsCopy = limits.boundsFallbackLog() && budget.keepsFallback() && now.logBytes >= LOG_PER_COPY_MAX * copyBytes;
         final boolean exceedsRatio = exceedsCopy || now.logBytes >= now.chainBytes / 100.0 * limits.ratioPercent();
         if (limits.ratioPercent() > 0 && now.logBytes >= limits.ratioBytesMin() && exceedsRatio) {
             return Reason.RATIO;

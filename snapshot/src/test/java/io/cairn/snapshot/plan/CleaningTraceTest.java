@@ -67,7 +67,7 @@ final class CleaningTraceTest {
     @Test
     void shouldBoundTheCostOfASequentialLoad() {
         final long[] next = {0};
-        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.5, 2.3, 2);
+        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.8, 2.3, 1.95);
     }
 
     @Test

@@ -118,6 +118,22 @@ final class PlannerTest {
     }
 
     @Test
+    void shouldWriteASmallStateWholeWhenWritesHaveEndedAndChangedMuchOfIt() {
+        use.liveBytes = 256 * MIB;
+        use.liveStoredBytes = 128 * MIB;
+        now.dirtyBytes = 32 * MIB;
+        assertFalse(plan().plan.isFull);
+        now.isClosing = true;
+        assertTrue(plan().plan.isFull);
+        now.dirtyBytes--;
+        assertFalse(plan().plan.isFull, "too little has changed");
+        now.dirtyBytes = use.liveBytes++;
+        assertFalse(plan().plan.isFull, "too large");
+        use.liveBytes--;
+        assertFalse(planWithHeadroom(4 * MARGIN).plan.isFull, "too little space");
+    }
+
+    @Test
     void shouldPassThroughTheStatesAsTheHeadroomFalls() {
         start(NO_FALLBACK);
         now.isWriting = true;
@@ -133,9 +149,9 @@ final class PlannerTest {
     @Test
     void shouldSnapshotOnceACopyIsClearlySmallerThanTheLogThatAFallbackKeeps() {
         start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true));
-        now.logBytes = 449 * MIB;
+        now.logBytes = 374 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
-        now.logBytes = 450 * MIB;
+        now.logBytes = 375 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.RATIO);
         use.grownBytes = use.liveBytes / 2;
         assertPlan(Action.NONE, Reason.NONE);

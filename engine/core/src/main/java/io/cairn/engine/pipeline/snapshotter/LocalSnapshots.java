@@ -16,6 +16,7 @@ import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.Reason;
 import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.telemetry.Operation;
@@ -62,12 +63,13 @@ final class LocalSnapshots {
 
     /** It is IDLE exactly while {@link #handover} has no request. */
     private State state = State.IDLE;
-    /** With {@link #begunNs} and {@link #formatVersionMax}, describes the current or the last snapshot. All are set in {@link #begin}. */
+    /** These four describe the current or the last snapshot, and are set in {@link #begin}. */
     private Reason reason = Reason.NONE;
-    /** Not null exactly in the state WRITING. */
-    private SnapshotWriter writer;
+    private boolean isIncremental;
     private long begunNs;
     private int formatVersionMax;
+    /** Not null exactly in the state WRITING. */
+    private SnapshotWriter writer;
     /** The memory held by old page versions before the capture. Those are kept for read views, and do not count against this snapshot. */
     private long retiredBytesBefore;
     /** Once set, it stays set until the next snapshot begins. */
@@ -134,12 +136,13 @@ final class LocalSnapshots {
         return storage.cache().retiredBytes(storage.state().tables().arena());
     }
 
-    void begin(final Reason why, final long nowNs) {
+    void begin(final Plan plan, final long nowNs) {
         history.onStarted();
         retiredBytesBefore = retiredBytes();
         hadTooManyCopies = false;
         begunNs = nowNs;
-        reason = why;
+        reason = plan.reason;
+        isIncremental = !plan.isFull && settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
         span.begin();
         // This format is safe for all members: the state records a feature level only once it is committed, and the snapshot captures this state or a
         // later one.
@@ -188,7 +191,7 @@ final class LocalSnapshots {
             .walChain(handover.chain())
             .configuration(handover.configuration())
             .formatVersionMax(formatVersionMax)
-            .incremental(settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL));
+            .incremental(isIncremental);
         try {
             writer = store.begin(request);
             state = State.WRITING;

@@ -370,7 +370,7 @@ public final class SnapshotterAgent implements Agent {
                 // Run retention now, because back-to-back snapshots leave no other time for it.
                 store.removeExpendable();
             }
-            localSnapshots.begin(plan.reason, nowNs);
+            localSnapshots.begin(plan, nowNs);
             return 1;
         }
         final int reclaimed = isReceiving() || isClosing ? 0 : reclaimSpace(nowNs);
