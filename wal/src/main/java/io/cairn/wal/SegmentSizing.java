@@ -12,6 +12,8 @@ import io.cairn.wal.io.StorageException;
 final class SegmentSizing {
     /** A segment is sized to hold the bytes that are written in this many milliseconds. */
     private static final double RECENT_MS = 2_000;
+    /** Makes that the nearest length instead of the next larger one. A log keeps up to four segments that it does not need. */
+    private static final double ROUNDING = 0.7;
     /** The time constant with which the peak write rate decays. Until it has decayed, a burst's segments are kept for the next burst. */
     private static final double PEAK_MS = 15_000;
     /** A segment is at least 1/32 of the log at any write rate, because each segment needs a file descriptor and a mapping. */
@@ -110,7 +112,7 @@ final class SegmentSizing {
     }
 
     int nextLength() {
-        return Math.min(lengthFor(Math.min(recentBytes, (double)loggedBytes / LOGGED_DIVISOR)), lengthForFreeSpace());
+        return Math.min(lengthFor(Math.min(ROUNDING * recentBytes, (double)loggedBytes / LOGGED_DIVISOR)), lengthForFreeSpace());
     }
 
     /** Returns true if a compacted segment of this length can be recycled instead of creating a new one. */

@@ -49,6 +49,9 @@ final class OutOfDescriptorsTest {
                 log.allocator().trim(true);
                 work(log, 5);
                 assertEquals(WriteAheadLog.NO_SPACE, fill(fixture));
+                // The falling write rate changes which segments are worth keeping.
+                nowMs += 60_000;
+                work(log, 5);
                 refusals = 0;
                 for (int i = 0; i < 200; i++) {
                     nowMs++;
