@@ -21,7 +21,7 @@ public final class Planner {
     private static final double HEAD_START = 0.1;
     private static final int IDLE_WASTE_UNITS = 4;
     /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state. */
-    private static final double LOG_PER_COPY_MAX = 1.25;
+    private static final double LOG_PER_COPY_MAX = 1.35;
     /** When writes have ended, a state of up to this many units is written whole if one page in so many has changed. */
     private static final int REWRITTEN_UNITS_MAX = 256;
     private static final int REWRITTEN_PAGES_PER_CHANGED = 8;

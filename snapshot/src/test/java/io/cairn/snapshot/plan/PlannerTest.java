@@ -149,9 +149,9 @@ final class PlannerTest {
     @Test
     void shouldSnapshotOnceACopyIsClearlySmallerThanTheLogThatAFallbackKeeps() {
         start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true));
-        now.logBytes = 374 * MIB;
+        now.logBytes = 404 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
-        now.logBytes = 375 * MIB;
+        now.logBytes = 406 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.RATIO);
         use.grownBytes = use.liveBytes / 2;
         assertPlan(Action.NONE, Reason.NONE);

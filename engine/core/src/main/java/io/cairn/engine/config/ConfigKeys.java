@@ -128,7 +128,7 @@ public final class ConfigKeys {
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
             .auto().doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m). 0 "
                 + "also turns off snapshot.trigger.replay, snapshot.trigger.idle and snapshot.close.timeout while they are auto. auto is 4, "
-                + "or 1.25 times the stored state while a fallback is kept.")
+                + "or 1.35 times the stored state while a fallback is kept.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** The time after which a new snapshot starts, if anything has changed. */
@@ -139,9 +139,9 @@ public final class ConfigKeys {
 
     /** The limit on the estimated log replay time after a crash, which snapshots keep the node below. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
-        ConfigKey.duration("snapshot.trigger.replay", "8s").between("10ms", "1000000s").zeroIsOff()
+        ConfigKey.duration("snapshot.trigger.replay", "9s").between("10ms", "1000000s").zeroIsOff()
             .auto().doc("Bounds the estimated replay after a crash. Snapshots start early enough to stay below it, and a leader or single node "
-                + "slows writers if they cannot keep up. auto is 8s, or off if snapshot.trigger.ratio is 0.")
+                + "slows writers if they cannot keep up. auto is 9s, or off if snapshot.trigger.ratio is 0.")
             .cost("Shorter writes changed pages more often and lowers the highest write rate; longer delays the start after a crash."));
 
     /** The time with almost no writes after which the node takes a snapshot and frees disk space. */
