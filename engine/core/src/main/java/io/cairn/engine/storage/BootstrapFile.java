@@ -1,11 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import io.cairn.wal.layout.Crc32c;
-import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
@@ -33,7 +29,6 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 public final class BootstrapFile {
     public static final String FILE_NAME = "founding";
 
-    private static final String TEMPORARY_NAME = "founding.tmp";
     private static final long MAGIC = 0x444E_464E_5249_4143L;
     private static final int VERSION = 1;
     /** The highest plausible format version. A larger value means that the file is damaged rather than newer. */
@@ -41,12 +36,10 @@ public final class BootstrapFile {
     private static final int HEADER_LENGTH = 16;
     private static final int LENGTH_MAX = 1 << 16;
 
-    private final StorageIo storageIo;
-    private final Path dir;
+    private final SmallFile file;
 
     public BootstrapFile(final StorageIo storageIo, final Path dir) {
-        this.storageIo = storageIo;
-        this.dir = dir;
+        file = new SmallFile(storageIo, dir, FILE_NAME);
     }
 
     /**
@@ -54,16 +47,11 @@ public final class BootstrapFile {
      * as damage.
      */
     void refuseNewer() {
-        final Path path = dir.resolve(FILE_NAME);
-        if (storageIo.exists(path)) {
-            final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(HEADER_LENGTH, 64));
-            try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-                final boolean isRead = file.read(0, buffer, 0, HEADER_LENGTH) == HEADER_LENGTH;
-                final int version = buffer.getInt(8, LITTLE_ENDIAN);
-                if (isRead && buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && version > VERSION && version <= PLAUSIBLE_VERSION_MAX) {
-                    throw new EngineException(
-                        path + ": the file has format version " + version + ", this program knows " + VERSION + "; use a newer program");
-                }
+        final UnsafeBuffer header = file.read(HEADER_LENGTH);
+        if (header != null && header.capacity() == HEADER_LENGTH && header.getLong(0, LITTLE_ENDIAN) == MAGIC) {
+            final int version = header.getInt(8, LITTLE_ENDIAN);
+            if (version > VERSION && version <= PLAUSIBLE_VERSION_MAX) {
+                throw file.newerFormatError(version, VERSION);
             }
         }
     }
@@ -74,21 +62,15 @@ public final class BootstrapFile {
      * @throws EngineException if the file is damaged.
      */
     public byte[] read() {
-        final Path path = dir.resolve(FILE_NAME);
-        if (!storageIo.exists(path)) {
+        final UnsafeBuffer buffer = file.read(LENGTH_MAX);
+        if (buffer == null) {
             return null;
         }
-        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(LENGTH_MAX, 64));
-        final int found;
-        try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            found = Math.max(0, file.read(0, buffer, 0, LENGTH_MAX));
-        }
-        final int length = found < HEADER_LENGTH + Integer.BYTES ? -1 : buffer.getInt(12, LITTLE_ENDIAN);
-        if (length < 0 || length != found - HEADER_LENGTH - Integer.BYTES || buffer.getLong(0, LITTLE_ENDIAN) != MAGIC ||
-            buffer.getInt(8, LITTLE_ENDIAN) != VERSION ||
-            buffer.getInt(HEADER_LENGTH + length, LITTLE_ENDIAN) != Crc32c.compute(buffer, 0, HEADER_LENGTH + length)) {
-            throw new EngineException(
-                path + ": damaged, the initial member list cannot be read: restore it, or delete it and let the cluster add this member again");
+        final int length = buffer.capacity() - HEADER_LENGTH - Integer.BYTES;
+        if (length < 0 || !SmallFile.isIntact(MAGIC, buffer) || buffer.getInt(8, LITTLE_ENDIAN) != VERSION ||
+            buffer.getInt(12, LITTLE_ENDIAN) != length) {
+            throw new EngineException(file.path() +
+                ": damaged, the initial member list cannot be read: restore it, or delete it and let the cluster add this member again");
         }
         final byte[] configuration = new byte[length];
         buffer.getBytes(HEADER_LENGTH, configuration);
@@ -97,22 +79,10 @@ public final class BootstrapFile {
 
     /** Atomically replaces the file with an encoded configuration. It is durable when this method returns. */
     public void write(final byte[] configuration) {
-        final Path temporary = dir.resolve(TEMPORARY_NAME);
-        if (storageIo.exists(temporary)) {
-            storageIo.delete(temporary);
-        }
-        final int length = HEADER_LENGTH + configuration.length;
-        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(length + Integer.BYTES, 64));
-        buffer.putLong(0, MAGIC, LITTLE_ENDIAN);
+        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[HEADER_LENGTH + configuration.length + Integer.BYTES]);
         buffer.putInt(8, VERSION, LITTLE_ENDIAN);
         buffer.putInt(12, configuration.length, LITTLE_ENDIAN);
         buffer.putBytes(HEADER_LENGTH, configuration);
-        buffer.putInt(length, Crc32c.compute(buffer, 0, length), LITTLE_ENDIAN);
-        try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
-            file.write(0, buffer, 0, length + Integer.BYTES);
-            file.force();
-        }
-        storageIo.rename(temporary, dir.resolve(FILE_NAME));
-        storageIo.forceDirectory(dir);
+        file.writeChecked(MAGIC, buffer);
     }
 }

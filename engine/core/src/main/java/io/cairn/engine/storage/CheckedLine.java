@@ -1,11 +1,8 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.Crc32c;
-import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
@@ -13,19 +10,14 @@ import java.nio.file.Path;
 
 /**
  * A small, human-readable file with a checksum. It holds one line of UTF-8, {@code TITLE VERSION TEXT crc=xxxxxxxx}. The CRC32C covers everything
- * before the space that precedes {@code crc=}.
- *
- * <p>Crash safety: a temporary file is written, fsynced and renamed, and the directory is fsynced. A crash before the rename leaves the previous file
- * unchanged.
+ * before the space that precedes {@code crc=}. It is replaced atomically, as every {@link SmallFile} is.
  */
 public final class CheckedLine {
     private static final int VERSION = 1;
     private static final String CRC = " crc=";
     private static final int LENGTH_MAX = 8192;
 
-    private final StorageIo storageIo;
-    private final Path dir;
-    private final Path path;
+    private final SmallFile file;
     private final String title;
     private int version;
 
@@ -34,15 +26,13 @@ public final class CheckedLine {
      * @param title the first word of the line, including the trailing space.
      */
     public CheckedLine(final StorageIo storageIo, final Path dir, final String name, final String title) {
-        this.storageIo = storageIo;
-        this.dir = dir;
-        this.path = dir.resolve(name);
+        file = new SmallFile(storageIo, dir, name);
         this.title = title;
     }
 
     /** Returns true if the file exists, even if it is damaged. */
     public boolean exists() {
-        return storageIo.exists(path);
+        return file.exists();
     }
 
     /**
@@ -56,20 +46,15 @@ public final class CheckedLine {
 
     /** Like {@link #read()}, but accepts format versions up to {@code versionMax}. */
     String read(final int versionMax) {
-        if (!exists()) {
+        final UnsafeBuffer buffer = file.read(LENGTH_MAX);
+        if (buffer == null) {
             return null;
         }
-        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(LENGTH_MAX, 64));
-        final int length;
-        try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            length = Math.max(0, file.read(0, buffer, 0, LENGTH_MAX));
-        }
-        final String line = buffer.getStringWithoutLengthUtf8(0, length).stripTrailing();
+        final String line = buffer.getStringWithoutLengthUtf8(0, buffer.capacity()).stripTrailing();
         final int crcAt = line.lastIndexOf(CRC);
         version = versionOf(line, crcAt);
         if (version > versionMax) {
-            throw new EngineException(
-                path + ": the file has format version " + version + ", this program knows " + versionMax + "; use a newer program");
+            throw file.newerFormatError(version, versionMax);
         }
         final String prefix = title + Math.max(VERSION, version) + " ";
         return crcAt < prefix.length() || !line.startsWith(prefix) || !isChecksumValid(line, crcAt) ? null : line.substring(prefix.length(), crcAt);
@@ -104,33 +89,20 @@ public final class CheckedLine {
 
     /** Atomically and durably replaces the file, using the given format version. */
     void write(final int newVersion, final String text) {
-        final Path temporary = dir.resolve(path.getFileName() + ".tmp");
-        if (storageIo.exists(temporary)) {
-            storageIo.delete(temporary);
-        }
-        final byte[] bytes = (withChecksum(title + newVersion + " " + text) + "\n").getBytes(StandardCharsets.UTF_8);
-        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(bytes.length, 64));
-        buffer.putBytes(0, bytes);
-        try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
-            file.write(0, buffer, 0, bytes.length);
-            file.force();
-        }
-        storageIo.rename(temporary, path);
-        storageIo.forceDirectory(dir);
+        file.write(utf8(withChecksum(title + newVersion + " " + text) + "\n"));
     }
 
     /** Deletes the file, if it exists, and fsyncs the directory. */
     void delete() {
-        if (exists()) {
-            storageIo.delete(path);
-            storageIo.forceDirectory(dir);
-        }
+        file.delete();
     }
 
     private static String withChecksum(final String text) {
-        final byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(Math.max(1, bytes.length), 64));
-        buffer.putBytes(0, bytes);
-        return text + CRC + String.format("%08x", Crc32c.compute(buffer, 0, bytes.length));
+        final UnsafeBuffer bytes = utf8(text);
+        return text + CRC + String.format("%08x", Crc32c.compute(bytes, 0, bytes.capacity()));
+    }
+
+    private static UnsafeBuffer utf8(final String text) {
+        return new UnsafeBuffer(text.getBytes(StandardCharsets.UTF_8));
     }
 }

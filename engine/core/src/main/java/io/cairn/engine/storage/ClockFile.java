@@ -1,9 +1,6 @@
 package io.cairn.engine.storage;
 
-import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import io.cairn.wal.layout.Crc32c;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
@@ -29,48 +26,25 @@ public final class ClockFile {
     static final String FILE_NAME = "clock";
     static final int LENGTH = 20;
 
-    private static final String TEMPORARY_NAME = "clock.tmp";
     private static final long MAGIC = 0x4B4C_434E_5249_4143L;
     private static final int OFFSET_OFFSET = 8;
-    private static final int CRC_OFFSET = 16;
 
-    private final StorageIo storageIo;
-    private final Path dir;
+    private final SmallFile file;
 
     public ClockFile(final StorageIo storageIo, final Path dir) {
-        this.storageIo = storageIo;
-        this.dir = dir;
+        file = new SmallFile(storageIo, dir, FILE_NAME);
     }
 
     /** Returns log time minus wall-clock time in milliseconds, or {@link #UNKNOWN}. */
     public long read() {
-        final Path path = dir.resolve(FILE_NAME);
-        if (!storageIo.exists(path)) {
-            return UNKNOWN;
-        }
-        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
-        try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            final boolean isIntact = file.size() == LENGTH && file.read(0, buffer, 0, LENGTH) == LENGTH &&
-                buffer.getLong(0, LITTLE_ENDIAN) == MAGIC && buffer.getInt(CRC_OFFSET, LITTLE_ENDIAN) == Crc32c.compute(buffer, 0, CRC_OFFSET);
-            return isIntact ? buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN) : UNKNOWN;
-        }
+        final UnsafeBuffer buffer = file.readChecked(MAGIC, LENGTH);
+        return buffer == null ? UNKNOWN : buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN);
     }
 
     /** Atomically and durably stores the offset: log time minus wall-clock time, in milliseconds. */
     public void write(final long offsetMs) {
-        final Path temporary = dir.resolve(TEMPORARY_NAME);
-        if (storageIo.exists(temporary)) {
-            storageIo.delete(temporary);
-        }
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
-        buffer.putLong(0, MAGIC, LITTLE_ENDIAN);
         buffer.putLong(OFFSET_OFFSET, offsetMs, LITTLE_ENDIAN);
-        buffer.putInt(CRC_OFFSET, Crc32c.compute(buffer, 0, CRC_OFFSET), LITTLE_ENDIAN);
-        try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
-            file.write(0, buffer, 0, LENGTH);
-            file.force();
-        }
-        storageIo.rename(temporary, dir.resolve(FILE_NAME));
-        storageIo.forceDirectory(dir);
+        file.writeChecked(MAGIC, buffer);
     }
 }

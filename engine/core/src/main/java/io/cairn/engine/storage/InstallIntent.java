@@ -1,9 +1,6 @@
 package io.cairn.engine.storage;
 
-import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import io.cairn.wal.layout.Crc32c;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
@@ -40,29 +37,16 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 record InstallIntent(long index, long term) {
     private static final String FILE_NAME = "install.intent";
-    private static final String TMP_NAME = "install.intent.tmp";
     private static final long MAGIC = 0x544E_4549_5243_4E43L;
     private static final int INDEX_OFFSET = 8;
     private static final int TERM_OFFSET = 16;
-    private static final int CRC_OFFSET = 24;
     private static final int LENGTH = 28;
 
     static void write(final StorageIo io, final Path dir, final InstallIntent intent) {
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
-        buffer.putLong(0, MAGIC, LITTLE_ENDIAN);
         buffer.putLong(INDEX_OFFSET, intent.index, LITTLE_ENDIAN);
         buffer.putLong(TERM_OFFSET, intent.term, LITTLE_ENDIAN);
-        buffer.putInt(CRC_OFFSET, Crc32c.compute(buffer, 0, CRC_OFFSET), LITTLE_ENDIAN);
-        final Path tmp = dir.resolve(TMP_NAME);
-        if (io.exists(tmp)) {
-            io.delete(tmp);
-        }
-        try (StorageFile file = io.open(tmp, OpenMode.CREATE_NEW)) {
-            file.write(0, buffer, 0, LENGTH);
-            file.force();
-        }
-        io.rename(tmp, dir.resolve(FILE_NAME));
-        io.forceDirectory(dir);
+        new SmallFile(io, dir, FILE_NAME).writeChecked(MAGIC, buffer);
     }
 
     /**
@@ -70,25 +54,11 @@ record InstallIntent(long index, long term) {
      * it is renamed.
      */
     static InstallIntent read(final StorageIo io, final Path dir) {
-        final Path path = dir.resolve(FILE_NAME);
-        if (!io.exists(path)) {
-            return null;
-        }
-        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[LENGTH]);
-        try (StorageFile file = io.open(path, OpenMode.READ)) {
-            if (file.size() != LENGTH || file.read(0, buffer, 0, LENGTH) != LENGTH || buffer.getLong(0, LITTLE_ENDIAN) != MAGIC ||
-                buffer.getInt(CRC_OFFSET, LITTLE_ENDIAN) != Crc32c.compute(buffer, 0, CRC_OFFSET)) {
-                return null;
-            }
-        }
-        return new InstallIntent(buffer.getLong(INDEX_OFFSET, LITTLE_ENDIAN), buffer.getLong(TERM_OFFSET, LITTLE_ENDIAN));
+        final UnsafeBuffer buffer = new SmallFile(io, dir, FILE_NAME).readChecked(MAGIC, LENGTH);
+        return buffer == null ? null : new InstallIntent(buffer.getLong(INDEX_OFFSET, LITTLE_ENDIAN), buffer.getLong(TERM_OFFSET, LITTLE_ENDIAN));
     }
 
     static void remove(final StorageIo io, final Path dir) {
-        final Path path = dir.resolve(FILE_NAME);
-        if (io.exists(path)) {
-            io.delete(path);
-            io.forceDirectory(dir);
-        }
+        new SmallFile(io, dir, FILE_NAME).delete();
     }
 }
