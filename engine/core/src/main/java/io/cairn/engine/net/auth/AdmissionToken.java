@@ -61,9 +61,7 @@ public final class AdmissionToken {
     public void write(final MutableDirectBuffer datagram, final long ticket) {
         datagram.putLong(requestLength, AuthHeader.TOKEN);
         datagram.putLong(requestLength + TICKET_OFFSET, ticket);
-        hash.begin(keys.get(0)).add(datagram, 0, requestLength + MAC_OFFSET).end();
-        datagram.putLong(requestLength + MAC_OFFSET, hash.word(0));
-        datagram.putLong(requestLength + MAC_OFFSET + Long.BYTES, hash.word(1));
+        hash.begin(keys.get(0)).add(datagram, 0, requestLength + MAC_OFFSET).end().putMac(datagram, requestLength + MAC_OFFSET);
     }
 
     /** On the receiver, returns true if the datagram has a token whose MAC matches an accepted secret. Does not check the token's age. */
@@ -74,8 +72,7 @@ public final class AdmissionToken {
         final int at = requestLength + MAC_OFFSET;
         boolean isGenuine = false;
         for (int i = 0; i < keys.size(); i++) {
-            hash.begin(keys.get(i)).add(datagram, 0, at).end();
-            isGenuine |= (datagram.getLong(at) ^ hash.word(0) | datagram.getLong(at + Long.BYTES) ^ hash.word(1)) == 0;
+            isGenuine |= hash.begin(keys.get(i)).add(datagram, 0, at).end().matchesMac(datagram, at);
         }
         return isGenuine;
     }

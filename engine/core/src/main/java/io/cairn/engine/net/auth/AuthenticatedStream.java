@@ -88,7 +88,7 @@ public final class AuthenticatedStream {
         final MacKey key = begin(to, buffer, offset, length);
         buffer.putLong(offset + HEADER_MAC_OFFSET, 0);
         hash.begin(key).add(buffer, offset, MAC_OFFSET).add(buffer, offset + MAC_HEADER_LENGTH, length).end();
-        putMac(buffer, offset);
+        hash.putMac(buffer, offset + MAC_OFFSET);
     }
 
     /**
@@ -109,7 +109,7 @@ public final class AuthenticatedStream {
         final MacKey key = begin(to, buffer, offset, length + restLength);
         buffer.putLong(offset + HEADER_MAC_OFFSET, hash.begin(key).add(buffer, offset, HEADER_MAC_OFFSET).end().word(0));
         hash.begin(key).add(buffer, offset, MAC_OFFSET).add(buffer, offset + MAC_HEADER_LENGTH, length).add(rest, restOffset, restLength).end();
-        putMac(buffer, offset);
+        hash.putMac(buffer, offset + MAC_OFFSET);
     }
 
     /** Writes the header's plain fields and advances the counter. If the message is then not sent, receivers tolerate the gap in the counters. */
@@ -124,11 +124,6 @@ public final class AuthenticatedStream {
         buffer.putLong(offset + SESSION_OFFSET, key.sessionId());
         buffer.putLong(offset + COUNTER_OFFSET, sendCounters[to]);
         return key;
-    }
-
-    private void putMac(final MutableDirectBuffer buffer, final int offset) {
-        buffer.putLong(offset + MAC_OFFSET, hash.word(0));
-        buffer.putLong(offset + MAC_OFFSET + Long.BYTES, hash.word(1));
     }
 
     /** Returns true if a message, or its first fragment, starts with a MAC header. Does not verify the MAC. */
@@ -233,7 +228,7 @@ public final class AuthenticatedStream {
     /** Verifies the MAC of a complete message. The comparison takes constant time, to prevent timing attacks. */
     boolean isMacValid(final MacKey key, final DirectBuffer buffer, final int offset, final int length) {
         hash.begin(key).add(buffer, offset, MAC_OFFSET).add(buffer, offset + MAC_HEADER_LENGTH, length - MAC_HEADER_LENGTH).end();
-        return (buffer.getLong(offset + MAC_OFFSET) ^ hash.word(0) | buffer.getLong(offset + MAC_OFFSET + Long.BYTES) ^ hash.word(1)) == 0;
+        return hash.matchesMac(buffer, offset + MAC_OFFSET);
     }
 
     boolean isHeaderMacValid(final MacKey key, final DirectBuffer buffer, final int offset) {

@@ -81,9 +81,7 @@ public final class ConnectionMac {
      * Writes the MAC of the next message after its header. The sequence number advances only in {@link #onSent}, so a failed offer can be retried.
      */
     public void sign(final MutableDirectBuffer header, final int headerLength, final DirectBuffer body, final int offset, final int length) {
-        begin(sendKey, sentCount).add(header, 0, headerLength).add(body, offset, length).end();
-        header.putLong(headerLength, hash.word(0));
-        header.putLong(headerLength + Long.BYTES, hash.word(1));
+        begin(sendKey, sentCount).add(header, 0, headerLength).add(body, offset, length).end().putMac(header, headerLength);
     }
 
     /** Advances the send sequence number, after the signed message has been sent. */
@@ -95,7 +93,7 @@ public final class ConnectionMac {
     public boolean verify(final DirectBuffer buffer, final int offset, final int headerLength, final int length) {
         final int macOffset = offset + headerLength;
         begin(receiveKey, receivedCount).add(buffer, offset, headerLength).add(buffer, macOffset + LENGTH, length - headerLength - LENGTH).end();
-        if ((buffer.getLong(macOffset) ^ hash.word(0) | buffer.getLong(macOffset + Long.BYTES) ^ hash.word(1)) != 0) {
+        if (!hash.matchesMac(buffer, macOffset)) {
             return false;
         }
         receivedCount++;

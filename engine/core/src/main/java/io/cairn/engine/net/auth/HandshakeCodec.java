@@ -58,9 +58,7 @@ final class HandshakeCodec {
         out.putLong(SESSION_ID_OFFSET, sessionId);
         out.putBytes(BODY_OFFSET, body);
         final int codeAt = BODY_OFFSET + body.length;
-        hash.begin(secrets[0]).add(out, 0, codeAt).end();
-        out.putLong(codeAt, hash.word(0));
-        out.putLong(codeAt + Long.BYTES, hash.word(1));
+        hash.begin(secrets[0]).add(out, 0, codeAt).end().putMac(out, codeAt);
         return codeAt + MAC_LENGTH;
     }
 
@@ -82,8 +80,7 @@ final class HandshakeCodec {
         final int codeAt = length - MAC_LENGTH;
         boolean isGenuine = false;
         for (final MacKey secret : secrets) {
-            hash.begin(secret).add(buffer, offset, codeAt).end();
-            isGenuine |= (buffer.getLong(offset + codeAt) ^ hash.word(0) | buffer.getLong(offset + codeAt + Long.BYTES) ^ hash.word(1)) == 0;
+            isGenuine |= hash.begin(secret).add(buffer, offset, codeAt).end().matchesMac(buffer, offset + codeAt);
         }
         return isGenuine;
     }

@@ -2,6 +2,7 @@ package io.cairn.engine.net.auth;
 
 import io.cairn.engine.client.EngineException;
 import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.security.DigestException;
@@ -53,7 +54,7 @@ final class KeyedHash {
         return this;
     }
 
-    /** Finishes the hash. {@link #word} and {@link #bytes} return the result until the next call. */
+    /** Finishes the hash. The methods below use the result until the next call. */
     KeyedHash end() {
         try {
             digest.digest(result, 0, LENGTH);
@@ -69,6 +70,17 @@ final class KeyedHash {
     /** Returns the given 8-byte word of the hash, in native byte order. */
     long word(final int number) {
         return words.getLong(number * Long.BYTES);
+    }
+
+    /** Writes the MAC, which is the first 16 bytes of the hash. */
+    void putMac(final MutableDirectBuffer buffer, final int offset) {
+        buffer.putLong(offset, word(0));
+        buffer.putLong(offset + Long.BYTES, word(1));
+    }
+
+    /** Returns true if the buffer holds the MAC. The comparison takes constant time, to prevent timing attacks. */
+    boolean matchesMac(final DirectBuffer buffer, final int offset) {
+        return (buffer.getLong(offset) ^ word(0) | buffer.getLong(offset + Long.BYTES) ^ word(1)) == 0;
     }
 
     /** Returns a copy of the hash. */
