@@ -61,7 +61,7 @@ final class Elections {
     Elections(final RaftState state, final Outbox outbox) {
         this.state = state;
         this.outbox = outbox;
-        randomState = state.settings.seed();
+        randomState = state.settings.seed;
     }
 
     /** Records the term at process start, which {@link #mayHaveLostTerm} needs, and starts the election timer. */
@@ -71,14 +71,14 @@ final class Elections {
     }
 
     void restartTimer() {
-        final long rangeNs = state.settings.electionTimeoutMaxNs() - state.settings.electionTimeoutMinNs() + 1;
-        deadlineNs = state.nowNs + state.settings.electionTimeoutMinNs() + Long.remainderUnsigned(nextRandom(), rangeNs);
+        final long rangeNs = state.settings.electionTimeoutMaxNs - state.settings.electionTimeoutMinNs + 1;
+        deadlineNs = state.nowNs + state.settings.electionTimeoutMinNs + Long.remainderUnsigned(nextRandom(), rangeNs);
     }
 
     /** Delays this member's next campaign by several election timeouts, so that the other members can campaign first. */
     void delayCampaign() {
         restartTimer();
-        deadlineNs += CAMPAIGN_DELAY_TIMEOUTS * state.settings.electionTimeoutMaxNs();
+        deadlineNs += CAMPAIGN_DELAY_TIMEOUTS * state.settings.electionTimeoutMaxNs;
     }
 
     /** SplitMix64. The same seed gives the same sequence of election timeouts. */
@@ -131,7 +131,7 @@ final class Elections {
         if (state.isLeader()) {
             return true;
         }
-        return state.leaderId != RaftState.NONE && state.nowNs - leaderContactNs < state.settings.electionTimeoutMinNs();
+        return state.leaderId != RaftState.NONE && state.nowNs - leaderContactNs < state.settings.electionTimeoutMinNs;
     }
 
     private boolean isQuorumAlone() {
@@ -145,7 +145,7 @@ final class Elections {
     void campaign() {
         restartTimer();
         state.needsAllVoters = state.role == Role.CANDIDATE && Quorum.isQuorum(state.membership, grantedVoters);
-        if (state.hasHardState() && (isQuorumAlone() || !state.settings.isPreVote())) {
+        if (state.hasHardState() && (isQuorumAlone() || !state.settings.isPreVote)) {
             startElection(false);
             return;
         }
@@ -277,7 +277,7 @@ final class Elections {
         if (state.hasHardState()) {
             return true;
         }
-        final boolean isListedByCandidate = state.settings.incarnation() != 0 && state.settings.incarnation() == message.voterIncarnation;
+        final boolean isListedByCandidate = state.settings.incarnation != 0 && state.settings.incarnation == message.voterIncarnation;
         return !state.isEndLost && isListedByCandidate;
     }
 

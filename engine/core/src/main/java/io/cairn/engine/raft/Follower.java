@@ -64,7 +64,7 @@ final class Follower {
         lastAckIndex = 0;
         lastAckRound = 0;
         waitingIndex = RaftState.NONE;
-        blockedAckNs = state.nowNs - state.settings.heartbeatNs();
+        blockedAckNs = state.nowNs - state.settings.heartbeatNs;
     }
 
     /** Handles an AppendEntries message from the current leader and returns an {@link Outcome}. */
@@ -169,7 +169,7 @@ final class Follower {
      */
     private boolean isBlockedAckDue() {
         return durableMatchedIndex() > lastAckIndex || receivedReadRound > lastAckRound ||
-            state.nowNs - blockedAckNs >= state.settings.heartbeatNs() / 2;
+            state.nowNs - blockedAckNs >= state.settings.heartbeatNs / 2;
     }
 
     private void advanceMatched(final long index) {

@@ -56,7 +56,7 @@ final class FullDisk {
             return false;
         }
         hasBackedOff = true;
-        backoffUntilNs = state.nowNs + (BACKOFF_TIMEOUTS * state.settings.electionTimeoutMaxNs() << backoffDoublings);
+        backoffUntilNs = state.nowNs + (BACKOFF_TIMEOUTS * state.settings.electionTimeoutMaxNs << backoffDoublings);
         backoffDoublings = Math.min(DOUBLINGS_MAX, backoffDoublings + 1);
         final int successor = leader.successor();
         if (successor != RaftState.NONE && leader.transfer(successor) == Proposal.ACCEPTED) {

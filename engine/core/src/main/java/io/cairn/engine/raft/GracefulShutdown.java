@@ -48,6 +48,6 @@ final class GracefulShutdown {
     }
 
     private boolean isFinishingChange() {
-        return !hasTriedTransfer && state.membership.isJoint() && state.nowNs - beginNs < state.settings.electionTimeoutMinNs();
+        return !hasTriedTransfer && state.membership.isJoint() && state.nowNs - beginNs < state.settings.electionTimeoutMinNs;
     }
 }

@@ -56,7 +56,7 @@ final class Leader {
         promotions = new Promotions(state, peers);
         reverted = new RevertedPeers(reads);
         for (int i = 0; i < peers.length; i++) {
-            peers[i] = new PeerProgress(state.settings.inFlightMessagesMax(), state.settings.inFlightBytesMax());
+            peers[i] = new PeerProgress(state.settings.inFlightMessagesMax, state.settings.inFlightBytesMax);
         }
     }
 
@@ -72,8 +72,8 @@ final class Leader {
         requestedMembership = null;
         previousMembership = null;
         promotions.begin();
-        preferredTransferAtNs = state.nowNs + state.settings.electionTimeoutMaxNs();
-        heartbeatAtNs = state.nowNs + state.settings.heartbeatNs();
+        preferredTransferAtNs = state.nowNs + state.settings.electionTimeoutMaxNs;
+        heartbeatAtNs = state.nowNs + state.settings.heartbeatNs;
         for (int id = 0; id < peers.length; id++) {
             lastContactNs[id] = state.nowNs;
             resetProgress(id);
@@ -173,16 +173,16 @@ final class Leader {
 
     void onTime() {
         if (state.nowNs - heartbeatAtNs >= 0) {
-            heartbeatAtNs = state.nowNs + state.settings.heartbeatNs();
+            heartbeatAtNs = state.nowNs + state.settings.heartbeatNs;
             for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
                 peer.heartbeatDue = true;
                 peer.isProbeSent = false;
-                peer.trackCatchUp(state.lastIndex, state.nowNs, state.settings.electionTimeoutMinNs());
+                peer.trackCatchUp(state.lastIndex, state.nowNs, state.settings.electionTimeoutMinNs);
             }
             transferToPreferred();
         }
-        if (state.settings.isGatherCommits()) {
+        if (state.settings.isGatherCommits) {
             for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
                 peer.isCommitDue = peer.lacksCommit(state.commitIndex);
@@ -199,7 +199,7 @@ final class Leader {
      * {@link #PREFERRED_RETRY_TIMEOUTS} maximum election timeouts.
      */
     private void transferToPreferred() {
-        final long preferred = state.settings.preferredLeaders();
+        final long preferred = state.settings.preferredLeaders;
         final boolean isBusy = isTransferring() || !isTermCommitted() || mayWithdraw();
         if ((preferred & 1L << state.selfId) != 0 || isBusy || state.nowNs - preferredTransferAtNs < 0) {
             return;
@@ -207,7 +207,7 @@ final class Leader {
         for (long rest = preferred & state.membership.voters(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             if (peers[id].isCaughtUp && peers[id].match == state.lastIndex && !peers[id].isUnfitToLead) {
-                preferredTransferAtNs = state.nowNs + PREFERRED_RETRY_TIMEOUTS * state.settings.electionTimeoutMaxNs();
+                preferredTransferAtNs = state.nowNs + PREFERRED_RETRY_TIMEOUTS * state.settings.electionTimeoutMaxNs;
                 transfer(id);
                 return;
             }
@@ -302,7 +302,7 @@ final class Leader {
         }
         final long sendable = Math.min(state.lastIndex, state.log.faultyFrom(peer.next) - 1);
         final boolean entries = !isHeartbeatOnly && peer.next <= sendable && peer.maySend() && !isPaused(id, peer);
-        final boolean commit = peer.lacksCommit(state.commitIndex) && (peer.isCommitDue || !state.settings.isGatherCommits());
+        final boolean commit = peer.lacksCommit(state.commitIndex) && (peer.isCommitDue || !state.settings.isGatherCommits);
         if (!entries && !peer.heartbeatDue && !commit) {
             return -1;
         }
@@ -335,7 +335,7 @@ final class Leader {
     /** Returns the maximum number of entry bytes in one AppendEntries message to a peer. */
     int messageBytesMax(final int id) {
         final PeerProgress peer = peers[id];
-        return isThrottled(id, peer) ? peer.messageBytesMax(state.settings.catchUpBytesPerSecond()) : Integer.MAX_VALUE;
+        return isThrottled(id, peer) ? peer.messageBytesMax(state.settings.catchUpBytesPerSecond) : Integer.MAX_VALUE;
     }
 
     /** Schedules a snapshot for a peer that needs to repair an entry that this leader has already compacted. */
@@ -378,7 +378,7 @@ final class Leader {
         if (lastSent > message.logIndex) {
             peer.onSent(lastSent, bytes);
             if (isThrottled(message.to, peer)) {
-                peer.throttle(bytes, state.settings.catchUpBytesPerSecond(), state.nowNs);
+                peer.throttle(bytes, state.settings.catchUpBytesPerSecond, state.nowNs);
             }
         }
     }
@@ -496,7 +496,7 @@ final class Leader {
         long heard = 0;
         for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
-            heard |= state.nowNs - lastContactNs[id] < state.settings.electionTimeoutMinNs() ? 1L << id : 0;
+            heard |= state.nowNs - lastContactNs[id] < state.settings.electionTimeoutMinNs ? 1L << id : 0;
         }
         return heard;
     }
@@ -527,7 +527,7 @@ final class Leader {
     }
 
     boolean hasRecentContact(final int id) {
-        return state.nowNs - lastContactNs[id] < state.settings.electionTimeoutMaxNs();
+        return state.nowNs - lastContactNs[id] < state.settings.electionTimeoutMaxNs;
     }
 
     int transfer(final int target) {
@@ -535,7 +535,7 @@ final class Leader {
             return Proposal.NOT_A_VOTER;
         }
         transferee = target;
-        transferUntilNs = state.nowNs + state.settings.electionTimeoutMaxNs();
+        transferUntilNs = state.nowNs + state.settings.electionTimeoutMaxNs;
         if (peers[target].match == state.lastIndex) {
             outbox.timeoutNow(target);
         }
@@ -549,7 +549,7 @@ final class Leader {
      * neither commits nor reads rely on CheckQuorum.
      */
     boolean checkQuorum() {
-        wasPausedInChange |= state.nowNs - lastContactNs[state.selfId] > state.settings.electionTimeoutMinNs();
+        wasPausedInChange |= state.nowNs - lastContactNs[state.selfId] > state.settings.electionTimeoutMinNs;
         lastContactNs[state.selfId] = state.nowNs;
         return hasQuorum(state.membership) || isChangeBlocked() || mayWithdraw() && (wasPausedInChange || hasQuorum(previousMembership));
     }
@@ -560,6 +560,6 @@ final class Leader {
     }
 
     private boolean hasQuorum(final Membership membership) {
-        return state.nowNs - state.quorum.quorumValue(membership, lastContactNs) <= state.settings.electionTimeoutMaxNs();
+        return state.nowNs - state.quorum.quorumValue(membership, lastContactNs) <= state.settings.electionTimeoutMaxNs;
     }
 }

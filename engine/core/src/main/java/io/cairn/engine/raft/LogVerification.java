@@ -39,7 +39,7 @@ final class LogVerification {
     void begin() {
         state.isLogUnverified = true;
         startTerm = state.term;
-        nonce = (state.settings.seed() ^ state.nowNs) & Long.MAX_VALUE;
+        nonce = (state.settings.seed ^ state.nowNs) & Long.MAX_VALUE;
         requestAtNs = state.nowNs;
     }
 
@@ -50,7 +50,7 @@ final class LogVerification {
         if (isComplete()) {
             state.isLogUnverified = false;
         } else if (state.term == startTerm && !state.isLeader() && state.nowNs - requestAtNs >= 0) {
-            requestAtNs = state.nowNs + state.settings.heartbeatNs();
+            requestAtNs = state.nowNs + state.settings.heartbeatNs;
             outbox.verify(state.leaderId, nonce);
         }
     }

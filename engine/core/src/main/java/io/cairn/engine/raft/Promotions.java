@@ -45,7 +45,7 @@ final class Promotions {
      */
     Membership nextMembership(final boolean isOfThisTerm) {
         final Membership staging = state.membership;
-        final long timeoutNs = state.settings.electionTimeoutMaxNs();
+        final long timeoutNs = state.settings.electionTimeoutMaxNs;
         final long waiting = staging.target() & ~staging.voters();
         long ready = 0;
         long recent = 0;

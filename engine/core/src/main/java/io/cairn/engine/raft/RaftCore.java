@@ -197,7 +197,7 @@ public final class RaftCore {
                 reads.abort();
             }
         } else if (nowNs - readRetryAtNs >= 0) {
-            readRetryAtNs = nowNs + state.settings.heartbeatNs();
+            readRetryAtNs = nowNs + state.settings.heartbeatNs;
             reads.retry();
         }
     }

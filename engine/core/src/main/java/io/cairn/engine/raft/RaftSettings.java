@@ -4,17 +4,18 @@ package io.cairn.engine.raft;
 public final class RaftSettings {
     private static final long NS_PER_MS = 1_000_000;
 
-    private long electionTimeoutMinNs = 150 * NS_PER_MS;
-    private long electionTimeoutMaxNs = 300 * NS_PER_MS;
-    private long heartbeatNs = 50 * NS_PER_MS;
-    private int inFlightMessagesMax = 64;
-    private long inFlightBytesMax = 4 << 20;
-    private long catchUpBytesPerSecond;
-    private long preferredLeaders;
-    private boolean gatherCommits;
-    private boolean preVote = true;
-    private long seed = 1;
-    private long incarnation;
+    /** This and the fields below are written by the setters only, before the core is created. */
+    long electionTimeoutMinNs = 150 * NS_PER_MS;
+    long electionTimeoutMaxNs = 300 * NS_PER_MS;
+    long heartbeatNs = 50 * NS_PER_MS;
+    int inFlightMessagesMax = 64;
+    long inFlightBytesMax = 4 << 20;
+    long catchUpBytesPerSecond;
+    long preferredLeaders;
+    boolean isGatherCommits;
+    boolean isPreVote = true;
+    long seed = 1;
+    long incarnation;
 
     /**
      * Sets the range from which election timeouts are drawn uniformly (dissertation §9).
@@ -65,7 +66,7 @@ public final class RaftSettings {
      * leader. Split votes also become more likely if persisting a vote is slow compared with the range of election timeouts.
      */
     public RaftSettings preVote(final boolean enabled) {
-        preVote = enabled;
+        isPreVote = enabled;
         return this;
     }
 
@@ -98,7 +99,7 @@ public final class RaftSettings {
      * Reads are not delayed, because the ReadIndex round carries the commit index.
      */
     public RaftSettings gatherCommits(final boolean enabled) {
-        gatherCommits = enabled;
+        isGatherCommits = enabled;
         return this;
     }
 
@@ -118,47 +119,7 @@ public final class RaftSettings {
         }
     }
 
-    long electionTimeoutMinNs() {
-        return electionTimeoutMinNs;
-    }
-
     public long electionTimeoutMaxNs() {
         return electionTimeoutMaxNs;
-    }
-
-    long heartbeatNs() {
-        return heartbeatNs;
-    }
-
-    int inFlightMessagesMax() {
-        return inFlightMessagesMax;
-    }
-
-    long inFlightBytesMax() {
-        return inFlightBytesMax;
-    }
-
-    long catchUpBytesPerSecond() {
-        return catchUpBytesPerSecond;
-    }
-
-    long incarnation() {
-        return incarnation;
-    }
-
-    long preferredLeaders() {
-        return preferredLeaders;
-    }
-
-    boolean isGatherCommits() {
-        return gatherCommits;
-    }
-
-    boolean isPreVote() {
-        return preVote;
-    }
-
-    long seed() {
-        return seed;
     }
 }

@@ -45,7 +45,7 @@ final class Reads {
     }
 
     void start() {
-        ticketBase = (state.settings.seed() ^ state.nowNs) * GOLDEN_GAMMA >>> 2;
+        ticketBase = (state.settings.seed ^ state.nowNs) * GOLDEN_GAMMA >>> 2;
     }
 
     /** Aborts all pending reads. Called when this member gains or loses leadership, or its leader changes. */

@@ -86,7 +86,7 @@ public final class Repair {
         this.state = state;
         this.follower = follower;
         this.leader = leader;
-        nonce = state.settings.seed() & NONCE_MASK;
+        nonce = state.settings.seed & NONCE_MASK;
     }
 
     /** Sends the next repair request, if one is due. Called on each clock tick and whenever the set of damaged entries changes. */
@@ -102,7 +102,7 @@ public final class Repair {
         if (first != damagedIndex || responsesTerm != state.term) {
             begin(first);
         }
-        final boolean isAwaitingResponse = requestedMember != NONE && state.nowNs - requestedAtNs < state.settings.heartbeatNs();
+        final boolean isAwaitingResponse = requestedMember != NONE && state.nowNs - requestedAtNs < state.settings.heartbeatNs;
         if (sourceMember != NONE || isAwaitingResponse) {
             return;
         }
@@ -143,7 +143,7 @@ public final class Repair {
             if (state.nowNs - pausedUntilNs < 0) {
                 return;
             }
-            pausedUntilNs = state.nowNs + state.settings.heartbeatNs();
+            pausedUntilNs = state.nowNs + state.settings.heartbeatNs;
             reportedInconclusive = 0;
             open = others & ~(reportedAbsent | reportedUndecided);
             if (open == 0) {
@@ -429,7 +429,7 @@ public final class Repair {
     /** Returns the first damaged index if all peers were asked and none has supplied the entry for several election timeouts, or else 0. */
     public long unrepairableIndex() {
         final boolean isUnrepairable = damagedIndex > 0 && hasEverTriedAll && sourceMember == NONE && compactedMember == NONE;
-        return isUnrepairable && state.nowNs - repairStartNs > UNREPAIRABLE_TIMEOUTS * state.settings.electionTimeoutMaxNs() ? damagedIndex : 0;
+        return isUnrepairable && state.nowNs - repairStartNs > UNREPAIRABLE_TIMEOUTS * state.settings.electionTimeoutMaxNs ? damagedIndex : 0;
     }
 
     /** Returns the index of the entry being repaired, or 0 if there is none. */

@@ -52,7 +52,7 @@ final class Roles {
         leader.onStepDown();
         state.becomeFollower(RaftState.NONE);
         follower.onNewTerm();
-        if (isTimerOld || state.settings.isPreVote()) {
+        if (isTimerOld || state.settings.isPreVote) {
             elections.restartTimer();
         }
     }

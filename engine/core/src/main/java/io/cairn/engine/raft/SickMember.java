@@ -42,12 +42,12 @@ final class SickMember {
         // degraded.
         final Health now = observed == Health.GOOD && state.isLeader() && !state.hasHardState() ? Health.DEGRADED : observed;
         if (now == Health.GOOD) {
-            state.isRecentlySick &= state.nowNs - lastSickNs < UNFIT_TIMEOUTS * state.settings.electionTimeoutMaxNs();
+            state.isRecentlySick &= state.nowNs - lastSickNs < UNFIT_TIMEOUTS * state.settings.electionTimeoutMaxNs;
             backoffDoublings = state.isRecentlySick ? backoffDoublings : 0;
         } else {
             if (health == Health.GOOD) {
                 // Delay the transfer, so that if all disks stalled at once, the followers have time to report it.
-                transferAtNs = state.nowNs + state.settings.electionTimeoutMinNs();
+                transferAtNs = state.nowNs + state.settings.electionTimeoutMinNs;
                 transferTerm = 0;
             }
             state.isRecentlySick = true;
@@ -95,7 +95,7 @@ final class SickMember {
 
     private boolean transfer(final int successor) {
         transferTerm = state.term;
-        transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs() << backoffDoublings);
+        transferAtNs = state.nowNs + (2 * state.settings.electionTimeoutMaxNs << backoffDoublings);
         backoffDoublings = Math.min(DOUBLINGS_MAX, backoffDoublings + 1);
         return leader.transfer(successor) == Proposal.ACCEPTED;
     }
