@@ -14,10 +14,6 @@ public final class PeerTable {
     private final int[] featureLevels = new int[Membership.MEMBERS_MAX];
     private final String[] endpoints = new String[Membership.MEMBERS_MAX];
 
-    /** Creates an empty table. */
-    public PeerTable() {
-    }
-
     /** Records a peer's Hello, received at the monotonic time {@code nowNs}. */
     public void onHello(final Hello hello, final long nowNs) {
         final int id = hello.from;

@@ -36,8 +36,6 @@ public final class MessageCodec {
     private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[PREFIX_LENGTH]);
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[SCRATCH_LENGTH]);
     private long clusterId;
-    private long otherClusterCount;
-    private long malformedCount;
 
     /** Creates a codec for one cluster. If the cluster id is not known yet, pass 0; all incoming messages are then rejected. */
     public MessageCodec(final long clusterId) {
@@ -80,18 +78,16 @@ public final class MessageCodec {
     /**
      * Decodes a message into {@code message}, and points {@code records} at its log records.
      *
-     * @return false if the message is corrupt, invalid, or from another cluster or schema. It is then counted, and the caller must drop it.
+     * @return false if the message is corrupt, invalid, or from another cluster or schema. The caller must then drop it.
      */
     public boolean decode(final DirectBuffer buffer, final int offset, final int length, final Message message, final RecordRun records) {
         if (!isReadable(buffer, offset, length)) {
-            malformedCount++;
             return false;
         }
         final int blockLength = headerDecoder.blockLength();
         final int recordsOffset = offset + MessageHeaderDecoder.ENCODED_LENGTH + blockLength + RaftMessageDecoder.recordsHeaderLength();
         decoder.wrap(buffer, offset + MessageHeaderDecoder.ENCODED_LENGTH, blockLength, headerDecoder.version());
         if (decoder.clusterId() != clusterId || clusterId == 0) {
-            otherClusterCount++;
             return false;
         }
         message.type = decoder.messageType();
@@ -114,11 +110,7 @@ public final class MessageCodec {
         } else {
             records.wrap(buffer, recordsOffset, recordsLength, count, decoder.segmentId());
         }
-        if (secondIndex < 0 || context < 0 || !hasValidFields(message, records)) {
-            malformedCount++;
-            return false;
-        }
-        return true;
+        return secondIndex >= 0 && context >= 0 && hasValidFields(message, records);
     }
 
     /** Returns the value for the wire field {@code commitIndex}. Message types that have no commit index reuse that field. */
@@ -181,15 +173,5 @@ public final class MessageCodec {
             return records.count() == 0 && records.length() == 0;
         }
         return records.isIntact(message.logIndex + 1);
-    }
-
-    /** Returns the number of messages dropped because they belong to another cluster. */
-    public long otherClusterCount() {
-        return otherClusterCount;
-    }
-
-    /** Returns the number of messages dropped because they were corrupt, invalid or of another schema. */
-    public long malformedCount() {
-        return malformedCount;
     }
 }

@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.net.driver.Sleeper;
 import io.cairn.threads.VirtualThreads;
 
+import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
@@ -16,15 +17,8 @@ import java.util.function.BooleanSupplier;
  * so that timers fire.
  */
 public final class Wakeup {
-    private static final VarHandle WAITER;
-
-    static {
-        try {
-            WAITER = MethodHandles.lookup().findVarHandle(Wakeup.class, "waiter", Thread.class);
-        } catch (final ReflectiveOperationException ex) {
-            throw new ExceptionInInitializerError(ex);
-        }
-    }
+    private static final VarHandle WAITER =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "waiter", VarHandle.class, Wakeup.class, Thread.class);
 
     private final boolean waiterParks;
     private final Sleeper sleeper;

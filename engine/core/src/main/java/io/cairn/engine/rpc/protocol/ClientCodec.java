@@ -28,10 +28,6 @@ public final class ClientCodec {
     private final ClientMessageDecoder decoder = new ClientMessageDecoder();
     private long malformedCount;
 
-    /** Creates a codec for use by one thread. */
-    public ClientCodec() {
-    }
-
     /**
      * Encodes a message's prefix, writing {@link #PREFIX_LENGTH} bytes at {@code offset}. The given body is covered by the checksum but not copied,
      * and {@code message.body} is ignored.

@@ -78,8 +78,7 @@ final class MessageCodecTest {
         final int length = encode(message(Message.VOTE, new Random(7)), new RecordRun().empty());
         final MessageCodec other = new MessageCodec(CLUSTER + 1);
         assertFalse(other.decode(buffer, 0, length, decoded, records));
-        assertEquals(1, other.otherClusterCount());
-        assertEquals(0, other.malformedCount());
+        assertTrue(codec.decode(buffer, 0, length, decoded, records), "only the cluster differs");
     }
 
     @Test
@@ -93,7 +92,6 @@ final class MessageCodecTest {
         message.type = Message.VOTE;
         final int vote = encode(message, new Records().add(11, 3, 0).run());
         assertFalse(codec.decode(buffer, 0, vote, decoded, records), "a vote brings no records");
-        assertEquals(3, codec.malformedCount());
     }
 
     @Test
