@@ -47,10 +47,6 @@ public final class IncrementalWriter implements AutoCloseable {
         public String machineName;
         /** The size limit in bytes. If the changes exceed it, the writer gives up and a full snapshot is sent instead. */
         public long lengthMax;
-
-        /** Creates an empty request for the caller to fill in. */
-        public Request() {
-        }
     }
 
     private static final int BUFFER_LENGTH = 256 << 10;
@@ -216,7 +212,7 @@ public final class IncrementalWriter implements AutoCloseable {
             return null;
         }
         isResultTaken = true;
-        return new IncrementalSource(files, file.path(), header);
+        return TransferSource.ofIncrement(files, file.path(), header);
     }
 
     /** Releases the pin, and deletes the file unless {@link #takeResult} has handed it over. */

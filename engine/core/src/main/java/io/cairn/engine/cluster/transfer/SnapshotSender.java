@@ -129,12 +129,7 @@ public final class SnapshotSender implements AutoCloseable {
     }
 
     private void prepareMessage(final int type) {
-        outgoing.reset();
-        outgoing.type = type;
-        outgoing.from = settings.selfId();
-        outgoing.to = peer;
-        outgoing.term = term;
-        outgoing.transferId = transferId;
+        outgoing.begin(type, settings.selfId(), peer, term, transferId);
         outgoing.index = source.index();
         outgoing.item = itemIndex;
         outgoing.itemCount = source.itemCount();

@@ -53,6 +53,8 @@ public final class TransferMessage {
     public static final int INCREMENTAL = 7;
     static final int REASON_MAX = INCREMENTAL;
 
+    private static final TransferMessage EMPTY = new TransferMessage();
+
     public int type;
     public int from;
     public int to;
@@ -79,27 +81,14 @@ public final class TransferMessage {
     /** One of the reason constants, such as {@link #LOST}, or 0 for none. */
     public int reason;
 
-    /** Creates a message with all fields zero. */
-    public TransferMessage() {
-    }
-
-    /** Resets all fields to zero. */
-    public TransferMessage reset() {
-        type = 0;
-        from = 0;
-        to = 0;
-        term = 0;
-        transferId = 0;
-        index = 0;
-        position = 0;
-        limit = 0;
-        manifestLength = 0;
-        manifestCrc = 0;
-        dataCrc = 0;
-        item = 0;
-        itemCount = 0;
-        reason = 0;
-        return this;
+    /** Starts a new message with the given fields, and all others zero. */
+    public void begin(final int newType, final int sender, final int receiver, final long senderTerm, final long transfer) {
+        copy(EMPTY);
+        type = newType;
+        from = sender;
+        to = receiver;
+        term = senderTerm;
+        transferId = transfer;
     }
 
     void copy(final TransferMessage other) {

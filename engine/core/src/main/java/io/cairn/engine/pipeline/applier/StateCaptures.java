@@ -6,6 +6,7 @@ import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
+import io.cairn.engine.pipeline.link.SnapshotHandover.FrozenState;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.pipeline.link.ViewMailbox;
 import io.cairn.engine.storage.NodeSettings;
@@ -86,9 +87,10 @@ final class StateCaptures {
             if (!pin.acquire()) {
                 throw new EngineException("the state that was just frozen cannot be pinned");
             }
-            to.setCurrent(!state.isCatchingUp());
+            final boolean isCurrent = !state.isCatchingUp();
             final MachineSnapshot snapshot = digests.observe(state.machine.snapshot());
-            to.capture(pin, snapshot, state.index, state.term, state.timestampMs, state.chain, state.logBytes, state.configuration);
+            to.capture(new FrozenState(
+                pin, snapshot, state.index, state.term, state.timestampMs, state.chain, state.logBytes, state.configuration, isCurrent));
         } catch (final RuntimeException ex) {
             pin.release();
             to.fail(ex);

@@ -18,24 +18,35 @@ public final class SnapshotHandover {
     private static final long FAILED = 3;
 
     private final Position state = new Position(IDLE);
-    /** This and the fields up to {@link #configuration} describe the frozen state. They are valid from {@link #capture} until {@link #finish}. */
-    private Pin pin;
-    private MachineSnapshot machineSnapshot;
-    private long index;
-    private long term;
-    private long timestampMs;
-    private int chain;
-    private long logBytes;
-    private byte[] configuration;
+    /** Not null from {@link #capture} until {@link #finish}. */
+    private FrozenState captured;
     /** Not null from {@link #fail} until {@link #finish}. */
     private RuntimeException failure;
     /** The requested base of an incremental snapshot, which the Applier may lower, and the page epoch that was frozen there. */
     private long baseIndex;
     private long baseEpoch;
-    /** True if the captured state includes every entry that had been answered. */
-    private boolean isCurrent;
     /** Set when the engine closes, and never cleared. */
     private volatile boolean isFinal;
+
+    /**
+     * The state as of one entry. Whoever takes it must release the pin and close the state machine's snapshot.
+     *
+     * @param chain the entry's chain checksum.
+     * @param logBytes the bytes of log that had been applied.
+     * @param configuration the encoded cluster configuration as of the entry.
+     * @param isCurrent false if the state is being rebuilt and still lacks entries that were applied earlier.
+     */
+    public record FrozenState(
+        Pin pin,
+        MachineSnapshot machineSnapshot,
+        long index,
+        long term,
+        long timestampMs,
+        int chain,
+        long logBytes,
+        byte[] configuration,
+        boolean isCurrent) {
+    }
 
     /** Asks the Applier to freeze the state, unless a request is in progress. */
     public void request() {
@@ -68,11 +79,6 @@ public final class SnapshotHandover {
         return state.get() == REQUESTED;
     }
 
-    /** Called by the Applier before the capture, with false if the state is being rebuilt and still lacks entries that were applied earlier. */
-    public void setCurrent(final boolean value) {
-        isCurrent = value;
-    }
-
     /** Announces that the engine is closing and that its last snapshot must include every applied entry. Any thread may call this. */
     public void expectFinal() {
         isFinal = true;
@@ -83,28 +89,9 @@ public final class SnapshotHandover {
         return isFinal;
     }
 
-    public boolean isCurrent() {
-        return isCurrent;
-    }
-
     /** Publishes the frozen state. The Applier calls this between two entries. */
-    public void capture(
-        final Pin heldPin,
-        final MachineSnapshot snapshot,
-        final long appliedIndex,
-        final long appliedTerm,
-        final long appliedTimestampMs,
-        final int appliedChain,
-        final long appliedLogBytes,
-        final byte[] appliedConfiguration) {
-        pin = heldPin;
-        machineSnapshot = snapshot;
-        index = appliedIndex;
-        term = appliedTerm;
-        timestampMs = appliedTimestampMs;
-        chain = appliedChain;
-        logBytes = appliedLogBytes;
-        configuration = appliedConfiguration;
+    public void capture(final FrozenState frozen) {
+        captured = frozen;
         state.set(CAPTURED);
     }
 
@@ -126,45 +113,14 @@ public final class SnapshotHandover {
         return state.get() == CAPTURED;
     }
 
+    public FrozenState captured() {
+        return captured;
+    }
+
     /** Ends the request. The Snapshotter calls this after it has written or abandoned the snapshot. */
     public void finish() {
-        pin = null;
-        machineSnapshot = null;
+        captured = null;
         failure = null;
         state.set(IDLE);
-    }
-
-    public Pin pin() {
-        return pin;
-    }
-
-    public MachineSnapshot machineSnapshot() {
-        return machineSnapshot;
-    }
-
-    public long index() {
-        return index;
-    }
-
-    public long term() {
-        return term;
-    }
-
-    public long timestampMs() {
-        return timestampMs;
-    }
-
-    /** Returns the bytes of log that had been applied when the state was frozen. */
-    public long logBytes() {
-        return logBytes;
-    }
-
-    /** Returns the encoded cluster configuration as of the frozen index. */
-    public byte[] configuration() {
-        return configuration;
-    }
-
-    public int chain() {
-        return chain;
     }
 }

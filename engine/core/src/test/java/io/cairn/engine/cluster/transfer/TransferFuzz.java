@@ -147,12 +147,7 @@ public final class TransferFuzz implements FuzzTarget {
     }
 
     private void head(final int type) {
-        made.reset();
-        made.type = type;
-        made.from = SENDER;
-        made.to = RECEIVER;
-        made.term = 1;
-        made.transferId = TRANSFER;
+        made.begin(type, SENDER, RECEIVER, 1, TRANSFER);
         made.index = 10;
         made.itemCount = 1;
     }

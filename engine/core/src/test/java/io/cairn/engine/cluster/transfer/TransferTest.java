@@ -228,8 +228,8 @@ final class TransferTest {
         return new SnapshotReceiver(followerSettings, followerStore, new IncrementalFiles(followerDisk, DIR), this::send, node);
     }
 
-    private SnapshotTransferSource newSource() {
-        return new SnapshotTransferSource(leaderDisk, leaderStore.lease(leaderStore.newest().orElseThrow()));
+    private TransferSource newSource() {
+        return TransferSource.ofChain(leaderDisk, leaderStore.lease(leaderStore.newest().orElseThrow()));
     }
 
     private SnapshotSender offer() {
@@ -374,10 +374,7 @@ final class TransferTest {
             step();
         }
         final UnsafeBuffer data = new UnsafeBuffer(ByteBuffer.allocateDirect(8));
-        message.reset();
-        message.type = TransferMessage.CHUNK;
-        message.from = LEADER;
-        message.to = FOLLOWER;
+        message.begin(TransferMessage.CHUNK, LEADER, FOLLOWER, 0, 0);
         message.term = 1;
         message.transferId = transferId;
         message.index = 10;
