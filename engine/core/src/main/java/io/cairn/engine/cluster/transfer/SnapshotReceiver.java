@@ -387,7 +387,6 @@ public final class SnapshotReceiver implements AutoCloseable {
         if (isDoneDue) {
             return sendDone(nowNs);
         }
-        outgoing.reset();
         prepareReply(offer, TransferMessage.ACK);
         outgoing.position = received;
         outgoing.limit = received + settings.windowBytes();
@@ -429,12 +428,7 @@ public final class SnapshotReceiver implements AutoCloseable {
     }
 
     private void prepareReply(final TransferMessage about, final int type) {
-        outgoing.reset();
-        outgoing.type = type;
-        outgoing.from = settings.selfId();
-        outgoing.to = about.from;
-        outgoing.term = host.term();
-        outgoing.transferId = about.transferId;
+        outgoing.begin(type, settings.selfId(), about.from, host.term(), about.transferId);
         outgoing.index = about.index;
         outgoing.item = about.item;
         outgoing.itemCount = about.itemCount;

@@ -6,6 +6,7 @@ import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.OutcomeWriter;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
+import io.cairn.engine.pipeline.link.SnapshotHandover.FrozenState;
 import io.cairn.engine.pipeline.link.SyncerRequests;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeSettings;
@@ -173,29 +174,31 @@ final class LocalSnapshots {
         if (!handover.isCaptured()) {
             return 0;
         }
-        replay.onCaptured(handover.index(), handover.logBytes());
-        syncer.requestSnapshotSync(handover.index());
+        final FrozenState frozen = handover.captured();
+        replay.onCaptured(frozen.index(), frozen.logBytes());
+        syncer.requestSnapshotSync(frozen.index());
         state = State.FORCING;
         return 1;
     }
 
     private int awaitDurable() {
-        if (WriteAheadLog.index(storage.log().durablePosition()) < handover.index()) {
+        final FrozenState frozen = handover.captured();
+        if (WriteAheadLog.index(storage.log().durablePosition()) < frozen.index()) {
             return 0;
         }
         outcomes.sync();
-        final SnapshotRequest request = new SnapshotRequest(handover.index(), handover.term(), handover.timestampMs())
-            .pages(storage.state().tables(), handover.pin())
-            .machineSnapshot(handover.machineSnapshot())
+        final SnapshotRequest request = new SnapshotRequest(frozen.index(), frozen.term(), frozen.timestampMs())
+            .pages(storage.state().tables(), frozen.pin())
+            .machineSnapshot(frozen.machineSnapshot())
             .createdMs(settings.epochClock().time())
-            .walChain(handover.chain())
-            .configuration(handover.configuration())
+            .walChain(frozen.chain())
+            .configuration(frozen.configuration())
             .formatVersionMax(formatVersionMax)
             .incremental(isIncremental);
         try {
             writer = store.begin(request);
             state = State.WRITING;
-            logCompaction.request(handover.index());
+            logCompaction.request(frozen.index());
         } catch (final SnapshotException ex) {
             onFailed(ex);
         }
@@ -222,15 +225,15 @@ final class LocalSnapshots {
     }
 
     private void completePublication(final SnapshotManifest manifest, final long nowNs) {
-        history.onPublished(manifest.index(), handover.logBytes(), store.chainBytes(manifest), nowNs);
+        final FrozenState frozen = handover.captured();
+        history.onPublished(manifest.index(), frozen.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
         replay.onPublished();
         positions.snapshotDurationNs.set(nowNs - begunNs);
         positions.snapshotsFailing.set(0);
-        final boolean isCurrent = handover.isCurrent();
         finish();
         onPublished.accept(nowNs);
-        if (isCurrent) {
+        if (frozen.isCurrent()) {
             requests.complete(manifest);
         }
     }

@@ -3,7 +3,6 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.cluster.transfer.IncrementalFiles;
 import io.cairn.engine.cluster.transfer.SnapshotReceiver;
 import io.cairn.engine.cluster.transfer.SnapshotSender;
-import io.cairn.engine.cluster.transfer.SnapshotTransferSource;
 import io.cairn.engine.cluster.transfer.TransferCodec;
 import io.cairn.engine.cluster.transfer.TransferMessage;
 import io.cairn.engine.cluster.transfer.TransferOutlet;
@@ -266,7 +265,7 @@ final class Transfers implements TransferOutlet {
         }
         try {
             sentSnapshots[peer] = store.lease(newest);
-            begin(peer, new SnapshotTransferSource(storage.storageIo(), sentSnapshots[peer]), onRequest);
+            begin(peer, TransferSource.ofChain(storage.storageIo(), sentSnapshots[peer]), onRequest);
         } catch (final SnapshotException ex) {
             notBeforeNs[peer] = nowNs + RETRY_NS;
             statistics.onSnapshotFailure(ex);
@@ -284,12 +283,7 @@ final class Transfers implements TransferOutlet {
 
     private void answerBase() {
         final long base = baseIndexSource.applyAsLong(message);
-        outgoing.reset();
-        outgoing.type = TransferMessage.BASE;
-        outgoing.from = settings.selfId();
-        outgoing.to = message.from;
-        outgoing.term = mailbox.term();
-        outgoing.transferId = message.transferId;
+        outgoing.begin(TransferMessage.BASE, settings.selfId(), message.from, mailbox.term(), message.transferId);
         outgoing.index = Math.max(0, base);
         outgoing.reason = base < 0 ? TransferMessage.BUSY : 0;
         send(outgoing, noData, 0, 0);
@@ -312,11 +306,7 @@ final class Transfers implements TransferOutlet {
             } while ((others & 1L << lastRequestedPeer) == 0);
             peer = lastRequestedPeer;
         }
-        outgoing.reset();
-        outgoing.type = TransferMessage.REQUEST;
-        outgoing.from = settings.selfId();
-        outgoing.to = peer;
-        outgoing.term = mailbox.term();
+        outgoing.begin(TransferMessage.REQUEST, settings.selfId(), peer, mailbox.term(), 0);
         outgoing.index = Math.max(storage.log().firstIndex() - 1, positions.stateIndex() + 1);
         return send(outgoing, noData, 0, 0) ? 1 : 0;
     }
