@@ -9,6 +9,7 @@ import io.cairn.engine.cluster.transfer.TransferSource;
 import io.cairn.engine.pipeline.link.ApplierRequests;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
+import io.cairn.engine.pipeline.link.SnapshotHandover.FrozenState;
 import io.cairn.engine.pipeline.link.TransferMailbox;
 import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.raft.Membership;
@@ -147,12 +148,7 @@ final class IncrementalSnapshotPreparer {
         if (isBaseRequested && nowNs - baseRequestedNs < settings.retryIntervalNs()) {
             return 0;
         }
-        outgoing.reset();
-        outgoing.type = TransferMessage.BASE_REQUEST;
-        outgoing.from = settings.selfId();
-        outgoing.to = peer;
-        outgoing.term = mailbox.term();
-        outgoing.transferId = transferId;
+        outgoing.begin(TransferMessage.BASE_REQUEST, settings.selfId(), peer, mailbox.term(), transferId);
         if (!outlet.send(outgoing, noData, 0, 0)) {
             return 0;
         }
@@ -188,20 +184,21 @@ final class IncrementalSnapshotPreparer {
         if (!handover.isCaptured()) {
             return 0;
         }
+        final FrozenState frozen = handover.captured();
         final IncrementalWriter.Request request = new IncrementalWriter.Request();
         request.tables = storage.state().tables();
-        request.pin = handover.pin();
+        request.pin = frozen.pin();
         request.baseEpoch = handover.baseEpoch();
         request.baseIndex = handover.baseIndex();
-        request.index = handover.index();
-        request.term = handover.term();
-        request.timestampMs = handover.timestampMs();
-        request.walChain = handover.chain();
-        request.configuration = handover.configuration();
+        request.index = frozen.index();
+        request.term = frozen.term();
+        request.timestampMs = frozen.timestampMs();
+        request.walChain = frozen.chain();
+        request.configuration = frozen.configuration();
         request.machineName = storage.machineName();
         request.lengthMax = Math.min(fileBytesMax, store.newest().map(store::chainBytes).orElse(Long.MAX_VALUE));
-        final boolean isPaged = handover.machineSnapshot().inTables();
-        handover.machineSnapshot().close();
+        final boolean isPaged = frozen.machineSnapshot().inTables();
+        frozen.machineSnapshot().close();
         handover.finish();
         if (!isPaged) {
             request.pin.release();
@@ -297,8 +294,8 @@ final class IncrementalSnapshotPreparer {
     /** Releases a captured state that is no longer needed, and resets the handover. */
     static void releaseCapture(final SnapshotHandover handover) {
         if (handover.isCaptured()) {
-            handover.pin().release();
-            handover.machineSnapshot().close();
+            handover.captured().pin().release();
+            handover.captured().machineSnapshot().close();
             handover.finish();
         } else if (handover.isFailed()) {
             handover.finish();
