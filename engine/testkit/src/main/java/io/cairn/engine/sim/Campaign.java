@@ -29,7 +29,6 @@ final class Campaign {
     private final long startNs = System.nanoTime();
     private Reduction reduction = Reduction.NONE;
     private boolean isTracing;
-    private boolean isUntilCovered;
     private Throwable internalError;
     private long runs;
     private long operations;
@@ -63,12 +62,6 @@ final class Campaign {
         return this;
     }
 
-    /** Makes the campaign continue past the last seed until coverage is complete, up to {@link #FULL_COVERAGE_RUNS} runs. */
-    Campaign untilCovered() {
-        isUntilCovered = true;
-        return this;
-    }
-
     /** Runs all seeds and waits for the workers, calling {@code progress} about twice a second. */
     Campaign run(final Runnable progress) throws InterruptedException {
         final List<Thread> threads = new ArrayList<>();
@@ -92,8 +85,7 @@ final class Campaign {
     }
 
     private boolean mayRun(final long seed) {
-        final boolean isWanted = seed <= lastSeed || needsMoreRuns();
-        return isWanted && System.nanoTime() - deadlineNs < 0 && !isFailed();
+        return seed <= lastSeed && System.nanoTime() - deadlineNs < 0 && !isFailed();
     }
 
     private void work() {
@@ -111,10 +103,6 @@ final class Campaign {
 
     private synchronized void onInternalError(final Throwable ex) {
         internalError = internalError == null ? ex : internalError;
-    }
-
-    private synchronized boolean needsMoreRuns() {
-        return isUntilCovered && runs < FULL_COVERAGE_RUNS && !coverage.missing().isEmpty();
     }
 
     private synchronized boolean isFailed() {
