@@ -6,8 +6,6 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedClient;
-import io.cairn.engine.pipeline.LocalWriter;
-import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ReadView;
@@ -72,24 +70,6 @@ final class VolumeFiller implements ReplyHandler {
         }
     }
 
-    /** Returns from a local write as soon as the engine has accepted it, so that the simulation goes on and the filler polls for the result. */
-    private static final CycleArbiter.Scheduler NEVER_WAITING = new CycleArbiter.Scheduler() {
-        @Override
-        public boolean givesUp() {
-            return true;
-        }
-
-        @Override
-        public boolean triesCycle() {
-            return false;
-        }
-
-        @Override
-        public void park(final long timeoutNs) {
-            throw new AssertionError("a caller that has given up was parked");
-        }
-    };
-
     private final SimulatedCluster cluster;
     private final List<SimulatedMember> members;
     private final Timeline timeline;
@@ -111,7 +91,7 @@ final class VolumeFiller implements ReplyHandler {
     private SimulatedMember member;
     private StorageEngine engine;
     private EmbeddedClient link;
-    private LocalWriter localWriter;
+    private CallerWrites localWriter;
 
     /** Stands for an open iterator on the connected member. */
     private ReadView view;
@@ -212,7 +192,7 @@ final class VolumeFiller implements ReplyHandler {
             engine = member.engine();
             if (member.isAwake() && engine.isServing() && engine.isLeader()) {
                 link = (EmbeddedClient)engine.newClient();
-                localWriter = writesLocally ? EngineAccess.localWriter(engine, engine::isServing, NEVER_WAITING) : null;
+                localWriter = writesLocally ? new CallerWrites(engine, coverage) : null;
                 answeredNs = timeline.nowNs();
             }
         }
@@ -281,12 +261,8 @@ final class VolumeFiller implements ReplyHandler {
     }
 
     private void writeLocally(final Request request) {
-        final UnsafeBuffer command = new UnsafeBuffer(new byte[encode(request).lengthBytes() + LocalWrite.REPLY_BYTES_MAX]);
-        command.putBytes(0, batch.buffer(), 0, batch.lengthBytes());
-        final LocalWrite write = new LocalWrite(command).prepare(batch.lengthBytes());
-        localWriter.write(write);
-        if (write.isAccepted()) {
-            coverage.add(Coverage.Event.CALLER_THREAD_WRITE);
+        final LocalWrite write = localWriter.write(encode(request).buffer(), batch.lengthBytes());
+        if (write != null) {
             localWrites.put(--lastLocalId, write);
             inFlight.put(lastLocalId, request);
         } else {
@@ -297,7 +273,7 @@ final class VolumeFiller implements ReplyHandler {
     private void pollLocalWrites() {
         localWrites.entrySet().removeIf(entry -> {
             final LocalWrite write = entry.getValue();
-            if (write.isDone()) {
+            if (localWriter.isDone(write)) {
                 onReply(entry.getKey(), write.status(), write.index(), write.buffer(), 0, write.length());
             }
             return write.isDone();

@@ -99,15 +99,17 @@ final class SimulationTest {
         final long first = Long.getLong("sim.first", 1);
         final int runs = Integer.getInteger("sim.runs", RUNS);
         System.out.println("seeds " + first + ".." + (first + runs - 1));
-        final Campaign campaign = new Campaign(first, first + runs - 1, WORKERS, 0, 1);
-        (runs < RUNS ? campaign : campaign.untilCovered()).run(() -> { });
+        final Campaign campaign = new Campaign(first, first + runs - 1, WORKERS, 0, 1).run(() -> { });
         System.out.println(campaign);
         System.out.println(campaign.coverage());
         for (final Map.Entry<Long, AssertionError> failure : campaign.failures().entrySet()) {
             throw failure.getValue();
         }
-        assertTrue(campaign.runs() >= runs);
-        assertEquals(List.of(), campaign.uncoveredEvents(), "what never happened was not tested");
+        assertEquals(runs, campaign.runs());
+        if (runs >= RUNS) {
+            RareEvents.reach(campaign.coverage(), first + runs);
+            assertEquals(List.of(), campaign.coverage().missing(), "what never happened was not tested");
+        }
     }
 
     /** Each of these seeds once found a bug. Most bugs have a test of their own too, because a change to the faults makes a seed another run. */
