@@ -36,9 +36,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 /** The group commit of {@code callers} mode, observed while the disk holds back one fsync of the log. */
-@Timeout(60)
+@Timeout(value = 60, threadMode = SEPARATE_THREAD)
 final class LocalGroupCommitTest {
     private static final int LATER_WRITES = 8;
 
@@ -61,6 +62,7 @@ final class LocalGroupCommitTest {
     }
 
     @BeforeEach
+    @Timeout(value = 60, threadMode = SEPARATE_THREAD)
     void beginAnFsync() {
         engine = StorageEngine.launch(
             new EngineContext().dataDirectory(dir).profile("small").storageIo(intercept(StorageIo.class, new MappedStorageIo())));
@@ -72,6 +74,7 @@ final class LocalGroupCommitTest {
     }
 
     @AfterEach
+    @Timeout(value = 60, threadMode = SEPARATE_THREAD)
     void close() {
         firstFsync.succeeds.complete(true);
         secondFsync.succeeds.complete(true);

@@ -55,9 +55,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 /** Under {@code callers} a store writes on its caller's thread, without rings or a session. That must change nothing but its speed. */
-@Timeout(120)
+@Timeout(value = 120, threadMode = SEPARATE_THREAD)
 @Tag("c2")
 final class LocalWritesTest {
     private static final byte[] COUNTER = bytes("counter");
@@ -251,7 +252,7 @@ final class LocalWritesTest {
             }));
             try {
                 writer.start();
-                while (EngineInternals.pipeline(engine).clients().backPressuredCount() == 0) {
+                while (EngineInternals.pipeline(engine).clients().backPressuredCount() == 0 && writer.isAlive()) {
                     assertFalse(Thread.interrupted(), "the writer was never held back");
                     Thread.yield();
                 }
