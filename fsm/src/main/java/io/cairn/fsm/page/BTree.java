@@ -503,5 +503,8 @@ public final class BTree {
                 catalog.rootMoved(tableId, rootPageId);
             }
         }
+        if (optimistic != null) {
+            arena.versions().onOperationEnded();
+        }
     }
 }

@@ -32,19 +32,25 @@ public final class OptimisticTree {
     /** The conflict result of {@link #search}, which cannot use {@link #CONFLICT} because that is also a valid encoded insertion point. */
     static final int SEARCH_CONFLICT = Integer.MIN_VALUE;
 
+    /** A descent at the latest operation fails only if it overlaps a change to one of its pages, which is soon over. */
+    private static final int DESCENT_ATTEMPTS = 8;
+
     final PageArena arena;
     final int pageSize;
     private final int shortLengthMax;
     private final PageVersions versions;
+    /** Reads the same tree at the versions of {@link PageVersions#operations}. Null in that reader itself. */
+    private final OptimisticTree byOperation;
     private volatile long rootVersion;
     private volatile int rootPageId;
 
-    private OptimisticTree(final PageArena arena, final int rootPageId) {
+    private OptimisticTree(final PageArena arena, final PageVersions versions, final int rootPageId) {
         this.arena = arena;
         this.rootPageId = rootPageId;
         pageSize = arena.pageSize();
         shortLengthMax = PageDescriptor.keyLengthMax(pageSize);
-        versions = Objects.requireNonNull(arena.versions(), "the arena has no PageVersions");
+        this.versions = Objects.requireNonNull(versions, "the arena has no PageVersions");
+        byOperation = versions.operations == null ? null : new OptimisticTree(arena, versions.operations, rootPageId);
     }
 
     /**
@@ -54,14 +60,27 @@ public final class OptimisticTree {
      */
     public static OptimisticTree of(final BTree tree) {
         if (tree.optimistic == null) {
-            tree.optimistic = new OptimisticTree(tree.arena(), tree.rootPageId());
+            tree.optimistic = new OptimisticTree(tree.arena(), tree.arena().versions(), tree.rootPageId());
         }
         return tree.optimistic;
     }
 
-    /** Looks up a key as of a version. Returns its entry, {@link #ABSENT} or {@link #CONFLICT}. */
+    /**
+     * Looks up a key as of a version. Returns its entry, {@link #ABSENT} or {@link #CONFLICT}.
+     *
+     * <p>A large batch keeps changing branches, and the version advances only when it ends. So after a conflict this descends the tree as of the
+     * latest operation. If that finds the key in a leaf that was neither allocated nor changed after {@code version}, the leaf has been part of this
+     * tree with the same content ever since. A missing key proves nothing, because the leaf may have inherited its range from a removed one.
+     */
     public long find(final long version, final byte[] key) {
-        return find(version, key, false);
+        long entry = find(version, key, false);
+        if (entry != CONFLICT) {
+            return entry;
+        }
+        for (int attempt = 0; attempt < DESCENT_ATTEMPTS && entry == CONFLICT; attempt++) {
+            entry = byOperation.find(versions.operations.published(), key, false);
+        }
+        return entry >= 0 && isUnchanged(pageId(entry), version) ? entry : CONFLICT;
     }
 
     /**
@@ -354,6 +373,9 @@ public final class OptimisticTree {
     void onRootMoved(final int pageId) {
         rootVersion = versions.pending();
         rootPageId = pageId;
+        if (byOperation != null) {
+            byOperation.onRootMoved(pageId);
+        }
     }
 
     /** Returns the root page id as of a version, {@link #ABSENT} if the tree is empty, or {@link #CONFLICT}. */

@@ -24,7 +24,7 @@ import java.lang.invoke.VarHandle;
  * <p>The argument does not rely on x86 store ordering: on aarch64, w2 is at least {@code dmb ishst} and r3 is {@code dmb ishld}. Both fences also
  * prevent the compiler from reordering the plain page accesses across them.
  *
- * <p>A page is stamped when it is modified in place or reused. Pages share stamps by a hash of their id; a collision only causes an unnecessary
+ * <p>A page is stamped when it is allocated or modified in place. Pages share stamps by a hash of their id; a collision only causes an unnecessary
  * retry. Owned by the writer thread, except for the methods that state otherwise.
  *
  * @hidden
@@ -39,6 +39,11 @@ public final class PageVersions {
     private static final int PUBLISHED = STAMP_COUNT + PADDING;
     private static final long CELLS_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
 
+    /**
+     * The same protocol with a version for each tree operation, so that a reader can descend while a long entry is applied. Null in that object
+     * itself. It is published before this one, and so is never behind.
+     */
+    final PageVersions operations;
     private final long[] cells = new long[PUBLISHED + PADDING];
 
     /**
@@ -48,12 +53,23 @@ public final class PageVersions {
      */
     public PageVersions(final PageArena arena, final long version) {
         cells[PUBLISHED] = version;
+        operations = new PageVersions();
         arena.trackVersions(this);
+    }
+
+    private PageVersions() {
+        operations = null;
     }
 
     /** Atomically makes all changes since the previous call visible to readers. The version must be greater than the previous one. */
     public void publish(final long version) {
+        onOperationEnded();
         UnsafeApi.putLongRelease(cells, offset(PUBLISHED), version);
+    }
+
+    /** Called whenever all trees are consistent. */
+    void onOperationEnded() {
+        UnsafeApi.putLongRelease(operations.cells, offset(PUBLISHED), operations.pending());
     }
 
     /** Returns the latest published version, at which a read should start, or {@link #CLOSED}. May be called from any thread. */
@@ -66,7 +82,8 @@ public final class PageVersions {
     }
 
     void beforeChange(final int pageId) {
-        UnsafeApi.putLongOpaque(cells, offset(pageId & STAMP_COUNT - 1), pending());
+        stamp(pageId, pending());
+        operations.stamp(pageId, operations.pending());
         VarHandle.storeStoreFence();
     }
 
@@ -76,9 +93,13 @@ public final class PageVersions {
      * soon.
      */
     void beforeFree(final int pageId, final boolean isBetweenChanges) {
-        final int cell = pageId & STAMP_COUNT - 1;
-        UnsafeApi.putLongOpaque(cells, offset(cell), Math.max(cells[cell], isBetweenChanges ? cells[PUBLISHED] : pending()));
+        stamp(pageId, Math.max(cells[pageId & STAMP_COUNT - 1], isBetweenChanges ? cells[PUBLISHED] : pending()));
+        operations.stamp(pageId, operations.pending());
         VarHandle.storeStoreFence();
+    }
+
+    private void stamp(final int pageId, final long version) {
+        UnsafeApi.putLongOpaque(cells, offset(pageId & STAMP_COUNT - 1), version);
     }
 
     /**
@@ -93,7 +114,8 @@ public final class PageVersions {
     /** Invalidates all current and future reads, because releasing the arena's memory zeroes every page. */
     void close() {
         for (int i = 0; i < STAMP_COUNT; i++) {
-            UnsafeApi.putLongOpaque(cells, offset(i), Long.MAX_VALUE);
+            stamp(i, Long.MAX_VALUE);
+            operations.stamp(i, Long.MAX_VALUE);
         }
         UnsafeApi.putLongVolatile(cells, offset(PUBLISHED), CLOSED);
     }

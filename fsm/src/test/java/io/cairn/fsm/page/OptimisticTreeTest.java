@@ -67,6 +67,47 @@ final class OptimisticTreeTest {
     }
 
     @Test
+    void shouldReadThePublishedVersionOrConflictThroughoutALongEntry() {
+        final BTree other = tables.create("other");
+        OptimisticTree.of(other);
+        int hitsBelowChangedBranches = 0;
+        for (int version = 0; version < 60; version++) {
+            final TreeMap<byte[], byte[]> before = new TreeMap<>(model);
+            for (int operation = 0; operation < 25; operation++) {
+                final byte[] changed = change(random.nextInt(10) > 0);
+                other.put(new UnsafeBuffer(changed), 0, changed.length, new UnsafeBuffer(changed), 0, 1);
+                for (final byte[] key : new byte[][] { changed, before.ceilingKey(changed), before.lowerKey(changed), before.floorKey(newKey()) }) {
+                    final long found = key == null ? OptimisticTree.CONFLICT : reader.find(version, key);
+                    if (found != OptimisticTree.CONFLICT) {
+                        assertEquals(before.containsKey(key), found >= 0);
+                        final byte[] value = found >= 0 ? reader.value(version, found, 0) : null;
+                        assertTrue(value == null || Arrays.equals(before.get(key), value));
+                        hitsBelowChangedBranches += value != null && !versions.isUnchanged(tree.rootPageId(), version) ? 1 : 0;
+                    }
+                }
+            }
+            versions.publish(version + 1);
+            if (version % 7 == 0) {
+                tables.freeze();
+            }
+        }
+        assertTrue(hitsBelowChangedBranches > 100, "hits: " + hitsBelowChangedBranches);
+    }
+
+    @Test
+    void shouldNotReadAnotherTableThroughTheReusedPagesOfADroppedOne() {
+        final BTree other = tables.create("other");
+        OptimisticTree.of(other);
+        final byte[] key = change(true);
+        versions.publish(1);
+        tables.drop("t");
+        for (int i = 0; i < 100; i++) {
+            other.put(new UnsafeBuffer(key), 0, 1 + i % key.length, new UnsafeBuffer(new byte[60]), 0, i % 60);
+            assertEquals(OptimisticTree.CONFLICT, reader.find(1, key));
+        }
+    }
+
+    @Test
     void shouldConflictWhenTheArenaIsClosedDuringARead() {
         final byte[] key = change(true);
         versions.publish(1);

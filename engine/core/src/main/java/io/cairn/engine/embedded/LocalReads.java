@@ -3,7 +3,6 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.StoredValue;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -36,8 +36,10 @@ public final class LocalReads {
 
     private static final int GET_ATTEMPTS = 64;
     private static final int ROWS_ATTEMPTS = 8;
-    /** The longest wait for the writer, in {@link Backoff} steps. About 10 ms, which covers a writer that was descheduled while applying an entry. */
-    private static final int WAIT_STEPS_MAX = 500;
+    /** A reader waits for the writer with spins and then parks, about 10 ms in all, which covers a writer that was descheduled within an entry. */
+    private static final int WAIT_SPINS = 200;
+    private static final int WAIT_PARKS = 100;
+    private static final long PARK_NS = 50_000;
     private static final int EXPIRY_OFFSET = 1;
     /** A guard pins every cache frame read under it, so a scan opens a new guard after this many rows. */
     private static final int ROWS_PER_GUARD = 32;
@@ -297,10 +299,16 @@ public final class LocalReads {
 
     /** Waits for the writer to finish the current entry, which involves no I/O. Returns the new version, or a negative number to give up. */
     private static long awaitNewer(final LiveState state, final long version) {
-        for (int step = 0; step < WAIT_STEPS_MAX; step = Backoff.pause(step)) {
+        for (int step = 0; step < WAIT_SPINS + WAIT_PARKS; step++) {
             final long newer = state.version();
             if (newer != version) {
                 return newer;
+            }
+            // On a busy core a yield would give away a whole time slice, and the next batch would have begun by then.
+            if (step < WAIT_SPINS) {
+                Thread.onSpinWait();
+            } else {
+                LockSupport.parkNanos(PARK_NS);
             }
         }
         return -1;
