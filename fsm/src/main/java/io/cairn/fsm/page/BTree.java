@@ -48,11 +48,11 @@ public final class BTree {
     private long cataloguedEpoch;
     private long size;
     /**
-     * The tree version after the last in-place overwrite, whose slot is {@code overwriteIndex}. While the tree is still at this version, {@code path}
-     * leads to that slot's leaf.
+     * The tree version after the last put that stayed within its leaf, at the slot {@code lastPutIndex}. While the tree is still at this version,
+     * {@code path} leads to that leaf.
      */
-    private long overwriteVersion = -1;
-    private int overwriteIndex;
+    private long lastPutVersion = -1;
+    private int lastPutIndex;
 
     BTree(final PageArena arena, final Catalog catalog, final int tableId, final int rootPageId) {
         this.arena = arena;
@@ -133,6 +133,7 @@ public final class BTree {
         final int valueLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         checkValue(valueBuffer, valueOffset, valueLength);
+        lastPutVersion = -1;
         final int guard = arena.enter();
         try {
             if (root.pageId == NULL_PAGE) {
@@ -183,6 +184,7 @@ public final class BTree {
         if (root.pageId == NULL_PAGE) {
             return false;
         }
+        lastPutVersion = -1;
         final int guard = arena.enter();
         try {
             final int index = SlottedPage.search(path.descend(root.pageId, key), 0, key);
@@ -217,6 +219,7 @@ public final class BTree {
         if (to != null) {
             endKey.load(to, toOffset, toLength);
         }
+        lastPutVersion = -1;
         int guard = arena.enter();
         try {
             long removed = 0;
@@ -313,8 +316,8 @@ public final class BTree {
                 return true;
             }
         }
-        overwriteVersion = root.version + 1;
-        overwriteIndex = index;
+        lastPutVersion = root.version + 1;
+        lastPutIndex = index;
         return true;
     }
 
@@ -340,7 +343,11 @@ public final class BTree {
             editor.remove(leaf, index, 1);
         }
         pending.prepare(key.length);
-        if (shape.insert(index, key, pending)) {
+        if (shape.insert(index, key, pending, found < 0)) {
+            if (found < 0) {
+                lastPutVersion = root.version + 1;
+                lastPutIndex = index;
+            }
             if (wasShared || LeafValues.isShared(pending.field)) {
                 SharedPages.pack(arena, leaf);
             }
@@ -436,17 +443,21 @@ public final class BTree {
     /** Moves {@code path} to the leaf that covers the loaded key, and returns the result of {@link SlottedPage#search} in that leaf. */
     private int find() {
         final long route = root.lookups == null ? LookupBatch.NO_ROUTE : root.lookups.takeRoute(key);
+        // The addresses in the path are valid only within the same epoch.
+        final boolean isAtLastPut = lastPutVersion == root.version && cataloguedEpoch == arena.epoch();
+        if (isAtLastPut && shape.wasLastInsertNext() && !key.isLong() && path.belongsAfter(lastPutIndex, key)) {
+            return ~(lastPutIndex + 1);
+        }
         long leaf = 0;
         int slot = 0;
         final boolean isRouted = route != LookupBatch.NO_ROUTE;
         if (isRouted) {
             leaf = path.follow(root.pageId, route);
             slot = LookupBatch.slotAt(route, 0);
-        } else if (overwriteVersion == root.version && cataloguedEpoch == arena.epoch()) {
-            // Try the slot after the last overwrite, so that sequential overwrites, such as session replies, skip the descent. The cached addresses
-            // are valid only within the same epoch.
+        } else if (isAtLastPut) {
+            // Try the next slot, so that sequential overwrites, such as session replies, skip the descent.
             leaf = path.pages[path.leafDepth];
-            slot = overwriteIndex + 1;
+            slot = lastPutIndex + 1;
         }
         return leaf != 0 && SlottedPage.hasKeyAt(leaf, slot, key) ? slot : (int)Outlined.call(DESCEND, this, leaf != 0 && isRouted ? 1 : 0);
     }

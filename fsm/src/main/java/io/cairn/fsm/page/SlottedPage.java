@@ -157,6 +157,13 @@ final class SlottedPage {
         return key.startsWith(prefixAddress(page), prefix) && compare(page, slot(page, index), prefix, key.head(prefix), key) == 0;
     }
 
+    /** Compares a slot's key with a key that is not long. Returns a negative number if the slot's key sorts first. */
+    static int compareAt(final long page, final int index, final KeyBuffer key) {
+        final int prefix = prefixLength(page);
+        final int order = Bytes.compare(prefixAddress(page), prefix, key.bytes, 0, Math.min(prefix, key.length));
+        return order != 0 ? order : compare(page, slot(page, index), prefix, key.head(prefix), key);
+    }
+
     /** Returns the index of the child whose range contains the key, in a branch page. */
     static int childIndex(final long page, final KeyBuffer key) {
         final int index = search(page, 1, key);

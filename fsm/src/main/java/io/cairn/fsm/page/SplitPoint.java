@@ -27,9 +27,12 @@ final class SplitPoint {
 
     /**
      * Returns the split point for inserting a key into a full page. A key that lacks the page prefix sorts before or after all others, and gets a
-     * page of its own. At the right edge of the tree the left page stays full, so that ascending inserts do not leave half-empty pages.
+     * page of its own.
+     *
+     * @param isAscending true if the next keys will probably follow this one directly, as at the right edge of the tree. The page is then split next
+     *     to the key, so that the left page is filled and the higher keys are out of the way.
      */
-    int choose(final long fullPage, final boolean isRightmost, final int pendingIndex, final KeyBuffer key, final int inlineBytes) {
+    int choose(final long fullPage, final boolean isAscending, final int pendingIndex, final KeyBuffer key, final int inlineBytes) {
         page = fullPage;
         index = pendingIndex;
         final int first = SlottedPage.firstKey(page);
@@ -39,22 +42,34 @@ final class SplitPoint {
             PageStateException.check(index == first || index == count, "a key without the page's prefix is not at its edge");
             return index == count ? count : 1;
         }
-        if (index == count && isRightmost) {
+        if (index == count && isAscending) {
             return first == 0 || count < 4 ? count : count - 1;
         }
 
         pendingLength = PageEditor.neededBytes(key.length, prefix, inlineBytes);
         pendingHead = key.head(prefix);
         pendingSuffixLength = key.length - prefix;
+        final int roomLength = pageSize - HEADER_LENGTH - prefix;
+        if (isAscending && length(0, index + 1) <= roomLength) {
+            return index + 1;
+        }
+        if (isAscending && length(index, count + 1) <= roomLength) {
+            return index;
+        }
         final int margin = first == 0 || count < 3 ? 1 : 2;
-        return best(margin, count + 1 - margin, pageSize - HEADER_LENGTH - prefix);
+        return best(margin, count + 1 - margin, roomLength);
+    }
+
+    private int length(final int from, final int to) {
+        int total = 0;
+        for (int entry = from; entry < to; entry++) {
+            total += length(entry);
+        }
+        return total;
     }
 
     private int best(final int from, final int to, final int roomLength) {
-        int total = 0;
-        for (int entry = 0; entry <= SlottedPage.count(page); entry++) {
-            total += length(entry);
-        }
+        final int total = length(0, SlottedPage.count(page) + 1);
         final int largerMax = Math.min(roomLength, total * LARGER_HALF_PERCENT_MAX / 100);
 
         int best = from;

@@ -133,6 +133,20 @@ final class TreePath {
         }
     }
 
+    /** Returns true if a key that is not long is new, and belongs directly after the entry at {@code index} in the path's leaf. */
+    boolean belongsAfter(final int index, final KeyBuffer key) {
+        if (SlottedPage.compareAt(pages[leafDepth], index, key) >= 0) {
+            return false;
+        }
+        for (int depth = leafDepth; depth >= 0; depth--) {
+            final int next = (depth == leafDepth ? index : indexes[depth]) + 1;
+            if (next < SlottedPage.count(pages[depth])) {
+                return SlottedPage.compareAt(pages[depth], next, key) > 0;
+            }
+        }
+        return true;
+    }
+
     /** Returns true if the path's page at {@code depth} is the rightmost page of its level. */
     boolean isRightmost(final int depth) {
         for (int above = 0; above < depth; above++) {

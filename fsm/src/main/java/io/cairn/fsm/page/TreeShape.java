@@ -17,7 +17,11 @@ final class TreeShape {
      * would waste too much space.
      */
     private static final int SHIFT_READ_ENTRIES_MAX = 3;
+    /** After a leaf's worth of inserts in key order and this many more, leaves are left full. Shorter sequences would leave sparse ones behind. */
+    private static final int ASCENDING_INSERTS_MIN = 64;
     private static final Outlined<TreeShape> REBALANCE_AND_INSERT = (shape, index) -> shape.rebalanceAndInsert(index) ? 1 : 0;
+    private static final Outlined<TreeShape> SHIFT = (shape, at) -> shape.shiftToSibling(true, at) || shape.shiftToSibling(false, at) ? 1 : 0;
+    private static final Outlined<TreeShape> ADD_LEAF = (shape, pageId) -> shape.insertSeparator(shape.path.leafDepth - 1, pageId);
     private static final Outlined<TreeShape> SHRINK = (shape, unused) -> shape.shrinkPath();
 
     private final PageArena arena;
@@ -34,6 +38,12 @@ final class TreeShape {
     private PendingValue insertedValue;
     private KeyBuffer separator;
     private KeyBuffer promotedKey;
+    /** Where the last insert put its entry. The leaf is {@link PageArena#NULL_PAGE} after a shift, which does not tell. */
+    private int lastLeafId = NULL_PAGE;
+    private int lastIndex;
+    /** Whether the key of the last insert is known to follow that of the one before directly, and how many in a row did, ignoring shifts. */
+    private boolean isLastNext;
+    private long ascendingInserts;
 
     TreeShape(final PageArena arena, final TreePath path, final TreeRoot root) {
         this.arena = arena;
@@ -62,10 +72,15 @@ final class TreeShape {
      * Inserts an entry into the path's leaf, shifting entries or splitting the leaf if it is full.
      *
      * @param key the key in its stored form (see {@link LongKeys}).
+     * @param isNew false if the entry replaces one with the same key.
      * @return true if the entry fit in the leaf, so that the path still leads to it.
      */
-    boolean insert(final int index, final KeyBuffer key, final PendingValue value) {
+    boolean insert(final int index, final KeyBuffer key, final PendingValue value, final boolean isNew) {
         final long leaf = path.pages[path.leafDepth];
+        isLastNext = isNew && path.pageIds[path.leafDepth] == lastLeafId && index == lastIndex + 1;
+        ascendingInserts = isLastNext || lastLeafId == NULL_PAGE ? ascendingInserts + 1 : 0;
+        lastLeafId = path.pageIds[path.leafDepth];
+        lastIndex = index;
         if (editor.prepare(leaf, key, value.inlineLength)) {
             value.fill(editor.insertAt(leaf, index, key, value.field, value.inlineLength));
             return true;
@@ -73,6 +88,11 @@ final class TreeShape {
         insertedKey = key;
         insertedValue = value;
         return Outlined.call(REBALANCE_AND_INSERT, this, index) != 0;
+    }
+
+    /** Returns true if the key of the last insert directly followed that of the one before. */
+    boolean wasLastInsertNext() {
+        return isLastNext;
     }
 
     private boolean rebalanceAndInsert(final int index) {
@@ -83,11 +103,12 @@ final class TreeShape {
             value.fill(editor.insertAt(leaf, index, key, value.field, value.inlineLength));
             return true;
         }
-        final boolean isAppended = index == SlottedPage.count(leaf) && path.isRightmost(path.leafDepth);
+        final int count = SlottedPage.count(leaf);
+        final boolean isAppended =
+            isLastNext && ascendingInserts >= count + ASCENDING_INSERTS_MIN || index == count && path.isRightmost(path.leafDepth);
         final boolean mayShift = !isAppended && path.leafDepth != 0;
-        final boolean isShifted = mayShift && (shiftToSibling(true, index, key, value) || shiftToSibling(false, index, key, value));
-        if (!isShifted) {
-            splitLeaf(leaf, index, key, value);
+        if (!mayShift || Outlined.call(SHIFT, this, index) == 0) {
+            splitLeaf(leaf, index, key, value, isAppended);
         }
         return false;
     }
@@ -186,7 +207,7 @@ final class TreeShape {
         return arena.address(copyId);
     }
 
-    private boolean shiftToSibling(final boolean isLeftward, final int index, final KeyBuffer key, final PendingValue value) {
+    private boolean shiftToSibling(final boolean isLeftward, final int index) {
         final int depth = path.leafDepth - 1;
         final long parent = path.pages[depth];
         final long leaf = path.pages[path.leafDepth];
@@ -198,13 +219,15 @@ final class TreeShape {
         if (!isWorthDiskRead && arena.addressIfCached(SlottedPage.child(parent, siblingIndex)) == 0) {
             return false;
         }
-        final int moves = shift.plan(leaf, arena.address(SlottedPage.child(parent, siblingIndex)), isLeftward, index, key, value.inlineLength);
+        final int moves =
+            shift.plan(leaf, arena.address(SlottedPage.child(parent, siblingIndex)), isLeftward, index, insertedKey, insertedValue.inlineLength);
         if (moves == 0) {
             return false;
         }
         final long sibling = currentChild(parent, siblingIndex);
         arena.beforeChange(PageDescriptor.pageId(sibling));
-        shift.move(leaf, sibling, isLeftward, moves, index, key, value);
+        shift.move(leaf, sibling, isLeftward, moves, index, insertedKey, insertedValue);
+        lastLeafId = NULL_PAGE;
         final int rightIndex = Math.max(siblingIndex, path.indexes[depth]);
         final int rightId = SlottedPage.child(parent, rightIndex);
         computeSeparator(isLeftward ? sibling : leaf, isLeftward ? leaf : sibling);
@@ -218,9 +241,9 @@ final class TreeShape {
         return true;
     }
 
-    private void splitLeaf(final long left, final int index, final KeyBuffer key, final PendingValue value) {
+    private void splitLeaf(final long left, final int index, final KeyBuffer key, final PendingValue value, final boolean isAppended) {
         final int count = SlottedPage.count(left);
-        final int point = splitPoint.choose(left, path.isRightmost(path.leafDepth), index, key, value.inlineLength);
+        final int point = splitPoint.choose(left, isAppended, index, key, value.inlineLength);
         final boolean inLeft = index < point;
         final int kept = inLeft ? point - 1 : point;
         final int rightId = arena.allocate(TYPE_LEAF, 0);
@@ -232,10 +255,14 @@ final class TreeShape {
         }
         final long target = inLeft ? left : right;
         PageStateException.check(editor.prepare(target, key, value.inlineLength), "half a leaf has no room for an entry");
-        value.fill(editor.insertAt(target, inLeft ? index : index - point, key, value.field, value.inlineLength));
+        if (!inLeft) {
+            lastLeafId = rightId;
+            lastIndex = index - point;
+        }
+        value.fill(editor.insertAt(target, lastIndex, key, value.field, value.inlineLength));
         PageDescriptor.treeSize(left, 0);
         computeSeparator(left, right);
-        insertSeparator(path.leafDepth - 1, rightId);
+        Outlined.call(ADD_LEAF, this, rightId);
     }
 
     /**
@@ -253,7 +280,7 @@ final class TreeShape {
     /**
      * Inserts {@code separator} and the page to its right into the branch at {@code fromDepth}. Splits propagate upwards, and may create a new root.
      */
-    private void insertSeparator(final int fromDepth, final int rightPageId) {
+    private long insertSeparator(final int fromDepth, final int rightPageId) {
         int childId = rightPageId;
         for (int depth = fromDepth; depth >= 0; depth--) {
             final long page = path.pages[depth];
@@ -261,7 +288,7 @@ final class TreeShape {
             arena.beforeChange(path.pageIds[depth]);
             if (editor.prepare(page, separator, 0) || editor.adoptPrefix(page, separator) && editor.prepare(page, separator, 0)) {
                 editor.insertAt(page, index, separator, childId, 0);
-                return;
+                return 0;
             }
             childId = splitBranch(page, depth, index, childId);
             SubtreeSizes.afterSplit(arena, page, arena.address(childId));
@@ -276,6 +303,7 @@ final class TreeShape {
         PageStateException.check(editor.prepare(newRoot, separator, 0), "an empty root has no room for a separator");
         editor.insertAt(newRoot, 1, separator, childId, 0);
         root.pageId = newRootId;
+        return 0;
     }
 
     /**
@@ -286,7 +314,7 @@ final class TreeShape {
      */
     private int splitBranch(final long left, final int depth, final int index, final int childId) {
         final int count = SlottedPage.count(left);
-        final int point = splitPoint.choose(left, path.isRightmost(depth), index, separator, 0);
+        final int point = splitPoint.choose(left, index == count && path.isRightmost(depth), index, separator, 0);
         final int rightId = arena.allocate(TYPE_BRANCH, PageDescriptor.level(left));
         final long right = arena.address(rightId);
         editor.inheritPrefix(right, left);

@@ -39,6 +39,32 @@ final class SpaceTest {
         }
     }
 
+    @Test
+    void shouldFillLeavesWithAscendingKeysBetweenExistingOnes() {
+        for (final int existing : new int[]{1, 7}) {
+            begin(6_000, Order.ASCENDING);
+            for (int i = 1; i <= existing; i++) {
+                put(i * keys.length / existing - 1, 300);
+            }
+            for (int i = 0; i < keys.length; i++) {
+                put(i, 300);
+            }
+            assertRatio(1.2, "ascending keys between " + existing + " others");
+        }
+    }
+
+    @Test
+    void shouldNotLeaveLeavesEmptyWhenAscendingKeysTurnToDescending() {
+        for (int turn = 100; turn < 115; turn++) {
+            begin(600, Order.ASCENDING);
+            put(keys.length - 1, 300);
+            for (int i = 0; i < keys.length - 1; i++) {
+                put(i < turn ? i : keys.length - 2 - (i - turn), 300);
+            }
+            assertRatio(RATIO_MAX, "a turn after " + turn + " keys");
+        }
+    }
+
     /** Steps of 4 %, and the lengths at which one entry fewer fits into a leaf or a value needs one page more, which are the worst. */
     @Test
     @Tag("full")

@@ -106,10 +106,12 @@ final class TreeModel {
             removeRange(table);
         } else if (choice < 160) {
             checkCursor(tables.table("table-" + table).cursor(), contents.get(table));
+        } else if (choice < 166) {
+            putAscending(table);
         } else if (choice < 2000) {
             get(table);
         } else if (choice < (shrinking ? 3500 : 7500)) {
-            put(table);
+            put(table, randomKey());
         } else if (choice < 7600) {
             append(table);
         } else {
@@ -155,8 +157,26 @@ final class TreeModel {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private void put(final int table) {
-        final String k = randomKey();
+    /** Puts keys in order among the existing ones, with a few other changes in between, and removes most of them again. */
+    private void putAscending(final int table) {
+        final String start = randomKey();
+        final String prefix = PageFormat.version(arena) > 1 ? start : start.substring(0, Math.min(start.length(), keyLengthMax - 2));
+        final TreeMap<String, byte[]> content = contents.get(table);
+        final int count = random.nextInt(120);
+        for (int i = 0; i < count; i++) {
+            put(table, prefix + (char)(i / 3 + '0') + (i % 3 == 0 ? "" : i % 3));
+            if (random.nextInt(60) == 0) {
+                remove(table);
+            }
+        }
+        checkCursor(tables.table("table-" + table).cursor(), content);
+        for (int i = 0; i < count; i += 1 + random.nextInt(8) / 7) {
+            final String k = prefix + (char)(i / 3 + '0') + (i % 3 == 0 ? "" : i % 3);
+            assertEquals(content.remove(k) != null, tables.table("table-" + table).remove(key, 0, load(key, k)));
+        }
+    }
+
+    private void put(final int table, final String k) {
         final byte[] v = randomValue();
         final int keyLength = load(key, k);
         value.putBytes(3, v);
@@ -365,7 +385,7 @@ final class TreeModel {
             final byte[][] images = new byte[1 << 20][];
             tables.forEachPage(base, 0, (pageId, address, epoch, type) -> images[pageId] = image(address));
             for (int i = 0; i < 50; i++) {
-                put(random.nextInt(TABLES));
+                put(random.nextInt(TABLES), randomKey());
                 remove(random.nextInt(TABLES));
             }
             final FrozenRoot root = freeze();
