@@ -285,6 +285,32 @@ class PageCacheTest {
     }
 
     @Test
+    void shouldKeepThePagesThatAreReadWhileALoadPassesThroughTheCache() {
+        cache.capacityBytes(2_048 * PAGE_SIZE);
+        try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = blank(cache)) {
+            final BTree tree = state.tables().table("$a");
+            final UnsafeBuffer bytes = new UnsafeBuffer(new byte[PAGE_SIZE / 4]);
+            long misses = 0;
+            for (int number = 1; number <= 15_000; number++) {
+                bytes.putInt(0, Integer.reverseBytes(number));
+                tree.put(bytes, 0, 4, bytes, 0, bytes.capacity());
+                if (number % 1_500 == 0) {
+                    take(store, state, number, true);
+                }
+                // Each of the twenty keys is read once in 200 puts.
+                if (number % 10 == 0) {
+                    final long before = cache.missCount();
+                    bytes.putInt(0, Integer.reverseBytes(number % 200 + 1));
+                    tree.get(bytes, 0, 4, bytes, 4, 4);
+                    misses += cache.missCount() - before;
+                }
+            }
+            assertTrue(cache.evictionCount() > 4_000, cache.evictionCount() + " evictions");
+            assertEquals(0, misses);
+        }
+    }
+
+    @Test
     void shouldTakeFramesFromIdleArenasOfTheSameCache() {
         cache.capacityBytes(256 * PAGE_SIZE);
         final List<TestState> states = new ArrayList<>();

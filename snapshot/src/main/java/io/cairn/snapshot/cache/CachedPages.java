@@ -83,7 +83,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Counts page allocations and modifications. Only the arena's writer updates it. */
     private final AtomicLong modifyCount = new AtomicLong();
     private final AtomicLong freeCount = new AtomicLong();
-    private final AtomicLong retained = new AtomicLong();
     private final AtomicLong retired = new AtomicLong();
     private volatile long[][] table = new long[1][];
     private volatile int pageCount;
@@ -122,10 +121,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Returns a counter that increases whenever a page may have stopped needing its file. */
     long changeCount() {
         return modifyCount.get() + freeCount.get();
-    }
-
-    public long retainedBytes() {
-        return retained.get() * pool.pageSize;
     }
 
     /** Returns the number of frames that hold old page versions, whether or not those are also in a snapshot. */
@@ -213,18 +208,24 @@ public final class CachedPages implements PageMemory, MissTimes {
             StackProbe.require(MISS_STACK_FRAMES, pageId);
         }
         if (!VirtualThreads.isCurrent()) {
-            return readAndInstall(pageId, entry);
+            return readAndInstall(pageId, entry, null, true);
         }
         final long[] frame = new long[1];
-        VirtualThreads.runPinned(() -> frame[0] = readAndInstall(pageId, entry));
+        VirtualThreads.runPinned(() -> frame[0] = readAndInstall(pageId, entry, null, true));
         return frame[0];
     }
 
-    private long readAndInstall(final int pageId, final long entry) {
+    /**
+     * @param run is tried before the page's file; may be null.
+     * @param isNeeded false to return 0 after a failed read, instead of retrying it and reporting damage.
+     */
+    private long readAndInstall(final int pageId, final long entry, final CacheWarmer.Run run, final boolean isNeeded) {
         final long frame = acquire(pageId, entry);
         boolean isInstalled = false;
         try {
-            isInstalled = read(pageId, entry, frame) && replace(pageId, entry, frame | CLEAN);
+            final boolean isRead = run != null && run.tryDecode(locations, pageId, frame, pool.pageSize) ||
+                (isNeeded ? read(pageId, entry, frame) : locations.tryRead(pageId, frame));
+            isInstalled = isRead && replace(pageId, entry, frame | CLEAN);
             return isInstalled ? frame : 0;
         } finally {
             if (!isInstalled) {
@@ -445,10 +446,15 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    /** Flags a page that a snapshot has written and still pins. The page's next modification clears the flag. Runs on the store's thread. */
+    /**
+     * Flags a page that a snapshot has written and still pins. The page's next modification clears the flag. Runs on the store's thread.
+     *
+     * <p>This also clears the reference bit, which the CLOCK hand skips in dirty pages. Otherwise the hand would find no victim after a snapshot of a
+     * load, and would clear all bits and evict at once, including the pages that readers use.
+     */
     public void onWritten(final int pageId) {
         long entry = entry(pageId);
-        while (entry > 0 && (entry & STATE) != CLEAN && !replace(pageId, entry, entry | WRITTEN)) {
+        while (entry > 0 && (entry & STATE) != CLEAN && !replace(pageId, entry, entry & ~REFERENCED | WRITTEN)) {
             entry = entry(pageId);
         }
     }
@@ -521,38 +527,16 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Loads a page from a buffered run, or from its file if the run does not hold it intact. Returns false if the page is not on disk. */
     boolean loadFrom(final int pageId, final CacheWarmer.Run run) {
         final long entry = entry(pageId);
-        if (!isOnDisk(entry)) {
-            return false;
+        if (isOnDisk(entry)) {
+            readAndInstall(pageId, entry, run, true);
         }
-        final long frame = acquire(pageId, entry);
-        boolean isInstalled = false;
-        try {
-            isInstalled = (run.tryDecode(locations, pageId, frame, pool.pageSize) || read(pageId, entry, frame)) &&
-                replace(pageId, entry, frame | CLEAN);
-            return true;
-        } finally {
-            if (!isInstalled) {
-                pool.releaseUnused(frame);
-            }
-        }
+        return isOnDisk(entry);
     }
 
     @Override
     public boolean tryLoad(final int pageId) {
         final long entry = entry(pageId);
-        if (!isOnDisk(entry)) {
-            return false;
-        }
-        final long frame = acquire(pageId, entry);
-        boolean isInstalled = false;
-        try {
-            isInstalled = locations.tryRead(pageId, frame) && replace(pageId, entry, frame | CLEAN);
-            return isInstalled;
-        } finally {
-            if (!isInstalled) {
-                pool.releaseUnused(frame);
-            }
-        }
+        return isOnDisk(entry) && readAndInstall(pageId, entry, null, false) != 0;
     }
 
     boolean isOnDisk(final int pageId) {
@@ -645,7 +629,6 @@ public final class CachedPages implements PageMemory, MissTimes {
             dirty.getAndAdd(delta);
             pool.dirty.getAndAdd(delta);
         } else if (state == RETAINED) {
-            retained.getAndAdd(delta);
             pool.retained.getAndAdd(delta);
         } else if (state == IDLE) {
             pool.idle.getAndAdd(delta);
