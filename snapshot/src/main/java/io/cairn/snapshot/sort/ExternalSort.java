@@ -9,8 +9,8 @@ import org.agrona.collections.Int2ObjectHashMap;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -18,9 +18,9 @@ import java.util.stream.Stream;
  * Passes rows to a sink in as few ascending sequences as its memory and disk allow, normally one. The sink gets every row once, and rows with the
  * same key in the order in which they were added. One thread calls it at a time. After an exception, only {@link #close} may be called.
  *
- * <p>The caller fills one buffer while the <i>sorter</i> thread sorts the other and spills it as a run. The sorter merges the runs at the end, and
- * also when it has no memory for another run or no disk space. Another thread calls the sink meanwhile. As long as each table's rows arrive in order,
- * they go straight to the sink.
+ * <p>The caller fills one buffer while the <i>sorter</i> thread sorts the other and spills it as a run. A caller that would have to wait sorts its
+ * buffer itself. The sorter merges the runs at the end, and also when it has no memory for another run or no disk space. Another thread calls the
+ * sink meanwhile. As long as each table's rows arrive in order, they go straight to the sink.
  */
 public final class ExternalSort implements AutoCloseable {
     /** The longest key, which must fit into one block together with the header of its row. */
@@ -38,9 +38,10 @@ public final class ExternalSort implements AutoCloseable {
     /** Owner: the caller. The sorter may be using {@link #handedOver}. */
     private RowBuffer filling;
     private RowBuffer handedOver;
-
-    /** The sorter owns the fields below. This one has the last row of each table without its value, and is null once a row was out of order. */
+    /** The last row of each table without its value; null once a row was out of order. Owner: the caller. */
     private Int2ObjectHashMap<ExpandableArrayBuffer> lastRows = new Int2ObjectHashMap<>();
+
+    /** The sorter owns the fields below. */
     private final List<SortedRun> runs = new ArrayList<>();
     private final List<RowBuffer> merged;
     /** Null while nothing is spilled. */
@@ -95,8 +96,13 @@ public final class ExternalSort implements AutoCloseable {
     }
 
     private void handOver(final boolean isLast, final Runnable whileWaiting) {
-        sorter.await(0, whileWaiting);
         final RowBuffer rows = filling;
+        final boolean isInOrder = continuesInOrder(rows);
+        final boolean isSortedHere = !isInOrder && sorter.isBusy();
+        if (isSortedHere) {
+            rows.sort();
+        }
+        sorter.await(0, whileWaiting);
         filling = handedOver;
         handedOver = rows;
         if (isLast) {
@@ -104,7 +110,11 @@ public final class ExternalSort implements AutoCloseable {
         }
         sorter.add(() -> {
             try {
-                consume(rows, isLast);
+                if (isInOrder) {
+                    sink.accept(rows);
+                } else {
+                    consume(rows, isSortedHere, isLast);
+                }
                 rows.clear();
             } catch (final RuntimeException | Error ex) {
                 // Free the disk now, because the caller may take long to notice.
@@ -114,12 +124,10 @@ public final class ExternalSort implements AutoCloseable {
         });
     }
 
-    private void consume(final RowBuffer rows, final boolean isLast) {
-        if (continuesInOrder(rows)) {
-            sink.accept(rows);
-            return;
+    private void consume(final RowBuffer rows, final boolean isSorted, final boolean isLast) {
+        if (!isSorted) {
+            rows.sort();
         }
-        rows.sort();
         final boolean isOnlyRun = isLast && runs.isEmpty();
         if (isOnlyRun || rows.count() == 0 || !trySpill(rows)) {
             merge();
@@ -165,15 +173,14 @@ public final class ExternalSort implements AutoCloseable {
     private void merge() {
         final ByteBuffer blocks = NativeMemory.allocate(runs.size() * SpillFile.BLOCK_BYTES);
         try {
-            final PriorityQueue<SortedRun> heads = new PriorityQueue<>();
-            for (final SortedRun run : runs) {
-                run.open(blocks.slice(heads.size() * SpillFile.BLOCK_BYTES, SpillFile.BLOCK_BYTES));
-                heads.add(run);
+            for (int i = 0; i < runs.size(); i++) {
+                runs.get(i).open(blocks.slice(i * SpillFile.BLOCK_BYTES, SpillFile.BLOCK_BYTES));
             }
-            for (int turn = 0; !heads.isEmpty(); turn = (turn + 1) % MERGED_BUFFERS) {
+            Collections.sort(runs);
+            for (int turn = 0; !runs.isEmpty(); turn = (turn + 1) % MERGED_BUFFERS) {
                 writer.await(MERGED_BUFFERS - 1, NOTHING);
                 final RowBuffer rows = merged.get(turn);
-                fill(rows, heads);
+                fill(rows);
                 spillBytes = file.heldBytes();
                 writer.add(() -> sink.accept(rows));
             }
@@ -184,12 +191,13 @@ public final class ExternalSort implements AutoCloseable {
         writer.await(0, NOTHING);
     }
 
-    private static void fill(final RowBuffer rows, final PriorityQueue<SortedRun> heads) {
+    /** Keeps the runs sorted by their current rows, which takes half the comparisons of a heap. */
+    private void fill(final RowBuffer rows) {
         rows.clear();
-        while (!heads.isEmpty() && rows.hasRoom(heads.peek().rowBytes())) {
-            final SortedRun run = heads.poll();
+        while (!runs.isEmpty() && rows.hasRoom(runs.get(0).rowBytes())) {
+            final SortedRun run = runs.remove(0);
             if (run.moveRowTo(rows)) {
-                heads.add(run);
+                runs.add(~Collections.binarySearch(runs, run), run);
             }
         }
     }

@@ -28,6 +28,8 @@ public final class RowBuffer {
     private static final int KEY_OFFSET = SORT_KEY_OFFSET + Integer.BYTES;
     /** Bounds the number of rows, and so keeps the heap array of entries below a sixteenth of the capacity. */
     private static final int BYTES_PER_ENTRY = 128;
+    /** A buffer of this size uses huge pages, because sorting and spilling visit its rows at random. */
+    private static final int HUGE_PAGES_BYTES_MIN = 8 << 20;
     private static final int OFFSET_BITS = 29;
     private static final int REMAINING_BITS = 3;
     /** The remaining length that is recorded for a key with bytes after the current digit. */
@@ -40,6 +42,8 @@ public final class RowBuffer {
     private long[] entries = new long[0];
     private int count;
     private int usedBytes;
+    /** The length of the prefix that the sort keys of all {@link #add added} rows share. */
+    private int commonBytes;
 
     RowBuffer(final int capacityBytes) {
         this.capacityBytes = capacityBytes;
@@ -61,20 +65,25 @@ public final class RowBuffer {
     /** Compares the sort keys of the rows at two offsets. */
     static int compare(final DirectBuffer one, final int oneRow, final DirectBuffer other, final int otherRow) {
         final int end = Math.min(headBytes(one, oneRow), headBytes(other, otherRow));
+        final int at = commonHeadEnd(one, oneRow, other, otherRow);
+        return at < end ? Byte.compareUnsigned(one.getByte(oneRow + at), other.getByte(otherRow + at)) :
+            headBytes(one, oneRow) - headBytes(other, otherRow);
+    }
+
+    /** Returns the offset within two rows at which their sort keys first differ, or the shorter one ends. */
+    private static int commonHeadEnd(final DirectBuffer one, final int oneRow, final DirectBuffer other, final int otherRow) {
+        final int end = Math.min(headBytes(one, oneRow), headBytes(other, otherRow));
         int at = SORT_KEY_OFFSET;
         for (; at + Long.BYTES <= end; at += Long.BYTES) {
-            final int order = Long.compareUnsigned(one.getLong(oneRow + at, BIG_ENDIAN), other.getLong(otherRow + at, BIG_ENDIAN));
-            if (order != 0) {
-                return order;
+            final long difference = one.getLong(oneRow + at, BIG_ENDIAN) ^ other.getLong(otherRow + at, BIG_ENDIAN);
+            if (difference != 0) {
+                return at + Long.numberOfLeadingZeros(difference) / Byte.SIZE;
             }
         }
-        for (; at < end; at++) {
-            final int order = Byte.compareUnsigned(one.getByte(oneRow + at), other.getByte(otherRow + at));
-            if (order != 0) {
-                return order;
-            }
+        while (at < end && one.getByte(oneRow + at) == other.getByte(otherRow + at)) {
+            at++;
         }
-        return headBytes(one, oneRow) - headBytes(other, otherRow);
+        return at;
     }
 
     /** An empty buffer has room for a row of any length, and grows for it. */
@@ -90,13 +99,15 @@ public final class RowBuffer {
         bytes.putInt(row + SORT_KEY_OFFSET, tableId, BIG_ENDIAN);
         bytes.putBytes(row + KEY_OFFSET, key);
         bytes.putBytes(row + KEY_OFFSET + key.length, value);
+        commonBytes = Math.min(row == 0 ? Integer.MAX_VALUE : commonBytes, commonHeadEnd(bytes, 0, bytes, row) - SORT_KEY_OFFSET);
     }
 
     /** Appends a row for which the buffer {@link #hasRoom}, and returns the offset at which the caller must write it. */
     int claim(final int rowBytes) {
         if (count == 0 && rowBytes + Integer.BYTES > bytes.capacity()) {
             release();
-            bytes.wrap(NativeMemory.allocate(Math.max(capacityBytes, rowBytes) + Integer.BYTES));
+            final int length = Math.max(capacityBytes, rowBytes) + Integer.BYTES;
+            bytes.wrap(length < HUGE_PAGES_BYTES_MIN ? NativeMemory.allocate(length) : NativeMemory.allocateForDirectIo(length));
         }
         if (count == entries.length) {
             entries = Arrays.copyOf(entries, Math.max(BYTES_PER_ENTRY, 2 * count));
@@ -113,7 +124,7 @@ public final class RowBuffer {
      */
     void sort() {
         final IntArrayList ranges = new IntArrayList();
-        push(ranges, 0, count, 0);
+        push(ranges, 0, count, commonBytes);
         while (!ranges.isEmpty()) {
             final int depth = ranges.popInt();
             final int to = ranges.popInt();

@@ -2,20 +2,23 @@ package io.cairn.snapshot.sort;
 
 import org.agrona.LangUtil;
 
+import java.util.ArrayDeque;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
-/** Runs tasks in order on a thread that exists while there are any. After one has failed, the others are skipped. One thread adds tasks at a time. */
+/** Runs tasks in order on a thread that exists while there are any. After one has failed, the others are skipped. One thread calls it at a time. */
 final class TaskQueue {
     private static final long WAIT_STEP_MS = 50;
 
     /** Null if tasks run on the thread that adds them. */
     private final ThreadPoolExecutor executor;
-    /** The tasks that have not ended, and the first failure. Guarded by this object's monitor. */
-    private int unfinishedCount;
-    private Throwable failure;
+    /** The tasks that {@link #await} has not seen to succeed. Each begins when the previous one has succeeded. */
+    private final ArrayDeque<CompletableFuture<Void>> tasks = new ArrayDeque<>();
 
     TaskQueue(final String threadName, final boolean hasThread) {
         executor = !hasThread ? null : new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), work -> {
@@ -25,77 +28,49 @@ final class TaskQueue {
         });
     }
 
-    synchronized void add(final Runnable task) {
+    void add(final Runnable task) {
         if (executor == null) {
             task.run();
         } else {
-            executor.execute(() -> run(task));
-            unfinishedCount++;
+            tasks.add(last().thenRunAsync(task, executor));
         }
     }
 
-    private void run(final Runnable task) {
-        Throwable outcome = failure();
-        try {
-            if (outcome == null) {
-                task.run();
-            }
-        } catch (final RuntimeException | Error ex) {
-            outcome = ex;
-        }
-        synchronized (this) {
-            failure = outcome;
-            unfinishedCount--;
-            notifyAll();
-        }
+    private CompletableFuture<Void> last() {
+        return tasks.isEmpty() ? CompletableFuture.completedFuture(null) : tasks.getLast();
     }
 
-    private synchronized Throwable failure() {
-        return failure;
+    boolean isBusy() {
+        return !last().isDone();
     }
 
     /**
-     * Waits until at most {@code countMax} tasks are unfinished, and throws the failure of any task.
+     * Waits for all but the last {@code countMax} tasks, and throws the failure of any of them.
      *
      * @param whileWaiting runs several times a second, and may throw.
      * @throws CancellationException if this thread is interrupted; it stays so.
      */
     void await(final int countMax, final Runnable whileWaiting) {
-        try {
-            while (!awaitStep(countMax)) {
+        while (tasks.size() > countMax) {
+            try {
+                tasks.getFirst().get(WAIT_STEP_MS, TimeUnit.MILLISECONDS);
+                tasks.poll();
+            } catch (final TimeoutException stillRunning) {
                 whileWaiting.run();
+            } catch (final ExecutionException ex) {
+                LangUtil.rethrowUnchecked(ex.getCause());
+            } catch (final InterruptedException ex) {
+                Thread.currentThread().interrupt();
+                throw new CancellationException("the thread was interrupted");
             }
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new CancellationException("the thread was interrupted");
         }
-        if (failure() != null) {
-            LangUtil.rethrowUnchecked(failure());
-        }
-    }
-
-    private synchronized boolean awaitStep(final int countMax) throws InterruptedException {
-        if (unfinishedCount > countMax) {
-            wait(WAIT_STEP_MS);
-        }
-        return unfinishedCount <= countMax;
     }
 
     /** Waits for all tasks, even if this thread is interrupted, and ends the thread. */
-    synchronized void close() {
-        boolean isInterrupted = false;
-        while (unfinishedCount > 0) {
-            try {
-                wait();
-            } catch (final InterruptedException ex) {
-                isInterrupted = true;
-            }
-        }
+    void close() {
+        last().exceptionally(failure -> null).join();
         if (executor != null) {
             executor.shutdown();
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 }
