@@ -76,8 +76,17 @@ public final class KeyValueStateMachine implements StateMachine {
         }
         flush();
         switch (templateId) {
-            case PutDecoder.TEMPLATE_ID, DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID,
-                PutIfAbsentDecoder.TEMPLATE_ID, DeleteRangeDecoder.TEMPLATE_ID -> applyToTable(templateId, entry, reply);
+            case PutDecoder.TEMPLATE_ID -> {
+                // No method of its own: a put must reach the tree within sixteen frames of its caller.
+                final BTree tree = tables.tree(reader.tableId());
+                if (tree == null) {
+                    reply.only(ApplyStatus.UNKNOWN_TABLE);
+                } else {
+                    operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
+                }
+            }
+            case DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID, PutIfAbsentDecoder.TEMPLATE_ID,
+                DeleteRangeDecoder.TEMPLATE_ID -> applyToTable(templateId, entry, reply);
             case BatchDecoder.TEMPLATE_ID -> batches.apply(reader.batch(), entry, reply);
             case CreateTableDecoder.TEMPLATE_ID -> createTable(entry, reply);
             case DropTableDecoder.TEMPLATE_ID -> dropTable(entry, reply);
@@ -285,7 +294,6 @@ public final class KeyValueStateMachine implements StateMachine {
             return;
         }
         switch (templateId) {
-            case PutDecoder.TEMPLATE_ID -> operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
             case DeleteDecoder.TEMPLATE_ID -> {
                 if (!operations.delete(tree, reader.key(), entry)) {
                     reply.only(ApplyStatus.NOT_FOUND);
