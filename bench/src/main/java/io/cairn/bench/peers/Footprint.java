@@ -1,5 +1,6 @@
 package io.cairn.bench.peers;
 
+import io.cairn.bench.process.Programs;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
 
@@ -11,7 +12,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -31,7 +31,6 @@ public final class Footprint {
     /** The address range of a heap space. ParallelGC and SerialGC print a third address in the middle, and G1 does not. */
     private static final Pattern HEAP_SPACE = Pattern.compile("\\[0x([0-9a-f]+),(?: ?0x[0-9a-f]+,)? ?0x([0-9a-f]+)\\)");
     private static final Pattern MAPPING = Pattern.compile("^([0-9a-f]+)-([0-9a-f]+) .*");
-    private static final long DU_TIMEOUT_SECONDS = 60;
     private static final int UNKNOWN = 0;
 
     private Footprint() {
@@ -132,16 +131,10 @@ public final class Footprint {
     /** Returns the disk space allocated to the directory's files. File lengths would overstate it for sparse files. */
     public static long diskBytes(final Path directory) {
         try {
-            final Process du = new ProcessBuilder("du", "-s", "-B1", directory.toString()).redirectErrorStream(true).start();
-            final List<String> words = List.of(new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\\s+"));
-            if (du.waitFor(DU_TIMEOUT_SECONDS, TimeUnit.SECONDS) && du.exitValue() == 0) {
-                return Long.parseLong(words.get(0));
-            }
+            return Long.parseLong(Programs.require("du", "-s", "-B1", directory.toString()).split(" ")[0]);
         } catch (final IOException | NumberFormatException ex) {
             // If du is unavailable, fall back to summing file lengths.
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
+            return MachineFacts.directoryBytes(directory);
         }
-        return MachineFacts.directoryBytes(directory);
     }
 }

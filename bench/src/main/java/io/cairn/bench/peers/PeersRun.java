@@ -1,6 +1,7 @@
 package io.cairn.bench.peers;
 
 import io.cairn.bench.baseline.JitterMeter;
+import io.cairn.bench.process.Programs;
 import io.cairn.bench.report.Result;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
@@ -9,13 +10,13 @@ import org.agrona.concurrent.SystemNanoClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
  * reported and gets no more turns. Not thread-safe.
  */
 public final class PeersRun {
-    private static final long SYNC_TIMEOUT_SECONDS = 60;
+    private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(60);
 
     private final PeersPlan plan;
     private final Path directory;
@@ -56,15 +57,6 @@ public final class PeersRun {
     /** Sets what measures the baselines that depend on a recorded round. It receives that round's results, while all peers are idle. */
     public void afterRound(final Consumer<List<Result>> baselines) {
         afterRound = baselines;
-    }
-
-    /**
-     * Measures the peers without fsync and then with fsync. The peers must not be open.
-     *
-     * @throws IOException if a directory cannot be created or emptied.
-     */
-    public void run(final List<Peer> peers) throws IOException {
-        run(peers, List.of(false, true));
     }
 
     /**
@@ -157,17 +149,8 @@ public final class PeersRun {
 
     /** Writes back the file system's dirty pages, so that write-back from earlier turns or from setup does not disturb the measurement. */
     private void syncFileSystem() {
-        try {
-            final Process sync = new ProcessBuilder("sync", "-f", directory.toString())
-                .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-            if (!sync.waitFor(SYNC_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                sync.destroyForcibly();
-            }
-        } catch (final IOException ex) {
-            // The sync program is unavailable, so leave write-back to the kernel.
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-        }
+        // If the program is unavailable, write-back is left to the kernel.
+        Programs.succeeds(SYNC_TIMEOUT, List.of("sync", "-f", directory.toString()));
     }
 
     private static Result withPeerFields(final Result result, final Peer peer, final boolean isSynced) {

@@ -69,7 +69,7 @@ final class PeersRunTest {
 
     private PeersRun run(final Peer... peers) throws IOException {
         final PeersRun run = new PeersRun(PLAN, directory, title -> { }, () -> diary.add("machine"));
-        run.run(List.of(peers));
+        run.run(List.of(peers), List.of(false, true));
         return run;
     }
 

@@ -1,15 +1,16 @@
 package io.cairn.bench.baseline;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.process.Threads;
 import org.HdrHistogram.Histogram;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -23,6 +24,7 @@ public final class ConcurrentFsync implements AutoCloseable {
     }
 
     private static final int WARM_UP = 20;
+    private static final long TIMEOUT_NS = TimeUnit.HOURS.toNanos(1);
 
     private final List<FsyncBaseline> baselines = new ArrayList<>();
     private final Histogram histogram = LatencyRecorder.newHistogram();
@@ -64,7 +66,7 @@ public final class ConcurrentFsync implements AutoCloseable {
         final Thread[] running = new Thread[threads];
         for (int i = 0; i < threads; i++) {
             final int thread = i;
-            running[i] = new Thread(() -> {
+            running[i] = Threads.startDaemon("force-floor-" + i, () -> {
                 try {
                     for (int round = 0; round < rounds && start.arriveAndAwaitAdvance() >= 0; round++) {
                         final long startNs = System.nanoTime();
@@ -76,25 +78,15 @@ public final class ConcurrentFsync implements AutoCloseable {
                     failure.compareAndSet(null, ex instanceof IOException checked ? checked : new IOException(ex.getMessage(), ex));
                     start.forceTermination();
                 }
-            }, "force-floor-" + i);
-            running[i].start();
+            });
         }
         for (final Thread thread : running) {
-            join(thread);
+            Threads.join(thread, TIMEOUT_NS);
         }
         if (failure.get() != null) {
             throw failure.get();
         }
         return elapsedNs;
-    }
-
-    private static void join(final Thread thread) {
-        try {
-            thread.join();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new UncheckedIOException(new IOException("interrupted while the disk was measured", ex));
-        }
     }
 
     private void record(final long[][] elapsedNs) {

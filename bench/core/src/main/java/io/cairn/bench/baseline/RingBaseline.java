@@ -1,14 +1,15 @@
 package io.cairn.bench.baseline;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.process.BackgroundLoop;
 import org.HdrHistogram.Histogram;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.MessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
 import java.nio.ByteBuffer;
-import java.util.function.BooleanSupplier;
 
 /**
  * Baseline for any reply from another thread: the round trip of one message between two busy-spinning threads over two Agrona one-to-one ring
@@ -22,18 +23,26 @@ public final class RingBaseline {
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
     private final int messageBytes;
-    private final OneToOneRingBuffer requests;
-    private final OneToOneRingBuffer replies;
+    private final OneToOneRingBuffer requests = newRing();
+    private final OneToOneRingBuffer replies = newRing();
     private final Histogram histogram = LatencyRecorder.newHistogram();
     private final Histogram rateHistogram = LatencyRecorder.newHistogram();
-    private volatile boolean isRunning;
+    private final UnsafeBuffer message;
+    private final BackgroundLoop echo = new BackgroundLoop("ring-floor-echo", this::echoOnce);
+    private final MessageHandler onRequest = this::reply;
+    private final MessageHandler onEcho = (type, buffer, index, length) -> received = buffer.getLong(index);
+    private long sequence;
     private long received;
 
     /** Allocates the ring buffers for requests and replies of {@code messageBytes} each. */
     public RingBaseline(final int messageBytes) {
         this.messageBytes = messageBytes;
-        requests = newRing();
-        replies = newRing();
+        message = new UnsafeBuffer(ByteBuffer.allocateDirect(messageBytes));
+    }
+
+    /** Returns the thread that echoes the messages. It must run during a {@link #roundTrip}. */
+    public BackgroundLoop echo() {
+        return echo;
     }
 
     private static OneToOneRingBuffer newRing() {
@@ -57,20 +66,15 @@ public final class RingBaseline {
     }
 
     private void withEchoThread(final Runnable measurement) {
-        isRunning = true;
-        final Thread echo = new Thread(() -> echo(requests, replies, () -> isRunning), "ring-floor-echo");
-        echo.setDaemon(true);
         echo.start();
         try {
             measurement.run();
         } finally {
-            isRunning = false;
-            join(echo);
+            echo.stop();
         }
     }
 
     private void sendOnSchedule(final long intervalNs, final long durationNs) {
-        final UnsafeBuffer message = new UnsafeBuffer(ByteBuffer.allocateDirect(messageBytes));
         final MessageHandler onReply = (type, buffer, index, length) ->
             rateHistogram.recordValue(Math.min(System.nanoTime() - buffer.getLong(index), LatencyRecorder.HIGHEST_NS));
         final long startNs = System.nanoTime();
@@ -91,47 +95,40 @@ public final class RingBaseline {
     }
 
     private void pingPong(final long durationNs, final boolean isRecording) {
-        final UnsafeBuffer message = new UnsafeBuffer(ByteBuffer.allocateDirect(messageBytes));
-        final MessageHandler onReply = (type, buffer, index, length) -> received = buffer.getLong(index);
         final long startNs = System.nanoTime();
         long sentNs = startNs;
-        for (long sequence = 1; sentNs - startNs < durationNs; sequence++) {
+        while (sentNs - startNs < durationNs) {
             sentNs = System.nanoTime();
-            message.putLong(0, sequence);
-            while (!requests.write(MESSAGE_TYPE, message, 0, messageBytes)) {
-                Thread.onSpinWait();
-            }
-            while (received != sequence) {
-                if (replies.read(onReply, 1) == 0) {
-                    Thread.onSpinWait();
-                }
-            }
+            roundTrip();
             if (isRecording) {
                 histogram.recordValue(Math.min(System.nanoTime() - sentNs, LatencyRecorder.HIGHEST_NS));
             }
         }
-        received = 0;
     }
 
-    /** Copies each request to {@code replies}, spinning while idle, until {@code isRunning} returns false. */
-    public static void echo(final OneToOneRingBuffer requests, final OneToOneRingBuffer replies, final BooleanSupplier isRunning) {
-        final MessageHandler onRequest = (type, buffer, index, length) -> {
-            while (!replies.write(type, buffer, index, length)) {
-                Thread.onSpinWait();
-            }
-        };
-        while (isRunning.getAsBoolean()) {
-            if (requests.read(onRequest, 1) == 0) {
+    /** Sends one message, spins until its echo arrives, and returns its number. */
+    public long roundTrip() {
+        message.putLong(0, ++sequence);
+        while (!requests.write(MESSAGE_TYPE, message, 0, messageBytes)) {
+            Thread.onSpinWait();
+        }
+        while (received != sequence) {
+            if (replies.read(onEcho, 1) == 0) {
                 Thread.onSpinWait();
             }
         }
+        return received;
     }
 
-    private static void join(final Thread thread) {
-        try {
-            thread.join();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
+    private void echoOnce() {
+        if (requests.read(onRequest, 1) == 0) {
+            Thread.onSpinWait();
+        }
+    }
+
+    private void reply(final int type, final DirectBuffer buffer, final int index, final int length) {
+        while (!replies.write(type, buffer, index, length)) {
+            Thread.onSpinWait();
         }
     }
 

@@ -1,16 +1,19 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.process.Programs;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Evicts files from the OS page cache before a cold-start measurement, and times {@code cat} on them as a baseline. */
 final class ColdCache {
     private static final Path DROP = Path.of("/proc/sys/vm/drop_caches");
     private static final int FILES_PER_PROCESS = 64;
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     /** The outcome of an attempt to evict files from the page cache. */
     enum State {
@@ -27,7 +30,7 @@ final class ColdCache {
 
     /** Writes back dirty pages, then drops the entire page cache if permitted, and otherwise evicts only the given files. */
     static State drop(final List<Path> files) {
-        if (run(List.of("sync")) == 0 && Files.isWritable(DROP)) {
+        if (Programs.succeeds(TIMEOUT, List.of("sync")) && Files.isWritable(DROP)) {
             try {
                 Files.writeString(DROP, "1\n");
                 return State.DROPPED;
@@ -41,7 +44,7 @@ final class ColdCache {
     private static State evictWithFadvise(final List<Path> files) {
         boolean isAdvised = !files.isEmpty();
         for (final Path file : files) {
-            isAdvised &= run(List.of("dd", "if=" + file, "iflag=nocache", "count=0", "status=none")) == 0;
+            isAdvised &= Programs.succeeds(TIMEOUT, List.of("dd", "if=" + file, "iflag=nocache", "count=0", "status=none"));
         }
         return isAdvised ? State.ADVISED : State.WARM;
     }
@@ -52,29 +55,10 @@ final class ColdCache {
         for (int from = 0; from < files.size(); from += FILES_PER_PROCESS) {
             final List<String> command = new ArrayList<>(List.of("cat"));
             files.subList(from, Math.min(files.size(), from + FILES_PER_PROCESS)).forEach(file -> command.add(file.toString()));
-            if (run(command) != 0) {
+            if (!Programs.succeeds(TIMEOUT, command)) {
                 throw new BenchException("cat cannot be run for comparison: is it installed, and are the files readable?");
             }
         }
         return System.nanoTime() - startNs;
-    }
-
-    private static int run(final List<String> command) {
-        try {
-            final Process process = new ProcessBuilder(command)
-                .redirectOutput(ProcessBuilder.Redirect.to(Path.of("/dev/null").toFile()))
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-            if (process.waitFor(10, TimeUnit.MINUTES)) {
-                return process.exitValue();
-            }
-            process.destroyForcibly();
-            return -1;
-        } catch (final IOException ex) {
-            return -1;
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            return -1;
-        }
     }
 }

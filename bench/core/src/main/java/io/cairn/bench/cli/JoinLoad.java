@@ -7,6 +7,7 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OpenLoop;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.Target;
+import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.client.ReplyStatus;
@@ -14,7 +15,6 @@ import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +33,6 @@ final class JoinLoad {
     private static final long DURATION_MAX_NS = TimeUnit.MINUTES.toNanos(30);
     private static final long DRAIN_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PARK_NS = 20_000;
-    private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
     private final Target target;
     private final EmbeddedTarget client;
@@ -82,14 +81,7 @@ final class JoinLoad {
 
     /** Runs the load until the condition holds. Returns false if {@code durationNs} elapses first. */
     boolean runUntil(final BooleanSupplier condition, final long durationNs) {
-        final long startNs = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - startNs >= durationNs) {
-                return false;
-            }
-            doWork();
-        }
-        return true;
+        return Threads.await(durationNs, this::doWork, condition);
     }
 
     void stop() {
@@ -107,11 +99,8 @@ final class JoinLoad {
         if (recorder.failedCount() > 0) {
             throw new BenchException(recorder.failedCount() + " puts were refused: " + ReplyStatus.explain(client.lastFailedStatus()));
         }
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put(Result.VARIANT, variant);
-        final Result result = new Result(
-            LoadOperation.name(LoadOperation.PUT), "open", rate, histogram.getTotalCount() * (double) NANOS_PER_SECOND / tookNs,
-            histogram.getTotalCount(), Latency.fromHistogram(histogram), null, more);
+        final Result result = new Result(LoadOperation.name(LoadOperation.PUT), "open", rate, histogram.getTotalCount() * 1e9 / tookNs,
+            histogram.getTotalCount(), Latency.fromHistogram(histogram), null, Map.of(Result.VARIANT, variant));
         results.add(result);
         beginPhase();
         return result;

@@ -81,7 +81,7 @@ final class JoinMeasurement {
         if (options.isAway) {
             measureOutages();
         }
-        stateBytes = members.counter(members.leader(), EngineCounter.STATE_LIVE);
+        stateBytes = rig.processes().counter(members.leader(), EngineCounter.STATE_LIVE);
     }
 
     private void measureJoin() {

@@ -7,17 +7,14 @@ import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.raft.Role;
-import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /**
  * Sends admin requests to member processes without interrupting the load: the {@code runLoad} callback runs the load while a reply is pending. Used
@@ -81,25 +78,11 @@ final class JoinMembers {
         return sendRequest(leader, AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, member, address)), false));
     }
 
-    long counter(final int member, final EngineCounter counter) {
-        try (CountersView view = CountersView.open(counters(member))) {
-            return view.samples().stream().filter(sample -> counter == sample.counter()).findFirst().orElseThrow().value();
-        }
-    }
-
-    private Path counters(final int member) {
-        return rig.processes().dataDirectory(member).resolve("counters.dat");
-    }
-
     /** Returns the number and size of the full and incremental snapshots sent, summed over all members. */
     Map<String, Long> transferCounters() {
         final Map<String, Long> sent = new LinkedHashMap<>();
         for (final EngineCounter counter : TRANSFER_COUNTERS) {
-            long sum = 0;
-            for (int member = 0; member < count(); member++) {
-                sum += Files.exists(counters(member)) ? counter(member, counter) : 0;
-            }
-            sent.put(name(counter), sum);
+            sent.put(name(counter), IntStream.range(0, count()).mapToLong(member -> rig.processes().counter(member, counter)).sum());
         }
         return sent;
     }
@@ -121,10 +104,6 @@ final class JoinMembers {
 
     /** Returns the last lines of each member's standard error. */
     List<String> errorTails() {
-        final List<String> tails = new ArrayList<>();
-        for (int member = 0; member < count(); member++) {
-            tails.add("member " + member + ": " + process(member).tail());
-        }
-        return tails;
+        return rig.processes().members().stream().map(member -> "member " + member.id() + ": " + member.tail()).toList();
     }
 }

@@ -59,7 +59,7 @@ final class YcsbClientCommand implements Callable<Integer> {
     private final Progress progress = new Progress();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
         final CommandLine commandLine = spec.commandLine();
         final String letters = workloads.toUpperCase(Locale.ROOT).replace(",", "");
         DataOptions.require(commandLine, letters.matches("[A-F]+"), "--workloads " + workloads + ": give letters of ABCDEF");
@@ -78,7 +78,7 @@ final class YcsbClientCommand implements Callable<Integer> {
         }
     }
 
-    private Document measure(final Path directory, final String letters) throws IOException, InterruptedException {
+    private Document measure(final Path directory, final String letters) throws IOException {
         final String profile;
         final String durability;
         final Map<String, Object> configuration;

@@ -1,6 +1,8 @@
 package io.cairn.bench.cluster;
 
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.process.BackgroundLoop;
+import io.cairn.bench.process.Threads;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ClusterContext;
@@ -18,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
@@ -30,7 +31,6 @@ import java.util.stream.IntStream;
 public final class InvokedCluster implements ClusterRig {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PARK_NS = 300_000;
-    private static final int PORTS = 10;
     /**
      * Driver duty cycles per round over UDP. One cycle reads one datagram per socket, but the leader's socket receives one from each follower, so a
      * single cycle would let a backlog build up.
@@ -40,8 +40,7 @@ public final class InvokedCluster implements ClusterRig {
 
     private final boolean isSharedMemory;
     private final boolean isSecondThread;
-    private final int basePort;
-    private final int memberCount;
+    private final MemberAddresses addresses;
     private final InvokedDriver driver;
     private final SharedSecret secret;
     private final TlsOptions tls;
@@ -56,10 +55,9 @@ public final class InvokedCluster implements ClusterRig {
         final int memberCount, final boolean isSharedMemory, final boolean isSecondThread, final SharedSecret secret, final TlsOptions tls) {
         this.tls = tls;
         this.secret = secret;
-        this.memberCount = memberCount;
         this.isSharedMemory = isSharedMemory;
         this.isSecondThread = isSecondThread;
-        basePort = isSharedMemory ? 0 : LoopbackPorts.findFree(PORTS * memberCount);
+        addresses = isSharedMemory ? MemberAddresses.startingAt(1, memberCount) : MemberAddresses.findFree(memberCount);
         driver = new InvokedDriver();
     }
 
@@ -93,7 +91,7 @@ public final class InvokedCluster implements ClusterRig {
                 cluster.invokedEngines = cluster.engines.toArray(new StorageEngine[0]);
             }
             cluster.pause();
-            cluster.await(() -> cluster.engines.stream().anyMatch(StorageEngine::isLeader));
+            cluster.awaitLeader();
             cluster.client = CairnClient.connect(cluster.clientContext(inFlightMax, mtuLength));
             return cluster;
         } catch (final RuntimeException ex) {
@@ -103,39 +101,25 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     private EngineContext context(final Path directory, final EngineSettings settings, final int id) {
-        final ClusterContext cluster = tls.apply(new ClusterContext()).memberId(id).authenticator(secret);
-        for (int member = 0; member < memberCount; member++) {
-            cluster.member(member, endpoint(member));
-        }
-        if (isSharedMemory) {
-            cluster.sharedMemory(driver.directory());
-        } else {
-            cluster.aeronDirectory(driver.directory());
-        }
-        return settings.context(MemberProcess.dataDirectory(directory, id)).cluster(cluster)
+        final ClusterContext cluster = tls.apply(new ClusterContext()).authenticator(secret);
+        return addresses.context(
+            id, directory, settings, isSharedMemory ? cluster.sharedMemory(driver.directory()) : cluster.aeronDirectory(driver.directory()))
             .set(ConfigKeys.THREADING_MODE, "invoker").set(ConfigKeys.CLUSTER_DRIVER, "external");
-    }
-
-    private String endpoint(final int member) {
-        return "127.0.0.1:" + (basePort + 1 + PORTS * member);
     }
 
     private CairnClientContext clientContext(final int inFlightMax, final int mtuLength) {
         final CairnClientContext context = tls.apply(new CairnClientContext()).invoker(true).authenticator(secret)
             .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH);
-        final int[] ids = IntStream.range(0, memberCount).toArray();
-        return isSharedMemory ? context.sharedMemory(driver.directory(), ids) :
-            context.cluster(String.join(",", IntStream.of(ids).mapToObj(this::endpoint).toList())).aeronDirectory(driver.directory()).mtu(mtuLength);
+        return isSharedMemory ? context.sharedMemory(driver.directory(), IntStream.range(0, engines.size()).toArray()) :
+            context.cluster(addresses.endpoints()).aeronDirectory(driver.directory()).mtu(mtuLength);
     }
 
-    private void await(final BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
-        while (!condition.getAsBoolean()) {
+    private void awaitLeader() {
+        if (!Threads.await(TIMEOUT_NS, PARK_NS, () -> {
             background.checkFailure();
-            if (System.nanoTime() - deadlineNs > 0) {
-                throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NS) + " s");
-            }
-            LockSupport.parkNanos(PARK_NS);
+            return engines.stream().anyMatch(StorageEngine::isLeader);
+        })) {
+            throw new IllegalStateException("the members found no leader within " + TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NS) + " s");
         }
     }
 

@@ -1,14 +1,12 @@
 package io.cairn.bench.cluster;
 
+import io.cairn.bench.process.Threads;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.raft.Role;
-import io.cairn.engine.status.CounterSample;
-import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 
 import java.nio.charset.StandardCharsets;
@@ -24,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -111,16 +108,12 @@ public final class LeaderKills {
      * @param results receives the series for each signal and store count as soon as it is complete.
      */
     public void run(final Consumer<Series> results) {
-        try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), List.of(), READY_TIMEOUT_NS);
+        try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), READY_TIMEOUT_NS);
             CairnClient client = CairnClient.connect(
                 new CairnClientContext().cluster(processes.endpoints()).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
             CairnClient observer = CairnClient.unconnected(new CairnClientContext().cluster(processes.endpoints()).timeout(REQUEST_TIMEOUT))) {
             activeStores = plan.stores().get(0);
-            writer = CompletableFuture.runAsync(() -> write(client), task -> {
-                final Thread thread = new Thread(task, "writer");
-                thread.setDaemon(true);
-                thread.start();
-            });
+            writer = CompletableFuture.runAsync(() -> write(client), task -> Threads.startDaemon("writer", task));
             for (final Signal signal : plan.signals()) {
                 for (final int stores : plan.stores()) {
                     activeStores = stores;
@@ -157,14 +150,14 @@ public final class LeaderKills {
             }
             rounds = rounds + 1;
             if (isThrottled) {
-                park(WRITE_PAUSE_MS);
+                Threads.sleep(TimeUnit.MILLISECONDS.toNanos(WRITE_PAUSE_MS));
             }
         }
     }
 
     private Kill killLeader(final MemberProcesses processes, final CairnClient observer, final Signal signal) {
         awaitSteadyState(processes, observer);
-        park(random.nextInt(KILL_JITTER_MS));
+        Threads.sleep(TimeUnit.MILLISECONDS.toNanos(random.nextInt(KILL_JITTER_MS)));
         final MemberProcess leader = processes.members().get(awaitLeader(processes, 0));
         final Queue<Long> endsNs = new ConcurrentLinkedQueue<>();
         roundEndsNs = endsNs;
@@ -183,8 +176,7 @@ public final class LeaderKills {
         if (signal == Signal.STOP) {
             leader.resume();
         } else {
-            leader.start();
-            leader.awaitReady(READY_TIMEOUT_NS);
+            leader.startAndAwait(READY_TIMEOUT_NS);
         }
         return measureFailover(signalledNs, TimeUnit.MILLISECONDS.toNanos(electedMs - signalledMs), endsNs);
     }
@@ -215,10 +207,7 @@ public final class LeaderKills {
     }
 
     private static long leaderSinceMs(final MemberProcesses processes, final int id) {
-        try (CountersView view = CountersView.open(processes.dataDirectory(id).resolve("counters.dat"))) {
-            return view.samples().stream().filter(sample -> sample.counter() == EngineCounter.LEADER_SINCE).mapToLong(CounterSample::value)
-                .map(TimeUnit.NANOSECONDS::toMillis).sum();
-        }
+        return TimeUnit.NANOSECONDS.toMillis(processes.counter(id, EngineCounter.LEADER_SINCE));
     }
 
     /** Waits until there is a leader and all members have caught up, then lets the writer run at full speed for a second. */
@@ -240,37 +229,25 @@ public final class LeaderKills {
         });
         isThrottled = false;
         final long before = rounds;
-        park(STEADY_MS);
+        Threads.sleep(TimeUnit.MILLISECONDS.toNanos(STEADY_MS));
         await("writes", () -> rounds > before);
     }
 
     private static MemberStatus status(final MemberProcesses processes, final CairnClient observer, final int id) {
         try {
-            final AdminReply reply =
-                observer.administer(processes.endpoints().split(",")[id], AdminRequest.withOperation(AdminRequest.STATUS), REQUEST_TIMEOUT).join();
-            return reply.status();
+            return observer.administer(processes.addresses().get(id), AdminRequest.withOperation(AdminRequest.STATUS), REQUEST_TIMEOUT).join()
+                .status();
         } catch (final CompletionException ex) {
             return null;
         }
     }
 
     private void await(final String what, final BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + READY_TIMEOUT_NS;
-        while (!writer.isCompletedExceptionally() && !condition.getAsBoolean()) {
-            if (System.nanoTime() - deadlineNs > 0) {
-                throw new IllegalStateException("timed out waiting for " + what);
-            }
-            LockSupport.parkNanos(POLL_NS);
+        if (!Threads.await(READY_TIMEOUT_NS, POLL_NS, () -> writer.isCompletedExceptionally() || condition.getAsBoolean())) {
+            throw new IllegalStateException("timed out waiting for " + what);
         }
         if (writer.isCompletedExceptionally()) {
             throw new IllegalStateException("a write failed: " + writer.handle((none, failure) -> failure.getCause().getMessage()).join());
-        }
-    }
-
-    private static void park(final long ms) {
-        final long untilNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ms);
-        while (System.nanoTime() - untilNs < 0) {
-            LockSupport.parkNanos(untilNs - System.nanoTime());
         }
     }
 }

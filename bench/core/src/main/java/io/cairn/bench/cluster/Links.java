@@ -26,7 +26,7 @@ public final class Links {
     static final String MEMBERS = "torture.members";
     static final String PORT = "torture.port";
     /** Number of consecutive ports reserved for each member. */
-    public static final int PORTS = 10;
+    public static final int PORTS = MemberAddresses.PORTS;
 
     private final Path file;
     private final int members;

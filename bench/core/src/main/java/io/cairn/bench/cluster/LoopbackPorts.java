@@ -1,10 +1,17 @@
 package io.cairn.bench.cluster;
 
-import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
+import org.agrona.CloseHelper;
 
-/** Finds ranges of unused UDP ports on the loopback interface. */
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds unused ports on the loopback interface. */
 public final class LoopbackPorts {
     private static final int FIRST = 20_000;
     private static final int COUNT = 12_000;
@@ -27,6 +34,21 @@ public final class LoopbackPorts {
             }
         }
         throw new IllegalStateException("no " + count + " free UDP ports in a row between " + FIRST + " and " + (FIRST + COUNT));
+    }
+
+    /** Returns distinct TCP ports that are currently free. */
+    public static List<Integer> findFreeTcp(final int count) {
+        final List<ServerSocket> sockets = new ArrayList<>();
+        try {
+            while (sockets.size() < count) {
+                sockets.add(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
+            }
+            return sockets.stream().map(ServerSocket::getLocalPort).toList();
+        } catch (final IOException ex) {
+            throw new UncheckedIOException("no TCP port on the loopback is free", ex);
+        } finally {
+            CloseHelper.quietCloseAll(sockets);
+        }
     }
 
     private static boolean areFree(final int port, final int count) {

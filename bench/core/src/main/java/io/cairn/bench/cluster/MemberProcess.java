@@ -1,16 +1,19 @@
 package io.cairn.bench.cluster;
 
+import io.cairn.bench.process.Programs;
+import io.cairn.bench.process.Threads;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -28,7 +31,7 @@ public final class MemberProcess implements AutoCloseable {
         "-XX:ThreadPriorityPolicy=1", "-XX:CompilerThreadPriority=0");
     private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC");
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long EXIT_TIMEOUT_S = 60;
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
     private static final int TAIL_LINES = 6;
 
     private final int id;
@@ -41,17 +44,13 @@ public final class MemberProcess implements AutoCloseable {
     private boolean isPaused;
 
     /**
-     * Prepares a member that bootstraps the cluster, without starting its process.
+     * Prepares a member without starting its process.
      *
      * @param members all members, in the format of {@code node --members}.
      * @param directory parent of the member's data directory and output files.
      * @param jvmFlags JVM flags in addition to the module flags that Cairn requires.
+     * @param bootstraps false for an empty member that waits to be added to an existing cluster.
      */
-    public MemberProcess(final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags) {
-        this(id, members, directory, arguments, jvmFlags, true);
-    }
-
-    /** @param bootstraps false for an empty member that waits to be added to an existing cluster. */
     public MemberProcess(
         final int id, final String members, final Path directory, final List<String> arguments, final List<String> jvmFlags,
         final boolean bootstraps) {
@@ -74,16 +73,6 @@ public final class MemberProcess implements AutoCloseable {
     /** Returns the file that collects the standard output of all starts. */
     public Path outputFile() {
         return out;
-    }
-
-    /**
-     * Prepares an empty member that waits to be added to an existing cluster, without starting its process.
-     *
-     * @param members all members, including the new one.
-     * @param directory parent of the member's data directory and output files.
-     */
-    static MemberProcess forJoin(final int id, final String members, final Path directory, final List<String> arguments) {
-        return new MemberProcess(id, members, directory, arguments, NODE_FLAGS, false);
     }
 
     /** Sets further environment variables for the process, and returns this member. */
@@ -110,15 +99,11 @@ public final class MemberProcess implements AutoCloseable {
         return words;
     }
 
-    /**
-     * Starts the {@code cairn} tool with the given arguments. Its standard error is discarded.
-     *
-     * @throws IOException if the process cannot be started.
-     */
-    public static Process startCli(final List<String> arguments) throws IOException {
+    /** Runs the {@code cairn} tool with the given arguments, and returns its standard output whatever its exit code. */
+    public static String runCli(final List<String> arguments) throws IOException {
         final List<String> words = javaCommand(List.of("-XX:TieredStopAtLevel=1"), MAIN);
         words.addAll(arguments);
-        return new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        return Programs.read(new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.DISCARD)).text();
     }
 
     public int id() {
@@ -141,16 +126,23 @@ public final class MemberProcess implements AutoCloseable {
 
     /** Waits until the member accepts clients. Throws if the process exits or the timeout elapses first. */
     public void awaitReady(final long timeoutNs) {
-        final long deadlineNs = System.nanoTime() + timeoutNs;
-        while (!isReady()) {
-            if (!process.isAlive()) {
-                throw new IllegalStateException("member " + id + " ended by itself with code " + process.exitValue() + ": " + tail());
-            }
-            if (System.nanoTime() - deadlineNs > 0) {
-                throw new IllegalStateException(
-                    "member " + id + " was not ready after " + TimeUnit.NANOSECONDS.toSeconds(timeoutNs) + " s: " + tail());
-            }
-            LockSupport.parkNanos(POLL_NS);
+        Threads.await(timeoutNs, POLL_NS, () -> isReady() || !isAlive());
+        if (!isReady()) {
+            requireAlive();
+            throw new IllegalStateException("member " + id + " was not ready after " + TimeUnit.NANOSECONDS.toSeconds(timeoutNs) + " s: " + tail());
+        }
+    }
+
+    /** Calls {@link #start} and then {@link #awaitReady}. */
+    public void startAndAwait(final long timeoutNs) {
+        start();
+        awaitReady(timeoutNs);
+    }
+
+    /** Throws if the process has exited. */
+    public void requireAlive() {
+        if (!isAlive()) {
+            throw new IllegalStateException("member " + id + " ended by itself with code " + exitCode() + ": " + tail());
         }
     }
 
@@ -207,12 +199,9 @@ public final class MemberProcess implements AutoCloseable {
 
     private void awaitExit() {
         try {
-            if (!process.waitFor(EXIT_TIMEOUT_S, TimeUnit.SECONDS)) {
-                throw new IllegalStateException("member " + id + " did not end within " + EXIT_TIMEOUT_S + " s: " + tail());
-            }
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while member " + id + " was to end", ex);
+            Programs.await(process, EXIT_TIMEOUT);
+        } catch (final IOException ex) {
+            throw new IllegalStateException("member " + id + " was to end: " + ex.getMessage() + ": " + tail(), ex);
         }
     }
 
@@ -229,16 +218,8 @@ public final class MemberProcess implements AutoCloseable {
     }
 
     private void signal(final String name) {
-        try {
-            final Process signaller = new ProcessBuilder("sh", "-c", "kill " + name + ' ' + process.pid()).inheritIO().start();
-            if (signaller.waitFor() != 0) {
-                throw new IllegalStateException("kill " + name + " of member " + id + " failed");
-            }
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while member " + id + " was signalled", ex);
+        if (!Programs.succeeds(EXIT_TIMEOUT, List.of("sh", "-c", "kill " + name + ' ' + process.pid()))) {
+            throw new IllegalStateException("kill " + name + " of member " + id + " failed");
         }
     }
 

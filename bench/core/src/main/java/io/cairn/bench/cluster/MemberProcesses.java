@@ -1,50 +1,43 @@
 package io.cairn.bench.cluster;
 
+import io.cairn.engine.status.CounterSample;
+import io.cairn.engine.status.CountersView;
+import io.cairn.engine.status.EngineCounter;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** A bootstrapped cluster of member processes that communicate over loopback UDP. Not thread-safe. */
 public final class MemberProcesses implements AutoCloseable {
-    private static final int PORTS = Links.PORTS;
-
     private final List<MemberProcess> members = new ArrayList<>();
-    private final List<String> addresses = new ArrayList<>();
+    private final List<String> addresses;
     private final Path directory;
     private final List<String> arguments;
 
-    private MemberProcesses(final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags) {
+    private MemberProcesses(final int count, final Path directory, final List<String> arguments) {
         this.directory = directory;
         this.arguments = arguments;
-        final int port = LoopbackPorts.findFree(PORTS * count);
-        for (int id = 0; id < count; id++) {
-            addresses.add("127.0.0.1:" + (port + PORTS * id));
-        }
-        final String list = list();
-        for (int id = 0; id < count; id++) {
-            members.add(new MemberProcess(id, list, directory, arguments, jvmFlags.isEmpty() ? MemberProcess.NODE_FLAGS : jvmFlags));
-        }
+        addresses = new ArrayList<>(MemberAddresses.findFree(count).list());
+        IntStream.range(0, count).forEach(id -> add(id, true));
     }
 
-    private String list() {
-        final StringJoiner list = new StringJoiner(",");
-        for (int id = 0; id < addresses.size(); id++) {
-            list.add(id + "=" + addresses.get(id));
-        }
-        return list.toString();
+    private MemberProcess add(final int id, final boolean bootstraps) {
+        final String list = IntStream.range(0, addresses.size()).mapToObj(each -> each + "=" + addresses.get(each)).collect(Collectors.joining(","));
+        members.add(new MemberProcess(id, list, directory, arguments, MemberProcess.NODE_FLAGS, bootstraps));
+        return members.get(id);
     }
 
     /** Starts an additional empty member, which waits to be added to the cluster, and returns its address as HOST:PORT. */
     public String startEmpty() {
         final int id = addresses.size();
-        addresses.add("127.0.0.1:" + LoopbackPorts.findFree(PORTS));
-        final MemberProcess blank = MemberProcess.forJoin(id, list(), directory, arguments);
-        members.add(blank);
-        blank.start();
+        addresses.addAll(MemberAddresses.findFree(1).list());
+        add(id, false).start();
         return addresses.get(id);
     }
 
@@ -53,8 +46,12 @@ public final class MemberProcesses implements AutoCloseable {
         return addresses;
     }
 
-    public Path dataDirectory(final int id) {
-        return MemberProcess.dataDirectory(directory, id);
+    /** Reads a counter from a member's counters file, which puts no load on the member. It is 0 until the member has written that file. */
+    public long counter(final int id, final EngineCounter counter) {
+        final Path file = MemberProcess.dataDirectory(directory, id).resolve("counters.dat");
+        try (CountersView view = Files.exists(file) ? CountersView.open(file) : null) {
+            return view == null ? 0 : view.samples().stream().filter(sample -> sample.counter() == counter).mapToLong(CounterSample::value).sum();
+        }
     }
 
     /**
@@ -62,21 +59,15 @@ public final class MemberProcesses implements AutoCloseable {
      *
      * @param directory parent of the members' data directories and output files.
      * @param arguments extra arguments for {@code cairn node}.
-     * @param jvmFlags the JVM flags of each process, or an empty list for the launcher's defaults.
      * @param timeoutNs how long to wait for each member to become ready.
      */
-    public static MemberProcesses start(
-        final int count,
-        final Path directory,
-        final List<String> arguments,
-        final List<String> jvmFlags,
-        final long timeoutNs) {
+    public static MemberProcesses start(final int count, final Path directory, final List<String> arguments, final long timeoutNs) {
         try {
             Files.createDirectories(directory);
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
-        final MemberProcesses processes = new MemberProcesses(count, directory, arguments, jvmFlags);
+        final MemberProcesses processes = new MemberProcesses(count, directory, arguments);
         try {
             processes.members.forEach(MemberProcess::start);
             processes.members.forEach(member -> member.awaitReady(timeoutNs));

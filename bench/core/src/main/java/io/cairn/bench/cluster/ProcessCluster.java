@@ -1,6 +1,7 @@
 package io.cairn.bench.cluster;
 
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.cli.TlsOptions;
@@ -49,7 +50,7 @@ public final class ProcessCluster implements ClusterRig {
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
-        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, List.of(), READY_TIMEOUT_NS);
+        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, READY_TIMEOUT_NS);
         try {
             final CairnClient client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
                 .authenticator(secretFile == null ? null : SharedSecret.ofFile(secretFile))

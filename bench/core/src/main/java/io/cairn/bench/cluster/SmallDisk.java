@@ -1,10 +1,11 @@
 package io.cairn.bench.cluster;
 
+import io.cairn.bench.process.Programs;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -29,21 +30,8 @@ public final class SmallDisk implements AutoCloseable {
      */
     public static SmallDisk mount(final Path directory, final long bytes) throws IOException {
         Files.createDirectories(directory);
-        run("mount", "-t", "tmpfs", "-o", "size=" + bytes + ",mode=0700", "tmpfs", directory.toString());
+        Programs.require("mount", "-t", "tmpfs", "-o", "size=" + bytes + ",mode=0700", "tmpfs", directory.toString());
         return new SmallDisk(directory);
-    }
-
-    private static void run(final String... command) throws IOException {
-        final Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        final String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip().replaceAll("\\s+", " ");
-        try {
-            if (process.waitFor() != 0) {
-                throw new IOException(said.isEmpty() ? command[0] + " failed" : said);
-            }
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", ex);
-        }
     }
 
     /** Grows a filler file until at most {@code leaveBytes} are free. */
@@ -76,7 +64,7 @@ public final class SmallDisk implements AutoCloseable {
     @Override
     public void close() {
         try {
-            run("umount", directory.toString());
+            Programs.require("umount", directory.toString());
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }

@@ -1,5 +1,7 @@
 package io.cairn.bench.election;
 
+import io.cairn.bench.cluster.MemberAddresses;
+import io.cairn.bench.process.Threads;
 import io.cairn.engine.ClusterContext;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
@@ -22,7 +24,6 @@ import java.util.function.IntConsumer;
 public final class EngineElections implements AutoCloseable {
     private static final int MEMBERS = DelayedNetwork.MEMBERS;
     private static final int PORT = 20_000;
-    private static final int PORTS = 10;
     private static final int STABLE_HEARTBEATS = 2;
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PARK_NS = 50_000;
@@ -69,14 +70,10 @@ public final class EngineElections implements AutoCloseable {
     }
 
     private EngineContext context(final Path directory, final int id) {
-        final ClusterContext cluster = new ClusterContext().memberId(id)
-            .transport(clusterId -> network.join(id, clusterId), random.nextLong());
-        for (int member = 0; member < MEMBERS; member++) {
-            cluster.member(member, "127.0.0.1:" + (PORT + PORTS * member));
-        }
+        final ClusterContext cluster = new ClusterContext().transport(clusterId -> network.join(id, clusterId), random.nextLong());
         return new EngineContext()
             .dataDirectory(directory)
-            .cluster(cluster)
+            .cluster(MemberAddresses.startingAt(PORT, MEMBERS).configure(cluster, id))
             .profile("small")
             .set("threading.mode", "invoker")
             .set("wal.segment.size", "1m")
@@ -127,14 +124,7 @@ public final class EngineElections implements AutoCloseable {
     }
 
     private boolean await(final long patienceNs, final BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + patienceNs;
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadlineNs >= 0) {
-                return false;
-            }
-            drive(true);
-        }
-        return true;
+        return Threads.await(patienceNs, () -> drive(true), condition);
     }
 
     private void require(final String what, final BooleanSupplier condition) {

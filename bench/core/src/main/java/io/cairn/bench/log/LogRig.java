@@ -1,20 +1,20 @@
 package io.cairn.bench.log;
 
+import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.wal.ForceMethod;
-import io.cairn.wal.SegmentAllocator;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.BitUtil;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.IntSupplier;
 
 /**
  * A standalone write-ahead log for benchmarks. The calling thread appends. For sustained loads, two background threads act as the engine's Syncer and
@@ -35,15 +35,13 @@ public final class LogRig implements AutoCloseable {
     private static final ForceMethod SYNC_METHOD = ForceMethod.MSYNC_RANGE;
 
     private final WriteAheadLog log;
-    private final SegmentAllocator allocator;
+    private final BackgroundLoop allocator;
+    private final BackgroundLoop syncer = new BackgroundLoop("log-syncer", PARK_NS, this::syncAndCompact);
     private final UnsafeBuffer payload;
     private final int payloadBytes;
     private final int recordBytes;
     private long index;
     private long stalls;
-    private volatile boolean isRunning;
-    private volatile RuntimeException failure;
-    private final Thread[] background = new Thread[2];
 
     /**
      * Opens a new log.
@@ -63,54 +61,32 @@ public final class LogRig implements AutoCloseable {
             .segmentsAhead(segmentsAhead)
             .recycledMax(segmentsAhead)
             .conclude());
-        allocator = log.allocator();
+        allocator = new BackgroundLoop("log-allocator", PARK_NS, log.allocator()::doWork);
         index = log.lastIndex();
     }
 
     /** Preallocates segments on the calling thread. The background threads must be stopped. */
     public void prepare() {
+        prepare(log);
+    }
+
+    /** Runs the log's allocator on the calling thread until it has nothing left to do. */
+    public static void prepare(final WriteAheadLog log) {
         int idle = 0;
         while (idle < 3) {
-            idle = allocator.doWork() == 0 ? idle + 1 : 0;
+            idle = log.allocator().doWork() == 0 ? idle + 1 : 0;
         }
     }
 
     /** Starts two background threads. One fsyncs full segments and compacts the log; the other preallocates and recycles segments. */
     public void startBackground() {
-        isRunning = true;
-        background[0] = new Thread(() -> runLoop(this::syncAndCompact), "log-syncer");
-        background[1] = new Thread(() -> runLoop(allocator::doWork), "log-allocator");
-        for (final Thread thread : background) {
-            thread.setDaemon(true);
-            thread.start();
-        }
+        syncer.start();
+        allocator.start();
     }
 
     /** Stops the background threads and rethrows their exception, if any. */
     public void stopBackground() {
-        isRunning = false;
-        for (final Thread thread : background) {
-            try {
-                thread.join();
-            } catch (final InterruptedException ex) {
-                Thread.currentThread().interrupt();
-            }
-        }
-        if (failure != null) {
-            throw failure;
-        }
-    }
-
-    private void runLoop(final IntSupplier duty) {
-        try {
-            while (isRunning) {
-                if (duty.getAsInt() == 0) {
-                    LockSupport.parkNanos(PARK_NS);
-                }
-            }
-        } catch (final RuntimeException ex) {
-            failure = ex;
-        }
+        CloseHelper.closeAll(allocator::stop, syncer::stop);
     }
 
     private int syncAndCompact() {
@@ -151,9 +127,8 @@ public final class LogRig implements AutoCloseable {
             if (result != WriteAheadLog.NOT_READY) {
                 throw new IllegalStateException("the log refused a record: " + (result == WriteAheadLog.NO_SPACE ? "the disk is full" : result));
             }
-            if (failure != null) {
-                throw failure;
-            }
+            allocator.checkFailure();
+            syncer.checkFailure();
             stalls += isStalled ? 0 : 1;
             isStalled = true;
             LockSupport.parkNanos(PARK_NS);

@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.process.Threads;
 import jdk.jfr.Event;
 import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
@@ -19,10 +20,9 @@ final class PauseDetector implements AutoCloseable {
 
     private static final long SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long EVENT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long JOIN_TIMEOUT_MS = 10_000;
 
     private final Wakeup wakeup = new Wakeup();
-    private final Thread thread = new Thread(this::run, "pause-detector");
+    private Thread thread;
     private volatile boolean isRunning = true;
 
     /** The JFR event for one wake-up of the detector thread. All fields are {@link System#nanoTime} values. */
@@ -36,8 +36,7 @@ final class PauseDetector implements AutoCloseable {
     }
 
     void start() {
-        thread.setDaemon(true);
-        thread.start();
+        thread = Threads.startDaemon("pause-detector", this::run);
     }
 
     private void run() {
@@ -65,10 +64,6 @@ final class PauseDetector implements AutoCloseable {
     @Override
     public void close() {
         isRunning = false;
-        try {
-            thread.join(JOIN_TIMEOUT_MS);
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(thread, TimeUnit.MINUTES.toNanos(1));
     }
 }

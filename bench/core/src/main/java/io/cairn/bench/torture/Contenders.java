@@ -69,7 +69,7 @@ final class Contenders implements Runnable, AutoCloseable {
                 injectFault(random.nextInt(4) == 0 ? random.nextInt(processes.size()) : holder);
                 awaitHandovers(HANDOVERS_BETWEEN_FAULTS);
             }
-            processes.forEach(TortureCluster::requireAlive);
+            processes.forEach(MemberProcess::requireAlive);
             close();
             final long endIndex = store.put(TortureClient.bytes("contenders"), TortureClient.bytes("stopped"));
             watchUntil(() -> stream.nextIndex() > endIndex, "the watch of the fenced writes does not catch up");
@@ -90,7 +90,7 @@ final class Contenders implements Runnable, AutoCloseable {
 
     private void injectFault(final int number) {
         final MemberProcess victim = processes.get(number);
-        TortureCluster.requireAlive(victim);
+        victim.requireAlive();
         final int kind = faultCounts.values().stream().mapToInt(Integer::intValue).sum() % FAULT_KINDS;
         faultCounts.merge(List.of("pause", "cut off", "kill").get(kind), 1, Integer::sum);
         if (kind == 0) {

@@ -1,8 +1,9 @@
 package io.cairn.bench.torture;
 
+import io.cairn.bench.process.Programs;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -40,12 +41,7 @@ final class DiskStalls {
         if (library.toString().matches(".*[ :].*")) {
             throw new IOException("LD_PRELOAD cannot name a path with a space or a colon");
         }
-        final Process compiler =
-            new ProcessBuilder("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString()).redirectErrorStream(true).start();
-        final String output = new String(compiler.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (compiler.onExit().join().exitValue() != 0) {
-            throw new IOException(output.lines().findFirst().orElse("cc failed"));
-        }
+        Programs.require("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString());
         return new DiskStalls(library);
     }
 

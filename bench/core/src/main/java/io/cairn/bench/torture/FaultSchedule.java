@@ -1,6 +1,7 @@
 package io.cairn.bench.torture;
 
 import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.process.Threads;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -8,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Draws the victims and durations of faults from the run's seed, and counts the faults. Not thread-safe. */
@@ -68,18 +68,7 @@ final class FaultSchedule {
     }
 
     private void waitFor(final long minMs, final long maxMs) {
-        final long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(random.nextLong(minMs, maxMs));
-        while (!isFinished() && System.nanoTime() - deadlineNs < 0) {
-            LockSupport.parkNanos(POLL_NS);
-        }
-    }
-
-    /** Waits for the whole duration, even if the run is over. */
-    static void sleep(final long durationNs) {
-        final long deadlineNs = System.nanoTime() + durationNs;
-        while (System.nanoTime() - deadlineNs < 0) {
-            LockSupport.parkNanos(POLL_NS);
-        }
+        Threads.await(TimeUnit.MILLISECONDS.toNanos(random.nextLong(minMs, maxMs)), POLL_NS, isFinished);
     }
 
     void count(final String fault) {

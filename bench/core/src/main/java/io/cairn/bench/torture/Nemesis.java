@@ -66,7 +66,7 @@ final class Nemesis {
             final FaultKind kind = round.remove(random.nextInt(round.size()));
             progress.beforeFault();
             inject(kind);
-            members.forEach(TortureCluster::requireAlive);
+            members.forEach(MemberProcess::requireAlive);
             progress.requireProgress("after a fault (" + kind.spelling() + ")");
         }
         if (kinds.contains(FaultKind.CERTIFICATES) && operatorFaults.hasOriginalAuthority()) {
@@ -132,8 +132,7 @@ final class Nemesis {
         TortureCluster.stop(victim);
         schedule.count("restart");
         progress.checkDuringSingleFault("restart");
-        victim.start();
-        victim.awaitReady(Torture.TIMEOUT_NS);
+        victim.startAndAwait(Torture.TIMEOUT_NS);
     }
 
     private void partition() {

@@ -1,5 +1,6 @@
 package io.cairn.bench.torture;
 
+import io.cairn.bench.process.Threads;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -91,13 +91,9 @@ final class Operator implements AutoCloseable {
     }
 
     private void await(final String failure, final BooleanSupplier condition) {
-        final long startNs = System.nanoTime();
         lastRefusal = "";
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - startNs > Torture.TIMEOUT_NS) {
-                throw new IllegalStateException(failure + lastRefusal + "; " + describe());
-            }
-            LockSupport.parkNanos(POLL_NS);
+        if (!Threads.await(Torture.TIMEOUT_NS, POLL_NS, condition)) {
+            throw new IllegalStateException(failure + lastRefusal + "; " + describe());
         }
     }
 

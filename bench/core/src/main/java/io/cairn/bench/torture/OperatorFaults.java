@@ -1,6 +1,7 @@
 package io.cairn.bench.torture;
 
 import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.process.Threads;
 import io.cairn.engine.admin.AdminRequest.Edit;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.raft.Membership;
@@ -97,8 +98,7 @@ final class OperatorFaults {
                 schedule.count("kill during a change");
                 final MemberProcess leader = cluster.members().get(cluster.ids().indexOf(leaderId));
                 leader.kill();
-                leader.start();
-                leader.awaitReady(Torture.TIMEOUT_NS);
+                leader.startAndAwait(Torture.TIMEOUT_NS);
             }
         });
     }
@@ -121,7 +121,7 @@ final class OperatorFaults {
 
     private static void distribute(final Runnable change) {
         change.run();
-        FaultSchedule.sleep(RELOAD_NS);
+        Threads.sleep(RELOAD_NS);
     }
 
     /** Lets the certificate of a member expire under its open sessions. Another member may restart before the certificate is renewed. */
@@ -130,7 +130,7 @@ final class OperatorFaults {
         final Instant expiry = Instant.now().plus(SHORT_VALIDITY);
         files.renew(member.id(), expiry);
         restart(member);
-        FaultSchedule.sleep(Duration.between(Instant.now(), expiry).toNanos() + RELOAD_NS);
+        Threads.sleep(Duration.between(Instant.now(), expiry).toNanos() + RELOAD_NS);
         progress.checkDuringSingleFault("expired certificate");
         if (schedule.random().nextBoolean()) {
             restart(victim());
@@ -140,8 +140,7 @@ final class OperatorFaults {
 
     private static void restart(final MemberProcess member) {
         TortureCluster.stop(member);
-        member.start();
-        member.awaitReady(Torture.TIMEOUT_NS);
+        member.startAndAwait(Torture.TIMEOUT_NS);
     }
 
     private MemberProcess victim() {

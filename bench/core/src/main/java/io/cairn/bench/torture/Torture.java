@@ -1,6 +1,7 @@
 package io.cairn.bench.torture;
 
 import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Json;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.client.EngineException;
@@ -14,7 +15,6 @@ import io.cairn.engine.history.Verdict;
 import io.cairn.engine.net.tls.TlsRole;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,6 @@ public final class Torture {
     static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
 
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long STATUS_TIMEOUT_S = 60;
     private static final long READER = 1_000_000_000L;
 
     private final Plan plan;
@@ -128,13 +127,13 @@ public final class Torture {
         final TortureWatch watch = new TortureWatch(cluster.context(TlsRole.READ).timeout(Duration.ofNanos(TIMEOUT_NS)));
         final ProgressCheck check = new ProgressCheck(cluster, operator, List.of(clients.get(0), clients.get(plan.clients()), watch));
         final FaultSchedule schedule = new FaultSchedule(plan.seed(), () -> isNemesisFinished);
-        final Thread watcher = start(watch, "torture-watch");
+        final Thread watcher = Threads.startDaemon("torture-watch", watch);
         String digest = null;
         try (Contenders contenders = new Contenders(plan, cluster, () -> isNemesisFinished)) {
-            final Thread locking = plan.contenders() == 0 ? null : start(contenders, "torture-contenders");
+            final Thread locking = plan.contenders() == 0 ? null : Threads.startDaemon("torture-contenders", contenders);
             torture(clients, check, new Nemesis(cluster, operator, plan.faults(), schedule, check));
             if (locking != null) {
-                join(locking);
+                Threads.join(locking, TIMEOUT_NS);
                 findings.addAll(contenders.findings());
                 lockSummary = contenders.summary();
             }
@@ -142,7 +141,7 @@ public final class Torture {
             final long endIndex = writeMarker(cluster, "ended");
             watch.endAfter(endIndex);
             final Map<String, String> finalValues = readBack(cluster);
-            join(watcher);
+            Threads.join(watcher, TIMEOUT_NS);
             findings.addAll(watch.failure() == null ? watch.differences(history, finalValues) : List.of("the watch ended: " + watch.failure()));
             digest = awaitEqualDigests(cluster);
             end(cluster);
@@ -157,23 +156,24 @@ public final class Torture {
         if (verdict.answer() != Verdict.Answer.LINEARIZABLE) {
             findings.add("the history is " + verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' '));
         }
-        final long longestSilenceNs = clients.stream().mapToLong(client -> client.recorder().longestOutageNs()).max().orElse(0);
+        final long longestSilenceNs = clients.stream().mapToLong(client -> client.longestOutageNs()).max().orElse(0);
         return new Report(
             List.copyOf(findings), List.copyOf(history), verdict, schedule.counts(), List.copyOf(cluster.skipped()), longestSilenceNs,
             check.duringFaultCount(), watch.successCount(), digest, lockSummary);
     }
 
     private void torture(final List<TortureClient> clients, final ProgressCheck check, final Nemesis nemesis) {
-        final List<Thread> threads = clients.stream().map(client -> start(client, "torture-client-" + clients.indexOf(client))).toList();
+        final List<Thread> threads =
+            clients.stream().map(client -> Threads.startDaemon("torture-client-" + clients.indexOf(client), client)).toList();
         try {
             check.requireProgress("before the first fault");
-            start(this::countDown, "torture-clock");
+            Threads.startDaemon("torture-clock", this::countDown);
             nemesis.run();
         } finally {
             isNemesisFinished = true;
             isFinished = true;
-            threads.forEach(this::join);
-            clients.forEach(client -> history.addAll(client.recorder().operations()));
+            threads.forEach(thread -> Threads.join(thread, TIMEOUT_NS));
+            clients.forEach(client -> history.addAll(client.operations()));
         }
         clients.stream().filter(client -> client.failure() != null).forEach(client -> findings.add(client.name() + " ended: " + client.failure()));
     }
@@ -185,25 +185,6 @@ public final class Torture {
             LockSupport.parkNanos(POLL_NS);
         }
         isNemesisFinished = true;
-    }
-
-    private static Thread start(final Runnable task, final String name) {
-        final Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        thread.start();
-        return thread;
-    }
-
-    private void join(final Thread thread) {
-        try {
-            thread.join(TimeUnit.NANOSECONDS.toMillis(TIMEOUT_NS));
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while clients were to end", ex);
-        }
-        if (thread.isAlive()) {
-            throw new IllegalStateException(thread.getName() + " hangs: " + List.of(thread.getStackTrace()));
-        }
     }
 
     /** Waits until the cluster takes a write, and returns its index. */
@@ -288,18 +269,7 @@ public final class Torture {
     private static String status(final TortureCluster cluster) throws IOException {
         final List<String> arguments = new ArrayList<>(List.of("cluster", "status", "--digest", "--json"));
         arguments.addAll(cluster.toolArguments());
-        final Process process = MemberProcess.startCli(arguments);
-        final String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        try {
-            if (!process.waitFor(STATUS_TIMEOUT_S, TimeUnit.SECONDS)) {
-                process.toHandle().destroyForcibly();
-                throw new IOException("cluster status hangs");
-            }
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", ex);
-        }
-        return text;
+        return MemberProcess.runCli(arguments);
     }
 
     /** Stops each member with SIGTERM, and reports any that had already exited or does not exit cleanly. */

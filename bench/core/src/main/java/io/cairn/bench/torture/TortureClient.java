@@ -14,6 +14,8 @@ import io.cairn.engine.net.tls.TlsRole;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +53,9 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
     private final long intervalNs;
     private final SplittableRandom random;
     private final BooleanSupplier isFinished;
-    private final HistoryRecorder recorder = new HistoryRecorder();
+    private final List<Operation> operations = new ArrayList<>();
+    private long lastAnswerNs = System.nanoTime();
+    private long longestOutageNs;
     private long process;
     private int uniqueKeyCount;
     private int valueVersion;
@@ -166,7 +170,11 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
             outcome = outcome(ex.status());
         }
         final long end = System.nanoTime();
-        recorder.add(new Operation(process, kind, key, expected, value, kind == Kind.INCR ? 1 : 0, start, end, outcome, result, success));
+        operations.add(new Operation(process, kind, key, expected, value, kind == Kind.INCR ? 1 : 0, start, end, outcome, result, success));
+        if (outcome == Outcome.OK) {
+            longestOutageNs = Math.max(longestOutageNs, end - lastAnswerNs);
+            lastAnswerNs = end;
+        }
         return outcome;
     }
 
@@ -194,8 +202,14 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
         return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
     }
 
-    HistoryRecorder recorder() {
-        return recorder;
+    /** Returns the client's history. Call this after its thread has ended. */
+    List<Operation> operations() {
+        return operations;
+    }
+
+    /** Returns the longest time without a successful operation. Call this after the client's thread has ended. */
+    long longestOutageNs() {
+        return longestOutageNs;
     }
 
     @Override

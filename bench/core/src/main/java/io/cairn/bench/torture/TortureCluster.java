@@ -153,17 +153,11 @@ final class TortureCluster implements AutoCloseable {
 
     /** Stops a member with SIGTERM. Throws if it had already exited, or does not exit cleanly. */
     static void stop(final MemberProcess member) {
-        requireAlive(member);
+        member.requireAlive();
         member.terminate();
         if (member.exitCode() != 0) {
             throw new IllegalStateException(
                 "member " + member.id() + " was told to stop and ended with code " + member.exitCode() + ": " + member.tail());
-        }
-    }
-
-    static void requireAlive(final MemberProcess member) {
-        if (!member.isAlive()) {
-            throw new IllegalStateException("member " + member.id() + " ended by itself with code " + member.exitCode() + ": " + member.tail());
         }
     }
 

@@ -5,6 +5,7 @@ import com.sun.management.ThreadMXBean;
 import io.cairn.bench.load.CompilerTime;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.process.Threads;
 import io.cairn.bench.timeline.LatencyTrace;
 import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.NanoClock;
@@ -107,10 +108,7 @@ public final class WorkloadRunner {
             for (int i = 0; i < callers.length; i++) {
                 final int index = i;
                 final long seed = seeds.nextLong();
-                final Thread thread = new Thread(() -> callers[index] = call(index, seed), "workload-caller-" + i);
-                thread.setDaemon(true);
-                thread.start();
-                running.add(thread);
+                running.add(Threads.startDaemon("workload-caller-" + i, () -> callers[index] = call(index, seed)));
             }
             if (!ready.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 failure.compareAndSet(null, new TimeoutException("a thread was not ready within " + TIMEOUT_SECONDS + " s"));

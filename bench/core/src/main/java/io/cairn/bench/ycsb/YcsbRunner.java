@@ -2,18 +2,19 @@ package io.cairn.bench.ycsb;
 
 import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.process.Programs;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.config.ConfigKeys;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Runs YCSB's client with data verification enabled. Each run uses a new JVM, because the client ends with {@code System.exit}. Not thread-safe. */
@@ -28,7 +29,7 @@ public final class YcsbRunner {
         'D', List.of("readproportion=0.95", "insertproportion=0.05", "requestdistribution=latest"),
         'E', List.of("scanproportion=0.95", "insertproportion=0.05", "maxscanlength=100"),
         'F', List.of("readproportion=0.5", "readmodifywriteproportion=0.5"));
-    private static final long TIMEOUT_HOURS = 6;
+    private static final Duration TIMEOUT = Duration.ofHours(6);
 
     private final Path directory;
     private final List<String> common = new ArrayList<>(List.of(
@@ -54,33 +55,26 @@ public final class YcsbRunner {
     }
 
     /** Inserts the records; throws an {@link IllegalStateException} unless every insert succeeded. */
-    public List<Result> load(final long count) throws IOException, InterruptedException {
+    public List<Result> load(final long count) throws IOException {
         records = count;
         return execute("-load", List.of(), count).results("load", count);
     }
 
     /** Runs one of {@link #WORKLOADS}; throws an {@link IllegalStateException} unless every operation succeeded. */
-    public List<Result> run(final char workload, final long operations) throws IOException, InterruptedException {
+    public List<Result> run(final char workload, final long operations) throws IOException {
         final YcsbOutput output = execute("-t", MIXES.get(workload), operations);
         records += output.count("INSERT");
         return output.results("workload " + workload, operations);
     }
 
-    private YcsbOutput execute(final String phase, final List<String> mix, final long operations) throws IOException, InterruptedException {
+    private YcsbOutput execute(final String phase, final List<String> mix, final long operations) throws IOException {
         final List<String> command = MemberProcess.javaCommand(List.of("-XX:+UseParallelGC"), "site.ycsb.Client");
         command.add(phase);
         // Order matters: a later property overrides an earlier one.
         Stream.of(common, mix, List.of("recordcount=" + records, "operationcount=" + operations)).flatMap(List::stream)
             .forEach(property -> Collections.addAll(command, "-p", property));
         final Path file = directory.resolve("ycsb-output.txt");
-        final Process client = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(file.toFile()).start();
-        try {
-            if (!client.waitFor(TIMEOUT_HOURS, TimeUnit.HOURS)) {
-                throw new IllegalStateException("YCSB did not finish within " + TIMEOUT_HOURS + " hours");
-            }
-            return new YcsbOutput(Files.readString(file));
-        } finally {
-            client.destroyForcibly();
-        }
+        Programs.await(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(file.toFile()).start(), TIMEOUT);
+        return new YcsbOutput(Files.readString(file));
     }
 }

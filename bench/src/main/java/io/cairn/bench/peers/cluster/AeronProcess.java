@@ -1,14 +1,16 @@
 package io.cairn.bench.peers.cluster;
 
 import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.process.Programs;
+import io.cairn.bench.process.Threads;
 import org.agrona.CloseHelper;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -21,7 +23,7 @@ final class AeronProcess implements AeronNode {
     private static final int PAUSE_REQUEST = 'r';
     private static final int RESUME_REQUEST = 'w';
     private static final long POLL_MS = 20;
-    private static final long TIMEOUT_SECONDS = 60;
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
 
     private final Process process;
     private volatile long snapshots;
@@ -35,7 +37,7 @@ final class AeronProcess implements AeronNode {
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
-        startDaemon(() -> errors.onError(new IllegalStateException("process " + id + " ended: " + followOutput())));
+        Threads.startDaemon("aeron-process-pipe", () -> errors.onError(new IllegalStateException("process " + id + " ended: " + followOutput())));
     }
 
     /** Reads the child's output until it exits, tracking the snapshot count, and returns its last message. */
@@ -82,13 +84,7 @@ final class AeronProcess implements AeronNode {
     @Override
     public void close() {
         CloseHelper.quietClose(process.getOutputStream());
-        try {
-            process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-        } finally {
-            process.destroyForcibly();
-        }
+        CloseHelper.quietClose(() -> Programs.await(process, EXIT_TIMEOUT));
     }
 
     /** Entry point of the child process. The arguments are member id, base port, directory, fsync flag, key count, key length and value length. */
@@ -97,7 +93,7 @@ final class AeronProcess implements AeronNode {
             Integer.parseInt(args[4]), Integer.parseInt(args[5]), Integer.parseInt(args[6]), ClusterPeer.IN_FLIGHT_MAX);
         final AeronErrors errors = new AeronErrors();
         try (AeronMember member = new AeronMember(Integer.parseInt(args[0]), Integer.parseInt(args[1]), settings, errors)) {
-            final Thread requests = startDaemon(() -> serveRequests(member));
+            final Thread requests = Threads.startDaemon("aeron-process-pipe", () -> serveRequests(member));
             long reported = 0;
             while (requests.isAlive()) {
                 errors.check();
@@ -122,12 +118,5 @@ final class AeronProcess implements AeronNode {
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
-    }
-
-    private static Thread startDaemon(final Runnable task) {
-        final Thread thread = new Thread(task, "aeron-process-pipe");
-        thread.setDaemon(true);
-        thread.start();
-        return thread;
     }
 }

@@ -1,83 +1,79 @@
 package io.cairn.bench.peers.cluster;
 
-import io.cairn.bench.cluster.LoopbackPorts;
+import io.cairn.bench.cluster.MemberAddresses;
+import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.load.Target;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ClusterContext;
-import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.client.ReplyStatus;
 import org.agrona.CloseHelper;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * A three-member Cairn cluster in this process, with the profile's threading, and a client whose media driver runs on the client's thread. Not
- * thread-safe.
+ * A three-member Cairn cluster and a client whose media driver runs on the client's thread. The members have the profile's threading, and run in
+ * this process or as {@code cairn node} processes. Not thread-safe.
  */
 final class CairnMembers implements Members {
-    static final String CLIENT =
+    private static final String CLIENT =
         "snapshots on request alone, as with the others; the client's thread runs its media driver as well; forced: durability=group, otherwise os";
-    private static final int PORTS = 10;
+    static final String IN_PROCESS = "default profile, each member in this process with the threads that the profile gives it, UDP; " + CLIENT;
+    static final String AS_PROCESSES = "default profile, each member a process, cairn node, UDP; " + CLIENT;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
 
+    /** The members, if they are in this process. */
     private final List<StorageEngine> engines = new ArrayList<>();
-    private final int basePort = LoopbackPorts.findFree(PORTS * MemberSettings.COUNT);
+    /** The members and the client, or null if the members are in this process. */
+    private ProcessCluster processes;
     private CairnClient client;
     private EmbeddedTarget target;
 
     private CairnMembers() {
     }
 
-    static String configuration() {
-        return "default profile, each member in this process with the threads that the profile gives it, UDP; " + CLIENT;
+    static CairnMembers launch(final MemberSettings settings) {
+        return new CairnMembers().start(settings, false);
     }
 
-    static CairnMembers launch(final MemberSettings settings) {
-        final CairnMembers cluster = new CairnMembers();
+    static CairnMembers launchProcesses(final MemberSettings settings) {
+        return new CairnMembers().start(settings, true);
+    }
+
+    private CairnMembers start(final MemberSettings settings, final boolean isProcesses) {
         try {
-            for (int id = 0; id < MemberSettings.COUNT; id++) {
-                cluster.engines.add(StorageEngine.launch(cluster.context(settings, id)));
-            }
-            cluster.client = CairnClient.connect(clientContext(cluster.endpoints(), settings));
-            cluster.target = new EmbeddedTarget(cluster.client.newClient(), settings.bytes(), settings.keys(), settings.inFlightMax(), 1);
-            return cluster;
+            client = isProcesses ? startProcesses(settings) : startEngines(settings);
+            target = new EmbeddedTarget(client.newClient(), settings.bytes(), settings.keys(), settings.inFlightMax(), 1);
+            return this;
         } catch (final RuntimeException ex) {
-            CloseHelper.quietClose(cluster);
+            CloseHelper.quietClose(this);
             throw ex;
         }
     }
 
-    private EngineContext context(final MemberSettings settings, final int id) {
-        final ClusterContext cluster = new ClusterContext().memberId(id);
-        for (int member = 0; member < MemberSettings.COUNT; member++) {
-            cluster.member(member, endpoint(member));
-        }
-        return settings.cairn().context(settings.memberDirectory(id)).cluster(cluster);
+    private CairnClient startProcesses(final MemberSettings settings) {
+        processes =
+            ProcessCluster.launch(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null, new TlsOptions());
+        processes.resume();
+        return processes.client();
     }
 
-    /** Returns the context of a client in invoker mode, which has no thread of its own. */
-    static CairnClientContext clientContext(final String endpoints, final MemberSettings settings) {
-        return new CairnClientContext().cluster(endpoints).invoker(true).inFlightMax(settings.inFlightMax()).timeout(TIMEOUT);
-    }
-
-    private String endpoints() {
-        final StringJoiner endpoints = new StringJoiner(",");
+    private CairnClient startEngines(final MemberSettings settings) {
+        final MemberAddresses addresses = MemberAddresses.findFree(MemberSettings.COUNT);
         for (int id = 0; id < MemberSettings.COUNT; id++) {
-            endpoints.add(endpoint(id));
+            engines.add(StorageEngine.launch(addresses.context(id, settings.directory(), settings.cairn(), new ClusterContext())));
         }
-        return endpoints.toString();
-    }
-
-    private String endpoint(final int id) {
-        return "127.0.0.1:" + (basePort + PORTS * id);
+        return CairnClient.connect(
+            new CairnClientContext().cluster(addresses.endpoints()).invoker(true).inFlightMax(settings.inFlightMax()).timeout(TIMEOUT));
     }
 
     @Override
@@ -86,16 +82,26 @@ final class CairnMembers implements Members {
     }
 
     @Override
-    public String lastFailure() {
-        return explain(target);
+    public boolean isNewJvm() {
+        return processes != null;
     }
 
-    static String explain(final EmbeddedTarget target) {
+    @Override
+    public void keepAlive() {
+        client.doWork();
+    }
+
+    @Override
+    public String lastFailure() {
         return target.lastFailedStatus() == ReplyStatus.OK ? "" : ReplyStatus.explain(target.lastFailedStatus());
     }
 
     @Override
     public BooleanSupplier takeSnapshots() {
+        if (processes != null) {
+            return whenAll(processes.processes().addresses().stream()
+                .map(address -> client.administer(address, AdminRequest.withOperation(AdminRequest.SNAPSHOT), SNAPSHOT_TIMEOUT)).toList());
+        }
         // Wait until all members have caught up, because a lagging member would snapshot only part of the state.
         final long index = engines.stream().mapToLong(StorageEngine::appliedIndex).max().orElseThrow();
         final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
@@ -122,7 +128,8 @@ final class CairnMembers implements Members {
     @Override
     public void close() {
         // Close the client first, while the members can still process its disconnect.
-        CloseHelper.quietCloseAll(target, client);
+        CloseHelper.quietCloseAll(target, processes == null ? client : null);
+        CloseHelper.close(processes);
         CloseHelper.closeAll(engines);
     }
 }

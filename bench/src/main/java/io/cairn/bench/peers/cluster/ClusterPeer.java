@@ -7,6 +7,7 @@ import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
+import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.bench.report.Result;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.SleepingIdleStrategy;
@@ -44,9 +45,11 @@ final class ClusterPeer implements Peer {
     private final List<String> rows;
     private final Function<MemberSettings, Members> launcher;
     private Members members;
-    /** The thread that keeps the client connected between turns, or null while the members are not resting. */
-    private Thread keepAliveThread;
-    private volatile boolean isPaused;
+    /** Keeps the client connected between turns. It runs only while the members rest. */
+    private final BackgroundLoop keepAlive = new BackgroundLoop("client-at-rest", () -> {
+        members.keepAlive();
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MS));
+    });
 
     /**
      * Creates the peer without starting any member.
@@ -134,7 +137,7 @@ final class ClusterPeer implements Peer {
 
     private List<Result> phases(final Turn turn) {
         final LoadSession session = turn.session(members.target(), IN_FLIGHT_MAX, YieldingIdleStrategy.INSTANCE);
-        if (keepAliveThread != null) {
+        if (keepAlive.isRunning()) {
             resume();
         } else if (turn.isWarmUp() || isProcesses) {
             final PeersPlan plan = turn.plan();
@@ -163,34 +166,19 @@ final class ClusterPeer implements Peer {
             return false;
         }
         members.setPaused(true);
-        isPaused = true;
-        keepAliveThread = new Thread(() -> {
-            while (isPaused) {
-                members.keepAlive();
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MS));
-            }
-        }, "client-at-rest");
-        keepAliveThread.setDaemon(true);
-        keepAliveThread.start();
+        keepAlive.start();
         return true;
     }
 
     private void resume() {
-        isPaused = false;
-        try {
-            keepAliveThread.join();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while " + name + " was woken", ex);
-        }
-        keepAliveThread = null;
+        keepAlive.stop();
         members.setPaused(false);
     }
 
     @Override
     public void close() {
         try (Members closed = members) {
-            if (closed != null && keepAliveThread != null) {
+            if (closed != null && keepAlive.isRunning()) {
                 resume();
             }
         } finally {

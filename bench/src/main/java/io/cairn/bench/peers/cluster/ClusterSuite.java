@@ -53,10 +53,10 @@ public final class ClusterSuite implements Suite {
 
     private static List<Peer> commandPeers(final List<String> rows) {
         return List.of(
-            new ClusterPeer("cairn", CairnMembers::configuration, true, false, rows, CairnMembers::launch),
+            new ClusterPeer("cairn", () -> CairnMembers.IN_PROCESS, true, false, rows, CairnMembers::launch),
             new ClusterPeer("aeron-cluster", AeronMembers::configuration, false, false, rows, AeronMembers::launch),
             new ClusterPeer("jraft", JRaftMembers::configuration, false, false, rows, JRaftMembers::launch),
-            new ClusterPeer("cairn-processes", ProcessMembers::configuration, true, true, rows, ProcessMembers::launch),
+            new ClusterPeer("cairn-processes", () -> CairnMembers.AS_PROCESSES, true, true, rows, CairnMembers::launchProcesses),
             new ClusterPeer("aeron-processes", AeronMembers::configuration, false, true, rows, AeronMembers::launchProcesses));
     }
 }

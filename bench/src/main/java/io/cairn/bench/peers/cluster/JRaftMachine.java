@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import io.cairn.bench.process.Threads;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.IOException;
@@ -41,9 +42,7 @@ final class JRaftMachine extends StateMachineAdapter {
     @Override
     public void onSnapshotSave(final SnapshotWriter writer, final Closure done) {
         final FrozenEntries image = state.freeze();
-        final Thread thread = new Thread(() -> done.run(save(writer, image)), "jraft-snapshot");
-        thread.setDaemon(true);
-        thread.start();
+        Threads.startDaemon("jraft-snapshot", () -> done.run(save(writer, image)));
     }
 
     private static Status save(final SnapshotWriter writer, final FrozenEntries image) {

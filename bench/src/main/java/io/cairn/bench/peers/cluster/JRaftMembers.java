@@ -2,14 +2,11 @@ package io.cairn.bench.peers.cluster;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.cairn.bench.cluster.LoopbackPorts;
 import io.cairn.bench.load.Target;
 import io.cairn.bench.peers.LibraryVersion;
 import org.agrona.CloseHelper;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +41,7 @@ final class JRaftMembers implements Members {
         SERIALIZER_LOG.setLevel(Level.OFF);
         final JRaftMembers cluster = new JRaftMembers();
         try {
-            final List<PeerId> peers = freePeers();
+            final List<PeerId> peers = LoopbackPorts.findFreeTcp(MemberSettings.COUNT).stream().map(port -> new PeerId(HOST, port)).toList();
             for (int id = 0; id < peers.size(); id++) {
                 cluster.members.add(new JRaftMember(id, peers, settings));
             }
@@ -53,22 +50,6 @@ final class JRaftMembers implements Members {
         } catch (final RuntimeException ex) {
             CloseHelper.quietClose(cluster);
             throw ex;
-        }
-    }
-
-    private static List<PeerId> freePeers() {
-        final List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            final List<PeerId> peers = new ArrayList<>();
-            for (int id = 0; id < MemberSettings.COUNT; id++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getByName(HOST)));
-                peers.add(new PeerId(HOST, sockets.get(id).getLocalPort()));
-            }
-            return peers;
-        } catch (final IOException ex) {
-            throw new UncheckedIOException("no TCP port on the loopback is free", ex);
-        } finally {
-            CloseHelper.quietCloseAll(sockets);
         }
     }
 

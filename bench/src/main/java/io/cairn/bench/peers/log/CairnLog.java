@@ -1,14 +1,15 @@
 package io.cairn.bench.peers.log;
 
+import io.cairn.bench.log.LogRig;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.wal.ForceMethod;
-import io.cairn.wal.SegmentAllocator;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.BitUtil;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
@@ -20,7 +21,6 @@ import java.nio.file.Path;
 final class CairnLog implements RecordLog {
     private static final int SEGMENT_BYTES = 64 << 20;
     private static final int TERM = 1;
-    private static final int ROUNDS_WITHOUT_WORK = 3;
 
     private final int segments;
     private WriteAheadLog log;
@@ -54,11 +54,7 @@ final class CairnLog implements RecordLog {
             .prepareInline(true)
             .conclude());
         index = log.lastIndex();
-        final SegmentAllocator allocator = log.allocator();
-        int idle = 0;
-        while (idle < ROUNDS_WITHOUT_WORK) {
-            idle = allocator.doWork() == 0 ? idle + 1 : 0;
-        }
+        LogRig.prepare(log);
     }
 
     @Override
@@ -85,9 +81,7 @@ final class CairnLog implements RecordLog {
 
     @Override
     public void close() {
-        if (log != null) {
-            log.close();
-            log = null;
-        }
+        CloseHelper.close(log);
+        log = null;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.bench.peers.service;
 
+import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
@@ -27,7 +28,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.IntSupplier;
 
 /**
  * A baseline made of Cairn's own parts, without the engine. A put is encoded and checksummed, and then appended to the log and applied to the tree
@@ -44,13 +44,11 @@ final class BareLoop implements SharedStore {
 
     /** Guards the tree, the index and appends to the log. */
     private final ReentrantLock lock = new ReentrantLock();
-    private final List<Thread> background = new ArrayList<>();
+    private List<BackgroundLoop> background = List.of();
     private WriteAheadLog log;
     private PageArena arena;
     private BTree tree;
     private long index;
-    private volatile boolean isRunning;
-    private volatile RuntimeException failure;
 
     @Override
     public String configuration() {
@@ -72,14 +70,14 @@ final class BareLoop implements SharedStore {
 
     @Override
     public void open(final Path directory, final boolean isSynced) {
-        failure = null;
         arena = new PageArena(new AnonymousExtentSource(true), PAGE_BYTES, PageArena.EXTENT_PAGES_DEFAULT, PAGES_MAX);
         tree = new Tables(arena).create("bench");
         log = new WriteAheadLog(new WalContext().dir(directory).storageIo(new MappedStorageIo()).acknowledgesUnforced(true).conclude());
         index = log.lastIndex();
-        isRunning = true;
-        start("bare-allocator", log.allocator()::doWork);
-        start("bare-release", this::syncAndCompact);
+        background = List.of(
+            new BackgroundLoop("bare-allocator", IDLE_NS, log.allocator()::doWork),
+            new BackgroundLoop("bare-release", IDLE_NS, this::syncAndCompact));
+        background.forEach(BackgroundLoop::start);
     }
 
     private int syncAndCompact() {
@@ -90,23 +88,6 @@ final class BareLoop implements SharedStore {
         return entries;
     }
 
-    private void start(final String name, final IntSupplier work) {
-        final Thread thread = new Thread(() -> {
-            try {
-                while (isRunning) {
-                    if (work.getAsInt() == 0) {
-                        LockSupport.parkNanos(IDLE_NS);
-                    }
-                }
-            } catch (final RuntimeException ex) {
-                failure = ex;
-            }
-        }, name);
-        thread.setDaemon(true);
-        thread.start();
-        background.add(thread);
-    }
-
     @Override
     public Client newClient() {
         return new BareCalls();
@@ -114,17 +95,8 @@ final class BareLoop implements SharedStore {
 
     @Override
     public void close() {
-        isRunning = false;
-        try {
-            for (final Thread thread : background) {
-                thread.join();
-            }
-        } catch (final InterruptedException ex) {
-            // The threads may still use the log's memory, so it must stay mapped.
-            Thread.currentThread().interrupt();
-            return;
-        }
-        background.clear();
+        // If a thread cannot be stopped, this throws and the log's memory stays mapped, because the thread may still use it.
+        CloseHelper.closeAll(background.stream().<AutoCloseable>map(loop -> loop::stop).toList());
         CloseHelper.closeAll(log, arena);
         log = null;
         arena = null;
@@ -173,9 +145,7 @@ final class BareLoop implements SharedStore {
         private void append(final int length, final int crc) {
             long result;
             while ((result = log.append(RecordDescriptor.COMMAND, 0, index + 1, TERM, 1, crc, command, 0, length)) == WriteAheadLog.NOT_READY) {
-                if (failure != null) {
-                    throw failure;
-                }
+                background.forEach(BackgroundLoop::checkFailure);
                 LockSupport.parkNanos(RETRY_NS);
             }
             if (result < 0) {

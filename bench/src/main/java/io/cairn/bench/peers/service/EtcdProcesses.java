@@ -1,12 +1,10 @@
 package io.cairn.bench.peers.service;
 
-import org.agrona.CloseHelper;
+import io.cairn.bench.cluster.LoopbackPorts;
 
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,13 +22,14 @@ final class EtcdProcesses implements AutoCloseable {
     private static final long EXIT_TIMEOUT_SECONDS = 60;
 
     private final List<Process> processes = new ArrayList<>();
+    /** First each member's client URL, then each member's peer URL. */
     private final List<String> urls;
     private final Path directory;
 
     /** Starts the members without waiting for them to become ready. */
     EtcdProcesses(final Path program, final Path directory) throws IOException {
         this.directory = directory;
-        urls = freeUrls();
+        urls = LoopbackPorts.findFreeTcp(2 * MEMBERS).stream().map(port -> "http://127.0.0.1:" + port).toList();
         try {
             for (int id = 0; id < MEMBERS; id++) {
                 processes.add(start(program, id));
@@ -66,19 +65,6 @@ final class EtcdProcesses implements AutoCloseable {
         builder.command().addAll(List.of(arguments));
         builder.environment().keySet().removeIf(name -> name.startsWith("ETCD_"));
         return builder;
-    }
-
-    /** Returns URLs on free ports: first each member's client URL, then each member's peer URL. */
-    private static List<String> freeUrls() throws IOException {
-        final List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            for (int i = 0; i < 2 * MEMBERS; i++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
-            }
-            return sockets.stream().map(socket -> "http://127.0.0.1:" + socket.getLocalPort()).toList();
-        } finally {
-            CloseHelper.quietCloseAll(sockets);
-        }
     }
 
     private Process start(final Path program, final int id) throws IOException {

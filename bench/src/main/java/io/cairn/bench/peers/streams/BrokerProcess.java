@@ -1,12 +1,11 @@
 package io.cairn.bench.peers.streams;
 
+import io.cairn.bench.cluster.LoopbackPorts;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Uuid;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,24 +59,22 @@ final class BrokerProcess {
         admin.deleteTopics(admin.listTopics().names().get().stream().filter(topic -> topic.startsWith(prefix)).toList()).all().get();
     }
 
-    private String settings() throws IOException {
-        final InetAddress loopback = InetAddress.getByName("127.0.0.1");
-        try (ServerSocket clients = new ServerSocket(0, 1, loopback); ServerSocket controller = new ServerSocket(0, 1, loopback)) {
-            address = "127.0.0.1:" + clients.getLocalPort();
-            return """
-                process.roles=broker,controller
-                node.id=1
-                listeners=PLAINTEXT://%1$s,CONTROLLER://127.0.0.1:%2$s
-                controller.quorum.voters=1@127.0.0.1:%2$s
-                controller.listener.names=CONTROLLER
-                log.dirs=log
-                log.cleaner.backoff.ms=86400000
-                log.segment.delete.delay.ms=0
-                offsets.topic.replication.factor=1
-                offsets.topic.num.partitions=1
-                group.initial.rebalance.delay.ms=0
-                """.formatted(address, controller.getLocalPort());
-        }
+    private String settings() {
+        final List<Integer> ports = LoopbackPorts.findFreeTcp(2);
+        address = "127.0.0.1:" + ports.get(0);
+        return """
+            process.roles=broker,controller
+            node.id=1
+            listeners=PLAINTEXT://%1$s,CONTROLLER://127.0.0.1:%2$s
+            controller.quorum.voters=1@127.0.0.1:%2$s
+            controller.listener.names=CONTROLLER
+            log.dirs=log
+            log.cleaner.backoff.ms=86400000
+            log.segment.delete.delay.ms=0
+            offsets.topic.replication.factor=1
+            offsets.topic.num.partitions=1
+            group.initial.rebalance.delay.ms=0
+            """.formatted(address, ports.get(1));
     }
 
     private void run(final String... program) throws IOException {

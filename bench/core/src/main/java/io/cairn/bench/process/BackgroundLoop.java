@@ -1,24 +1,37 @@
-package io.cairn.bench.cluster;
+package io.cairn.bench.process;
 
-/** Runs a duty cycle on a background thread during periods when the generator thread does not run it. Controlled only by the generator thread. */
-final class BackgroundLoop {
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
+
+/** Runs a duty cycle on a background thread, which one thread starts and stops, any number of times. */
+public final class BackgroundLoop {
+    private static final long STOP_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
+
     private final String name;
     private final Runnable cycle;
     private Thread thread;
     private volatile boolean isStopping;
     private volatile RuntimeException failure;
 
-    BackgroundLoop(final String name, final Runnable cycle) {
+    public BackgroundLoop(final String name, final Runnable cycle) {
         this.name = name;
         this.cycle = cycle;
     }
 
-    void start() {
+    /** Creates a loop that sleeps for {@code idleNs} after each cycle that returns 0. */
+    public BackgroundLoop(final String name, final long idleNs, final IntSupplier work) {
+        this(name, () -> {
+            if (work.getAsInt() == 0) {
+                LockSupport.parkNanos(idleNs);
+            }
+        });
+    }
+
+    public void start() {
         if (thread == null) {
             isStopping = false;
-            thread = new Thread(this::run, name);
-            thread.setDaemon(true);
-            thread.start();
+            thread = Threads.startDaemon(name, this::run);
         }
     }
 
@@ -33,27 +46,24 @@ final class BackgroundLoop {
     }
 
     /** Rethrows the exception that ended the duty cycle, if any. */
-    void checkFailure() {
+    public void checkFailure() {
         if (thread != null && failure != null) {
             throw failure;
         }
     }
 
-    boolean isRunning() {
+    public boolean isRunning() {
         return thread != null;
     }
 
     /** Stops and joins the thread, then rethrows the exception that ended the duty cycle, if any. */
-    void stop() {
+    public void stop() {
         isStopping = true;
         try {
             if (thread != null) {
-                thread.join();
+                Threads.join(thread, STOP_TIMEOUT_NS);
             }
             checkFailure();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while stopping the thread " + name, ex);
         } finally {
             thread = null;
         }

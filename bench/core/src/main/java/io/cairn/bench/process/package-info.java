@@ -1,0 +1,2 @@
+/** Threads and external programs, as all benchmarks start them and wait for them. */
+package io.cairn.bench.process;
