@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Compares each of Cairn's series with the same series of every peer that has the same deployment shape and durability. */
@@ -95,14 +96,8 @@ public final class Comparison {
 
     /** Groups the results of all runs by series and then by product. */
     private Map<String, Map<String, List<Result>>> bySeries() {
-        final Map<String, Map<String, List<Result>>> bySeries = new LinkedHashMap<>();
-        for (final List<Result> run : runs) {
-            for (final Result result : run) {
-                bySeries.computeIfAbsent(result.series(), key -> new LinkedHashMap<>())
-                    .computeIfAbsent(product(result), key -> new ArrayList<>()).add(result);
-            }
-        }
-        return bySeries;
+        return runs.stream().flatMap(List::stream).collect(Collectors.groupingBy(
+            Result::series, LinkedHashMap::new, Collectors.groupingBy(Comparison::product, LinkedHashMap::new, Collectors.toList())));
     }
 
     private static String product(final Result result) {

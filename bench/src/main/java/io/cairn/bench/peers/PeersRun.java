@@ -1,6 +1,6 @@
 package io.cairn.bench.peers;
 
-import io.cairn.bench.baseline.JitterMeter;
+import io.cairn.bench.load.JitterMeter;
 import io.cairn.bench.process.Programs;
 import io.cairn.bench.report.Result;
 import org.agrona.CloseHelper;

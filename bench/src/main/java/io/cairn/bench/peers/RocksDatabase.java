@@ -57,14 +57,9 @@ public final class RocksDatabase implements AutoCloseable {
         RocksDB open(Options options, String directory) throws RocksDBException;
     }
 
-    private static final class JobCounter extends AbstractEventListener {
-        private final AtomicLong flushes;
-        private final AtomicLong compactions;
-
-        JobCounter(final AtomicLong flushes, final AtomicLong compactions) {
+    private final class JobCounter extends AbstractEventListener {
+        JobCounter() {
             super(EnabledEventCallback.ON_FLUSH_COMPLETED, EnabledEventCallback.ON_COMPACTION_COMPLETED);
-            this.flushes = flushes;
-            this.compactions = compactions;
         }
 
         @Override
@@ -100,7 +95,7 @@ public final class RocksDatabase implements AutoCloseable {
         this.directory = directory;
         final Options options = closeLater(new Options())
             .setCreateIfMissing(true)
-            .setListeners(List.of(closeLater(new JobCounter(flushes, compactions))))
+            .setListeners(List.of(closeLater(new JobCounter())))
             .setWriteBufferSize(WRITE_BUFFER_BYTES)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors()))
             .setRecycleLogFileNum(isSynced ? RECYCLED_LOGS : 0)
@@ -128,9 +123,8 @@ public final class RocksDatabase implements AutoCloseable {
 
     /** Returns the version and settings of a database with the given data size, on one line. */
     public static String configuration(final long stateBytes) {
-        return "RocksDB " + LibraryVersion.fromJarName(RocksDB.class) + ", " + WRITE_SETTINGS + "; HyperClockCache of " + (
-            cacheBytes(stateBytes) >> 20)
-            + " MiB, Bloom filters in tables and memtables, hash index in blocks";
+        return "RocksDB " + LibraryVersion.fromJarName(RocksDB.class) + ", " + WRITE_SETTINGS + "; HyperClockCache of "
+            + (cacheBytes(stateBytes) >> 20) + " MiB, Bloom filters in tables and memtables, hash index in blocks";
     }
 
     private static long cacheBytes(final long stateBytes) {

@@ -1,10 +1,9 @@
 package io.cairn.bench.peers;
 
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -16,8 +15,6 @@ public final class SnapshotPause {
     private static final String STATE = "stateBytes";
     private static final String DURATION = "snapshotNs";
     private static final String JITTER = "jitterNsMax";
-    private static final int MAX_INDEX = Latency.KEYS.indexOf("max");
-    private static final int P999_INDEX = Latency.KEYS.indexOf("p99.9");
 
     private SnapshotPause() {
     }
@@ -30,11 +27,7 @@ public final class SnapshotPause {
      * @param jitterNsMax the generator thread's longest stall during that time.
      */
     public static Map<String, Object> fields(final long stateBytes, final long durationNs, final long jitterNsMax) {
-        final Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put(STATE, stateBytes);
-        fields.put(DURATION, durationNs);
-        fields.put(JITTER, jitterNsMax);
-        return fields;
+        return Json.object(STATE, stateBytes, DURATION, durationNs, JITTER, jitterNsMax);
     }
 
     static boolean appliesTo(final Result result) {
@@ -51,9 +44,8 @@ public final class SnapshotPause {
     }
 
     private static String finding(final Result result) {
-        final List<Long> latencies = result.latency().percentiles();
-        return result.extraFields().get(Result.VARIANT) + ": puts waited for at most " + Figures.nanos(latencies.get(MAX_INDEX)) + " (99.9 %: "
-            + Figures.nanos(latencies.get(P999_INDEX)) + ") while every member wrote a snapshot of " + Figures.bytes(number(result, STATE))
+        return result.extraFields().get(Result.VARIANT) + ": puts waited for at most " + Figures.nanos(result.latency().max()) + " (99.9 %: "
+            + Figures.nanos(result.latency().p999()) + ") while every member wrote a snapshot of " + Figures.bytes(number(result, STATE))
             + ", for a median of " + Figures.nanos(number(result, DURATION)) + "; longest jitter meanwhile: "
             + Figures.nanos(number(result, JITTER));
     }

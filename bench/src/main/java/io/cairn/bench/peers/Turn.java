@@ -1,13 +1,16 @@
 package io.cairn.bench.peers;
 
-import io.cairn.bench.baseline.JitterMeter;
+import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.load.JitterMeter;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.load.Target;
-import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
+import io.cairn.engine.config.Durability;
 import org.agrona.concurrent.BusySpinIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
@@ -74,6 +77,11 @@ public final class Turn {
         return isSynced ? "group" : "os";
     }
 
+    /** Returns Cairn's default settings at this turn's durability. */
+    public EngineSettings cairnSettings() {
+        return new EngineSettings(null, isSynced ? Durability.GROUP : Durability.OS, null, Map.of());
+    }
+
     /** Returns true for a peer's first turn at each durability. That turn is a short warm-up whose results are discarded. */
     public boolean isWarmUp() {
         return isWarmUp;
@@ -127,9 +135,7 @@ public final class Turn {
         if (!isWarmUp) {
             outcome = session.closedLoop(mix, keys, window, plan.durationNs(), plan.operationsMax());
         }
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("inFlight", window);
-        return result(name, operation, "closed", null, outcome, more);
+        return result(name, operation, null, outcome, Json.object("inFlight", window));
     }
 
     /**
@@ -151,7 +157,7 @@ public final class Turn {
         if (!isWarmUp) {
             outcome = session.openLoop(mix, keys, rate, plan.durationNs());
         }
-        return result(name, operation, "open", rate, outcome, new LinkedHashMap<>());
+        return result(name, operation, rate, outcome, Map.of());
     }
 
     /**
@@ -180,21 +186,9 @@ public final class Turn {
         return new Result(seriesName(name), "throughput", null, operations * 1e9 / elapsedNs, operations, null, null, new LinkedHashMap<>());
     }
 
-    private Result result(
-        final String name,
-        final int operation,
-        final String mode,
-        final Long rate,
-        final PhaseOutcome outcome,
-        final Map<String, Object> more) {
-        outcome.requireSuccess(seriesName(name) + ' ' + mode);
-        more.put("backPressured", outcome.tally().backPressured());
-        more.put(Result.COMPILER_CORES, (double) outcome.compilerNs() / Math.max(1, outcome.tally().elapsedNs()));
-        final long bytes = outcome.allocatedBytes().values().stream().mapToLong(Long::longValue).sum();
-        final long completed = outcome.tally().completed();
-        return new Result(
-            seriesName(name), mode, rate, outcome.tally().achievedRate(), completed, Latency.fromHistogram(outcome.histogram(operation)),
-            completed == 0 ? 0 : (double) bytes / completed, more);
+    private Result result(final String name, final int operation, final Long rate, final PhaseOutcome outcome, final Map<String, Object> fields) {
+        final Series series = new Series(seriesName(name), operation, rate, fields);
+        return series.add(outcome.requireSuccess(series.name())).withoutThreads();
     }
 
     private KeyChooser keys() {

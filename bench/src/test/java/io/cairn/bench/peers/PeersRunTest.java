@@ -28,28 +28,17 @@ final class PeersRunTest {
     private final List<String> diary = new ArrayList<>();
 
     /** A store that keeps one number, and writes down when it had its turns. */
-    private class Diarist implements Peer {
-        private final String name;
+    private class Diarist extends Peer {
         private final Throwable failure;
 
         Diarist(final String name, final Throwable failure) {
-            this.name = name;
+            super(name, () -> "one number");
             this.failure = failure;
         }
 
         @Override
-        public String name() {
-            return name;
-        }
-
-        @Override
-        public String configuration() {
-            return "one number";
-        }
-
-        @Override
         public void open(final Turn turn) throws IOException {
-            diary.add(name + (turn.isSynced() ? " forced" : "") + (turn.isWarmUp() ? " warm-up" : ""));
+            diary.add(name() + (turn.isSynced() ? " forced" : "") + (turn.isWarmUp() ? " warm-up" : ""));
             Files.createFile(turn.directory().resolve("number"));
             if (failure instanceof final LinkageError error) {
                 throw error;

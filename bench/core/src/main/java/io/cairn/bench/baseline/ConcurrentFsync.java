@@ -3,6 +3,7 @@ package io.cairn.bench.baseline;
 import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.process.Threads;
 import org.HdrHistogram.Histogram;
+import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -112,9 +113,7 @@ public final class ConcurrentFsync implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        for (final FsyncBaseline baseline : baselines) {
-            baseline.close();
-        }
+    public void close() {
+        CloseHelper.closeAll(baselines);
     }
 }

@@ -11,6 +11,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.Map;
 
@@ -155,13 +157,7 @@ public final class FsyncBaseline implements AutoCloseable {
 
     /** Returns the method with the lowest median latency so far. */
     public Method fastest() {
-        Method fastest = Method.PWRITE_FDATASYNC;
-        for (final Method method : Method.values()) {
-            if (histograms.get(method).getValueAtPercentile(50) < histograms.get(fastest).getValueAtPercentile(50)) {
-                fastest = method;
-            }
-        }
-        return fastest;
+        return Collections.min(histograms.keySet(), Comparator.comparingLong(method -> histogram(method).getValueAtPercentile(50)));
     }
 
     /** Returns the record length, including the header. */

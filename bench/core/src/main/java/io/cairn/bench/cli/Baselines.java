@@ -2,11 +2,12 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.baseline.ConcurrentFsync;
 import io.cairn.bench.baseline.FsyncBaseline;
-import io.cairn.bench.baseline.JitterMeter;
 import io.cairn.bench.baseline.RingBaseline;
+import io.cairn.bench.load.JitterMeter;
 import io.cairn.bench.report.Baseline;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Latency;
-import org.HdrHistogram.Histogram;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -85,25 +85,17 @@ public final class Baselines implements AutoCloseable {
         for (final FsyncBaseline.Method method : FsyncBaseline.Method.values()) {
             methods.put(name(method), Latency.fromHistogram(fsync.histogram(method)).toJson());
         }
-        final Map<String, Object> fsyncFields = facts(fsync.histogram(fsync.fastest()));
-        fsyncFields.put("method", name(fsync.fastest()));
-        fsyncFields.put("recordBytes", fsync.recordBytes());
-        fsyncFields.put("methods", methods);
-        final Map<String, Object> ringMore = facts(ring.histogram());
-        ringMore.put("messageBytes", RING_MESSAGE_BYTES);
         final List<Baseline> baselines = new ArrayList<>();
-        baselines.add(new Baseline(Baseline.RING_ROUND_TRIP, Latency.fromHistogram(ring.histogram()), ringMore));
+        baselines.add(Baseline.of(Baseline.RING_ROUND_TRIP, ring.histogram(), "messageBytes", RING_MESSAGE_BYTES));
         if (rate > 0) {
-            final Map<String, Object> rateMore = facts(ring.histogramAtRate());
-            rateMore.put("rate", rate);
-            baselines.add(new Baseline(Baseline.RING_AT_RATE, Latency.fromHistogram(ring.histogramAtRate()), rateMore));
+            baselines.add(Baseline.of(Baseline.RING_AT_RATE, ring.histogramAtRate(), "rate", rate));
         }
-        baselines.add(new Baseline(Baseline.FSYNC, Latency.fromHistogram(fsync.histogram(fsync.fastest())), fsyncFields));
+        final String fastest = name(fsync.fastest());
+        baselines.add(
+            Baseline.of(Baseline.FSYNC, fsync.histogram(fsync.fastest()), "method", fastest, "recordBytes", fsync.recordBytes(), "methods", methods));
         if (concurrentFsync != null) {
-            final Map<String, Object> togetherMore = facts(concurrentFsync.histogram());
-            togetherMore.put("threads", concurrentFsync.threads());
-            togetherMore.put("method", name(fsync.fastest()));
-            baselines.add(new Baseline(Baseline.CONCURRENT_FSYNC, Latency.fromHistogram(concurrentFsync.histogram()), togetherMore));
+            baselines.add(
+                Baseline.of(Baseline.CONCURRENT_FSYNC, concurrentFsync.histogram(), "threads", concurrentFsync.threads(), "method", fastest));
         }
         baselines.addAll(groupCommits.results());
         baselines.add(jitter(Baseline.JITTER, jitter));
@@ -111,31 +103,15 @@ public final class Baselines implements AutoCloseable {
     }
 
     public static Baseline jitter(final String name, final JitterMeter meter) {
-        final Map<String, Object> more = facts(meter.histogram());
-        more.put("gapsOver100MicrosPerSecond", meter.hiccupsPerSecond());
-        return new Baseline(name, Latency.fromHistogram(meter.histogram()), more);
-    }
-
-    private static Map<String, Object> facts(final Histogram histogram) {
-        final Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("count", histogram.getTotalCount());
-        return facts;
+        return Baseline.of(name, meter.histogram(), "gapsOver100MicrosPerSecond", meter.hiccupsPerSecond());
     }
 
     private static String name(final FsyncBaseline.Method method) {
-        return method.name().toLowerCase(Locale.ROOT).replace('_', '+');
+        return Figures.name(method).replace('_', '+');
     }
 
     @Override
     public void close() {
-        try {
-            groupCommits.close();
-            fsync.close();
-            if (concurrentFsync != null) {
-                concurrentFsync.close();
-            }
-        } catch (final IOException ex) {
-            throw new BenchException("the files of the fsync baseline could not be deleted: " + Failures.reason(ex), ex);
-        }
+        CloseHelper.closeAll(groupCommits, fsync, concurrentFsync);
     }
 }

@@ -1,9 +1,9 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.baseline.JitterMeter;
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.load.JitterMeter;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
@@ -11,6 +11,7 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
@@ -32,7 +33,6 @@ import org.agrona.concurrent.YieldingIdleStrategy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -114,17 +114,10 @@ final class Bench implements AutoCloseable {
             progress.show("loading " + Figures.count(data.keys) + " keys: " + 100 * loaded / data.keys + " %");
             final PhaseOutcome outcome = session.closedLoop(
                 OperationMix.only(LoadOperation.PUT), keys, LOAD_WINDOW, LOAD_TIMEOUT_NS, Math.min(LOAD_STEP, data.keys - loaded));
-            requireLoaded(outcome, target);
+            target.requireSuccess(outcome, "loading failed");
         }
         loadRate = data.keys * 1e9 / Math.max(1, System.nanoTime() - startNs);
         return loadRate;
-    }
-
-    static void requireLoaded(final PhaseOutcome outcome, final EmbeddedTarget target) {
-        if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
-            throw new BenchException("loading failed: " + outcome.failed() + " puts were refused ("
-                + ReplyStatus.explain(target.lastFailedStatus()) + "), " + outcome.tally().unanswered() + " never answered");
-        }
     }
 
     /** Sets the load rate to report, which may have been measured by another client. */
@@ -157,18 +150,18 @@ final class Bench implements AutoCloseable {
         all.putAll(configuration);
         all.put("loadRate", Math.round(loadRate));
         final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("durabilityMeaning", engine.durabilityMeaning());
+        more.put("durabilityMeaning", EngineSettings.durabilityMeaning(engine.configuration(), ""));
         final List<String> noted = new ArrayList<>(findings);
-        ThreadChoice.of(engine.engine().configuration(), false, true).warning().ifPresent(warning -> noted.add(0, warning));
+        ThreadChoice.of(engine.configuration(), false, true).warning().ifPresent(warning -> noted.add(0, warning));
         more.put("findings", noted);
-        more.put(Document.ENGINE_SETTINGS, Map.of("cairn", EngineSettings.valuesInEffect(engine.engine().configuration())));
+        more.put(Document.ENGINE_SETTINGS, Map.of("cairn", EngineSettings.valuesInEffect(engine.configuration())));
         more.put("warnings", engine.engine().warnings());
         final List<Baseline> machine = new ArrayList<>(baselines);
         if (jitter != null) {
             machine.add(Baselines.jitter(Baseline.JITTER_UNDER_LOAD, jitter));
         }
         return new Document(
-            command, engine.profile(), engine.durability().name().toLowerCase(Locale.ROOT), all, MachineFacts.collect(directory.path()),
+            command, engine.profile(), Figures.name(engine.durability()), all, MachineFacts.collect(directory.path()),
             series.stream().map(Series::result).toList(), machine, runs, more);
     }
 

@@ -7,20 +7,15 @@ import io.cairn.engine.history.LinearizabilityChecker;
 import io.cairn.engine.history.Operation;
 import io.cairn.engine.history.Verdict;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /** {@code cairn-bench check-history}: checks whether a recorded history of any key-value store is linearizable. */
 @Command(
@@ -32,11 +27,8 @@ import java.util.concurrent.Callable;
         "  {\"process\":1,\"op\":\"put\",\"key\":\"k\",\"value\":\"v\",\"start\":10,\"end\":25,\"outcome\":\"ok\"}",
         "docs/formats/history.md describes every field."
     })
-final class CheckHistoryCommand implements Callable<Integer> {
+final class CheckHistoryCommand extends BenchCommand {
     private static final String STANDARD_OUTPUT = "-";
-
-    @Spec
-    private CommandSpec spec;
 
     @Parameters(paramLabel = "FILE", arity = "0..1", description = "The history.")
     private Path file;
@@ -56,7 +48,7 @@ final class CheckHistoryCommand implements Callable<Integer> {
             file = Path.of(json);
             json = STANDARD_OUTPUT;
         }
-        DataOptions.require(spec.commandLine(), file != null, "Missing required parameter: 'FILE'");
+        require(file != null, "Missing required parameter: 'FILE'");
         final List<Operation> history = read();
         if (history.isEmpty()) {
             throw new BenchException(file + " contains no operations, so there is nothing to check");
@@ -84,7 +76,7 @@ final class CheckHistoryCommand implements Callable<Integer> {
     }
 
     private void write(final Verdict verdict) {
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         if (!STANDARD_OUTPUT.equals(json)) {
             explain(out, verdict);
         } else {
@@ -92,17 +84,13 @@ final class CheckHistoryCommand implements Callable<Integer> {
         }
         out.flush();
         if (json != null && !STANDARD_OUTPUT.equals(json)) {
-            try {
-                Files.writeString(Path.of(json), Json.write(document(verdict)));
-            } catch (final IOException ex) {
-                throw new BenchException("the answer cannot be written to " + json + ": " + Failures.reason(ex), ex);
-            }
+            OutputOptions.write(out, Path.of(json), () -> Json.write(document(verdict)));
         }
     }
 
     /** Prints the verdict in human-readable form. The {@code torture} command uses this too. */
     static void explain(final PrintWriter out, final Verdict verdict) {
-        out.println(verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' ') + ": " + Figures.count(verdict.operations())
+        out.println(Figures.name(verdict.answer()).replace('_', ' ') + ": " + Figures.count(verdict.operations())
             + " operations on " + Figures.count(verdict.keys()) + " keys, " + Figures.count(verdict.configurations()) + " configurations");
         final Verdict.Violation violation = verdict.violation();
         if (violation != null) {
@@ -131,7 +119,7 @@ final class CheckHistoryCommand implements Callable<Integer> {
 
     static Map<String, Object> document(final Verdict verdict) {
         final Map<String, Object> document = new LinkedHashMap<>();
-        document.put("answer", verdict.answer().name().toLowerCase(Locale.ROOT));
+        document.put("answer", Figures.name(verdict.answer()));
         document.put("operations", verdict.operations());
         document.put("keys", verdict.keys());
         document.put("configurations", verdict.configurations());

@@ -12,29 +12,26 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.config.Durability;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /** {@code cairn-bench cluster}: measures puts and gets on a replicated cluster, with a raw Aeron round trip as the baseline. */
@@ -45,14 +42,11 @@ import java.util.concurrent.TimeUnit;
             + "through its client, beside the raw Aeron round trip of the same transport in the same run.",
         "By default three members in this process over shared memory, driven by the generator's own thread: no thread waits for another."
     })
-final class ClusterCommand implements Callable<Integer> {
+final class ClusterCommand extends DirectoryCommand {
     private static final int MESSAGE_BYTES = 64;
     private static final long LOAD_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
     private static final long AERON_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long WARM_UP_OPERATIONS_MAX = 1_000_000;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private ClusterOptions cluster;
@@ -87,16 +81,14 @@ final class ClusterCommand implements Callable<Integer> {
     @Mixin
     private JoinOptions join;
 
-    @Option(names = "--operations", paramLabel = "NAME", split = ",", defaultValue = "put,get",
+    @Option(names = "--operations", paramLabel = "NAME", split = ",", defaultValue = "put,get", converter = Converters.PutOrGet.class,
         description = "Operations: put, get or both (default: ${DEFAULT-VALUE}).")
-    private List<String> operations;
+    private List<Integer> operations;
 
     @Option(names = "--phases", paramLabel = "NAME", split = ",", defaultValue = "one,open,many",
         description = "Load patterns, any of: one (a single command in flight), open (at --rate), many (--in-flight at once) (default: "
             + "${DEFAULT-VALUE}).")
     private Set<Phase> phases;
-
-    private final Progress progress = new Progress();
 
     /** The load pattern of a benchmark phase. */
     enum Phase {
@@ -113,12 +105,12 @@ final class ClusterCommand implements Callable<Integer> {
         if (join.isEnabled()) {
             join.prepare(cluster);
         }
-        for (final String operation : operations) {
-            DataOptions.require(spec.commandLine(), List.of("put", "get").contains(operation), "--operations " + operation + ": put or get");
-        }
+        operations = operations.stream().distinct().toList();
+        // Phases run in the order of their declaration, whatever their order on the command line.
+        phases = EnumSet.copyOf(phases);
         cluster.check(spec.commandLine(), inFlight);
         output.check();
-        try (progress; DataDirectory directory = DataDirectory.open(cluster.dataDirectory)) {
+        return inDirectory(directory -> {
             if (join.isEnabled()) {
                 return join(directory);
             }
@@ -126,39 +118,28 @@ final class ClusterCommand implements Callable<Integer> {
             try (ClusterRig rig = cluster.launch(directory.path())) {
                 return measure(directory, rig);
             }
-        }
+        });
     }
 
     /** Runs the {@code --join} and {@code --away} benchmarks. Baselines are measured before the members start and after they stop. */
     private Integer join(final DataDirectory directory) {
         final JoinMeasurement measurement;
-        final List<Baseline> baselines;
         try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()))) {
             progress.show("baselines");
             meter.measureSlice();
             progress.show("starting " + cluster.members + " members");
             try (ProcessCluster rig = (ProcessCluster) cluster.launch(directory.path())) {
                 final EmbeddedTarget target = newTarget(rig);
-                rig.resume();
-                load(new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle()), target);
-                measurement = new JoinMeasurement(rig, target, cluster, join, rate, durationNs, warmUpNs, progress);
+                measurement = new JoinMeasurement(rig, target, load(rig, target), cluster, join, rate, durationNs, warmUpNs, progress);
                 measurement.run();
                 target.close();
             }
             progress.show("baselines");
             meter.measureSlice();
-            baselines = meter.results();
+            final List<Result> results = measurement.results();
+            output.write(out(),
+                document(directory, results, meter.results(), List.of(results), measurement.findings()).withField("join", measurement.facts()));
         }
-        final Map<String, Object> configuration = configuration();
-        configuration.remove("runs");
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("durabilityMeaning", cluster.durabilityMeaning());
-        more.put("join", measurement.facts());
-        more.put("findings", cluster.withSpinningWarning(measurement.findings()));
-        final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
-            configuration, MachineFacts.collect(directory.path()), measurement.results(), baselines, List.of(measurement.results()), more);
-        progress.clear();
-        output.write(spec.commandLine().getOut(), document);
         return 0;
     }
 
@@ -167,34 +148,33 @@ final class ClusterCommand implements Callable<Integer> {
         final List<List<Result>> byRun = new ArrayList<>();
         final List<Baseline> baselines = new ArrayList<>();
         final EmbeddedTarget target = newTarget(rig);
-        final LoadSession session = new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle());
         final Histogram aeronRoundTrips = LatencyRecorder.newHistogram();
         try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()),
             cluster.durability == Durability.GROUP ? (int) cluster.members : 1)) {
-            rig.resume();
-            load(session, target);
+            final LoadSession session = load(rig, target);
             WarmUp.untilCompiled(warmUpNs, () -> warmUp(session));
             for (int run = 1; run <= runs; run++) {
                 progress.show("run " + run + " of " + runs + ": baselines");
                 rig.pause();
                 meter.measureSlice();
                 meter.groupCommits().measureAtRatesOf(
-                    series.stream().map(Series::result).toList(), TuneReport.configValue(cluster.durability), durationNs);
+                    series.stream().map(Series::result).toList(), Figures.name(cluster.durability), durationNs);
                 measureAeron(aeronRoundTrips);
                 rig.resume();
-                byRun.add(run(run, session, series));
+                final List<Result> results = new ArrayList<>();
+                for (final int operation : operations) {
+                    progress.show("run " + run + " of " + runs + ": " + LoadOperation.name(operation));
+                    phases.forEach(phase ->
+                        results.add(series.get(results.size()).add(outcome(session, phase, operation, durationNs, operationsMax))));
+                }
+                byRun.add(results);
             }
-            baselines.add(aeronBaseline(aeronRoundTrips));
+            baselines.add(Baseline.of(
+                Baseline.AERON_ROUND_TRIP, aeronRoundTrips, "messageBytes", MESSAGE_BYTES, "transport", Figures.name(cluster.transport)));
             baselines.addAll(meter.results());
         }
         target.close();
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("durabilityMeaning", cluster.durabilityMeaning());
-        more.put("findings", cluster.withSpinningWarning(findings(series, baselines)));
-        final Document document = new Document("cluster", cluster.profileName(), cluster.durability.name().toLowerCase(Locale.ROOT),
-            configuration(), MachineFacts.collect(directory.path()), series.stream().map(Series::result).toList(), baselines, byRun, more);
-        progress.clear();
-        output.write(spec.commandLine().getOut(), document);
+        output.write(out(), document(directory, series.stream().map(Series::result).toList(), baselines, byRun, findings(series, baselines)));
         return Bench.exitCode(series, target);
     }
 
@@ -213,36 +193,19 @@ final class ClusterCommand implements Callable<Integer> {
         }
     }
 
-    private Baseline aeronBaseline(final Histogram roundTrips) {
-        final Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("count", roundTrips.getTotalCount());
-        facts.put("messageBytes", MESSAGE_BYTES);
-        facts.put("transport", cluster.transport.name().toLowerCase(Locale.ROOT));
-        return new Baseline(Baseline.AERON_ROUND_TRIP, Latency.fromHistogram(roundTrips), facts);
-    }
-
     private List<Series> series() {
         final List<Series> series = new ArrayList<>();
-        for (final int operation : operationIds()) {
+        for (final int operation : operations) {
             final String name = LoadOperation.name(operation);
-            for (final Phase phase : phases()) {
+            for (final Phase phase : phases) {
                 series.add(switch (phase) {
-                    case ONE -> new Series(name, operation, "closed", null, Map.of("inFlight", 1L));
-                    case OPEN -> new Series(name, operation, "open", rate, Map.of());
-                    case MANY -> new Series(name, operation, "closed", null, Map.of("inFlight", inFlight));
+                    case ONE -> new Series(name, operation, null, Map.of("inFlight", 1L));
+                    case OPEN -> new Series(name, operation, rate, Map.of());
+                    case MANY -> new Series(name, operation, null, Map.of("inFlight", inFlight));
                 });
             }
         }
         return series;
-    }
-
-    private List<Integer> operationIds() {
-        return operations.stream().distinct().map(name -> "put".equals(name) ? LoadOperation.PUT : LoadOperation.GET).toList();
-    }
-
-    /** Returns the selected phases in execution order, regardless of their order on the command line. */
-    private Set<Phase> phases() {
-        return EnumSet.copyOf(phases);
     }
 
     private PhaseOutcome outcome(final LoadSession session, final Phase phase, final int operation, final long phaseNs, final long countMax) {
@@ -254,18 +217,20 @@ final class ClusterCommand implements Callable<Integer> {
         };
     }
 
-    private void load(final LoadSession session, final EmbeddedTarget target) {
+    /** Leaves idle mode, loads the keys, and returns the session that did it. */
+    private LoadSession load(final ClusterRig rig, final EmbeddedTarget target) {
+        final LoadSession session = new LoadSession(new RigTarget(rig, target), cluster.inFlightMax(), null, rig.generatorIdle());
+        rig.resume();
         progress.show("loading " + Figures.count(cluster.keys) + " keys");
-        Bench.requireLoaded(
-            session.closedLoop(
-            OperationMix.only(LoadOperation.PUT), cluster.sequentialKeys(), (int) inFlight, LOAD_TIMEOUT_NS, cluster.keys), target);
+        target.requireSuccess(session.putAll((int) cluster.keys, (int) inFlight, LOAD_TIMEOUT_NS), "loading failed");
+        return session;
     }
 
     private void warmUp(final LoadSession session) {
-        for (final int operation : operationIds()) {
+        for (final int operation : operations) {
             progress.show("warming up: " + LoadOperation.name(operation));
             outcome(session, Phase.MANY, operation, warmUpNs, WARM_UP_OPERATIONS_MAX);
-            for (final Phase phase : phases()) {
+            for (final Phase phase : phases) {
                 if (phase != Phase.MANY) {
                     outcome(session, phase, operation, warmUpNs, WARM_UP_OPERATIONS_MAX);
                 }
@@ -273,27 +238,22 @@ final class ClusterCommand implements Callable<Integer> {
         }
     }
 
-    private List<Result> run(final int run, final LoadSession session, final List<Series> series) {
-        final List<Result> results = new ArrayList<>();
-        int next = 0;
-        for (final int operation : operationIds()) {
-            progress.show("run " + run + " of " + runs + ": " + LoadOperation.name(operation));
-            for (final Phase phase : phases()) {
-                results.add(series.get(next++).add(outcome(session, phase, operation, durationNs, operationsMax)));
-            }
-        }
-        return results;
-    }
-
-    private Map<String, Object> configuration() {
+    private Document document(
+        final DataDirectory directory, final List<Result> results, final List<Baseline> baselines, final List<List<Result>> byRun,
+        final List<String> findings) {
         final Map<String, Object> configuration = new LinkedHashMap<>();
         cluster.describe(configuration);
         configuration.put("rate", rate);
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs));
-        configuration.put("runs", runs);
+        if (!join.isEnabled()) {
+            configuration.put("runs", runs);
+        }
         configuration.put("inFlight", inFlight);
         configuration.put("operationsMax", operationsMax);
-        return configuration;
+        final Map<String, Object> more =
+            Json.object("durabilityMeaning", cluster.durabilityMeaning(), "findings", cluster.withSpinningWarning(findings));
+        return new Document("cluster", cluster.profileName(), Figures.name(cluster.durability), configuration, MachineFacts.collect(directory.path()),
+            results, baselines, byRun, more);
     }
 
     private List<String> findings(final List<Series> series, final List<Baseline> baselines) {
@@ -302,10 +262,7 @@ final class ClusterCommand implements Callable<Integer> {
         for (final Baseline baseline : baselines) {
             final boolean isAnchor = Baseline.AERON_ROUND_TRIP.equals(baseline.name())
                 || cluster.durability == Durability.GROUP && List.of(Baseline.FSYNC, Baseline.CONCURRENT_FSYNC).contains(baseline.name());
-            if (isAnchor && baseline.latency().p50() > 0 && put.count() > 0) {
-                findings.add(put.label() + ": its median is " + Figures.ratio((double) put.latency().p50() / baseline.latency().p50())
-                    + " that of the " + baseline.label() + " (" + Figures.nanos(baseline.latency().p50()) + ")");
-            }
+            findings.addAll(isAnchor ? baseline.compareMedian(put) : List.of());
         }
         series.forEach(one -> findings.addAll(one.result().rateWarnings()));
         return findings;

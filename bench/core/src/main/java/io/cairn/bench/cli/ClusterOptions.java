@@ -5,14 +5,12 @@ import io.cairn.bench.cluster.InvokedCluster;
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyChooser;
+import io.cairn.bench.report.Figures;
 import io.cairn.engine.cli.TlsOptions;
-import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
-import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** Command-line options that define the cluster under test and its data set. */
@@ -78,10 +75,6 @@ final class ClusterOptions {
     @Mixin
     TlsOptions tls = new TlsOptions();
 
-    @Option(names = "--data-dir", paramLabel = "DIR",
-        description = "Data directory of the members, kept afterwards; by default a temporary directory that is deleted.")
-    Path dataDirectory;
-
     @Option(names = "--keys", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
         description = "Keys in the state (default: ${DEFAULT-VALUE}).")
     long keys;
@@ -109,15 +102,10 @@ final class ClusterOptions {
         if (isProcesses) {
             transport = Transport.UDP;
         }
-        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(profile);
-        try {
-            overrides.forEach(builder::set);
-            builder.set(ConfigKeys.DURABILITY, durability);
-            configuration = (isProcesses ? builder :
-                builder.set(ConfigKeys.THREADING_MODE, ThreadingMode.INVOKER).set(ConfigKeys.CLUSTER_DRIVER, "external")).conclude();
-        } catch (final ConfigException ex) {
-            throw new BenchException(ex.getMessage(), ex);
-        }
+        final Map<String, String> keys = new LinkedHashMap<>(overrides);
+        keys.putAll(isProcesses ? Map.of() : Map.of(ConfigKeys.THREADING_MODE.name(), "invoker", ConfigKeys.CLUSTER_DRIVER.name(), "external"));
+        keys.remove(ConfigKeys.DURABILITY.name());
+        configuration = new EngineSettings(profile, durability, null, keys).conclude();
         DataOptions.require(commandLine, inFlight <= inFlightMax(),
             "--in-flight " + inFlight + " is more than client.inflight.max " + inFlightMax() + " of this configuration");
     }
@@ -147,10 +135,6 @@ final class ClusterOptions {
         return DataOptions.create(keys, keyBytes, valueBytes, KeyChooser.Distribution.UNIFORM, seed);
     }
 
-    KeyChooser sequentialKeys() {
-        return KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, (int) keys, seed);
-    }
-
     int inFlightMax() {
         return (int) Math.min(IN_FLIGHT_MAX, configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX));
     }
@@ -175,17 +159,12 @@ final class ClusterOptions {
     }
 
     String durabilityMeaning() {
-        final String quorum = members > 1 ? " on a majority of the members" : "";
-        return switch (durability) {
-            case OS -> "handed to the operating system" + quorum + ": survives process crashes, not a power loss";
-            case GROUP -> "fsynced" + quorum + " before acknowledged, by group commit: survives power loss";
-            case INTERVAL -> "fsynced every " + configuration.text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
-        };
+        return EngineSettings.durabilityMeaning(configuration, members > 1 ? " on a majority of the members" : "");
     }
 
     void describe(final Map<String, Object> facts) {
         facts.put("members", members);
-        facts.put("transport", transport.name().toLowerCase(Locale.ROOT));
+        facts.put("transport", Figures.name(transport));
         facts.put("processes", isProcesses);
         if (!isProcesses) {
             facts.put("threads", threads);

@@ -61,9 +61,9 @@ public final class CommandLines {
         }
     }
 
-    /** Placeholder that keeps {@code peers} in the help if the peers module is not on the class path. */
-    @Command(name = "peers", aliases = "streams", description = "Measures other stores, logs and clusters beside Cairn, in turns, in one run.")
-    static class MissingPeers implements Runnable {
+    /** Placeholder that keeps a command in the help if the peers module is not on the class path. */
+    @Command
+    static final class Missing implements Runnable {
         @CommandLine.Unmatched
         private List<String> ignored;
 
@@ -73,21 +73,6 @@ public final class CommandLines {
         }
     }
 
-    /** Placeholder for {@code capacity} if the peers module is not on the class path. */
-    @Command(name = "capacity", description = "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB.")
-    static final class MissingCapacity extends MissingPeers {
-    }
-
-    /** Placeholder for {@code locks} if the peers module is not on the class path. */
-    @Command(name = "locks", description = "Measures the hand-overs per second of a contended lock, in turns with etcd.")
-    static final class MissingLocks extends MissingPeers {
-    }
-
-    /** Placeholder for {@code run} if the peers module is not on the class path. */
-    @Command(name = "run", description = "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.")
-    static final class MissingRun extends MissingPeers {
-    }
-
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {
@@ -95,11 +80,12 @@ public final class CommandLines {
         }
     }
 
-    private static Class<?> peersCommand(final String name, final Class<?> placeholder) {
+    private static void addPeersCommand(
+        final CommandLine root, final String className, final String description, final String name, final String... aliases) {
         try {
-            return Class.forName("io.cairn.bench.peers.cli." + name);
+            root.addSubcommand(Class.forName("io.cairn.bench.peers.cli." + className));
         } catch (final ClassNotFoundException ex) {
-            return placeholder;
+            root.addSubcommand(name, new Missing(), aliases).getSubcommands().get(name).getCommandSpec().usageMessage().description(description);
         }
     }
 
@@ -130,11 +116,13 @@ public final class CommandLines {
             command.getErr().flush();
             return EXIT_FAILURE;
         };
-        final CommandLine commandLine = new CommandLine(new Root())
-            .addSubcommand(peersCommand("RunCommand", MissingRun.class))
-            .addSubcommand(peersCommand("PeersCommand", MissingPeers.class))
-            .addSubcommand(peersCommand("CapacityCommand", MissingCapacity.class))
-            .addSubcommand(peersCommand("LocksCommand", MissingLocks.class));
+        final CommandLine commandLine = new CommandLine(new Root());
+        addPeersCommand(commandLine, "RunCommand", "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.", "run");
+        addPeersCommand(
+            commandLine, "PeersCommand", "Measures other stores, logs and clusters beside Cairn, in turns, in one run.", "peers", "streams");
+        addPeersCommand(commandLine, "CapacityCommand",
+            "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB.", "capacity");
+        addPeersCommand(commandLine, "LocksCommand", "Measures the hand-overs per second of a contended lock, in turns with etcd.", "locks");
         for (final CommandLine subcommand : commandLine.getSubcommands().values()) {
             subcommand.getCommandSpec().mixinStandardHelpOptions(!(subcommand.getCommand() instanceof HelpCommand));
         }

@@ -1,11 +1,15 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.load.LoadOperation;
 import io.cairn.engine.config.ValueType;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Parses and validates option values in the notation of configuration profiles: sizes such as {@code 64m}, durations such as {@code 10s}, and counts
@@ -15,6 +19,12 @@ public final class Converters {
     private static final long MINUTES_MAX = 24 * 60;
 
     private Converters() {
+    }
+
+    /** Returns the choice that is spelled like the text. */
+    static <T> T choice(final String text, final List<T> choices, final Function<T, String> spelling) {
+        return choices.stream().filter(choice -> spelling.apply(choice).equals(text.strip())).findFirst().orElseThrow(() ->
+            new TypeConversionException("'" + text + "' is not one of " + choices.stream().map(spelling).collect(Collectors.joining(", "))));
     }
 
     /** Parses a positive duration of at most 24 hours into nanoseconds. */
@@ -68,6 +78,14 @@ public final class Converters {
             } catch (final NumberFormatException | ArithmeticException ex) {
                 throw new TypeConversionException("'" + text + "' is not a count: write it like 50000, 50k, 1m");
             }
+        }
+    }
+
+    /** Parses {@code put} or {@code get} into a constant of {@link LoadOperation}. */
+    static final class PutOrGet implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(final String text) {
+            return choice(text, List.of(LoadOperation.PUT, LoadOperation.GET), LoadOperation::name);
         }
     }
 }

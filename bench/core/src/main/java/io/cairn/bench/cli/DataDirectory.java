@@ -35,10 +35,6 @@ public final class DataDirectory implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(onInterrupt);
     }
 
-    private static DataDirectory temporary() throws IOException {
-        return new DataDirectory(Files.createTempDirectory(temporaryParent(), "cairn-bench-"), true);
-    }
-
     /**
      * Opens the data directory, creating it if necessary.
      *
@@ -48,7 +44,7 @@ public final class DataDirectory implements AutoCloseable {
     public static DataDirectory open(final Path given) {
         try {
             if (given == null) {
-                return temporary();
+                return new DataDirectory(Files.createTempDirectory(temporaryParent(), "cairn-bench-"), true);
             }
             if (Files.exists(given) && !Files.isDirectory(given)) {
                 throw new BenchException(given + " is a file: --data-dir takes a directory");

@@ -5,20 +5,14 @@ import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /** {@code cairn-bench election}: measures how long a cluster has no leader, and acknowledges no writes, after its leader is killed. */
 @Command(
@@ -30,12 +24,9 @@ import java.util.concurrent.Callable;
         "The Raft paper's election experiment is a command of its own: cairn-bench election figure-16 --help."
     },
     subcommands = Figure16Command.class)
-final class ElectionCommand implements Callable<Integer> {
+final class ElectionCommand extends DirectoryCommand {
     private static final int MEMBERS_MAX = 7;
     private static final int STORES_MAX = 10_000;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--members", paramLabel = "N", defaultValue = "3", converter = Converters.Count.class,
         description = "Members of the cluster, 2 to " + MEMBERS_MAX + " (default: ${DEFAULT-VALUE}).")
@@ -63,36 +54,23 @@ final class ElectionCommand implements Callable<Integer> {
         description = "Random seed for the timing of the kills (default: ${DEFAULT-VALUE}).")
     private long seed;
 
-    @Option(names = "--data-dir", paramLabel = "DIR",
-        description = "Data directory of the members, kept afterwards; by default a temporary directory.")
-    private Path dataDirectory;
-
     @Option(names = "--json", paramLabel = "FILE", description = "Write the figures as JSON: an object, or an array for several signals or numbers.")
     private Path json;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
-        DataOptions.require(spec.commandLine(), members >= 2 && members <= MEMBERS_MAX, "--members " + members + " is outside 2 to " + MEMBERS_MAX);
-        DataOptions.require(spec.commandLine(), kills >= 1, "--kills " + kills + " is none");
-        DataOptions.require(spec.commandLine(), !signals.isEmpty() && !stores.isEmpty(), "--signal and --stores each need a value");
-        stores.forEach(count -> DataOptions.require(spec.commandLine(), count <= STORES_MAX, "--stores " + count + " is more than " + STORES_MAX));
+        require(members >= 2 && members <= MEMBERS_MAX, "--members " + members + " is outside 2 to " + MEMBERS_MAX);
+        require(!signals.isEmpty() && !stores.isEmpty(), "--signal and --stores each need a value");
+        stores.forEach(count -> requireAtMost("--stores", count, STORES_MAX));
         final List<String> arguments = new EngineSettings(profile, null, null, overrides).nodeArguments();
-        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+        return inDirectory(directory -> {
             final LeaderKills.Plan plan = new LeaderKills.Plan(
                 (int) members, (int) kills, signals, stores.stream().map(Long::intValue).toList(), directory.path(), arguments, seed);
             final List<Map<String, Object>> documents = new ArrayList<>();
             new LeaderKills(plan, progress::show).run(series -> documents.add(print(series)));
-            if (json != null) {
-                Files.writeString(json, Json.write(documents.size() == 1 ? documents.get(0) : documents));
-            }
+            OutputOptions.write(out(), json, () -> Json.write(documents.size() == 1 ? documents.get(0) : documents));
             return 0;
-        } catch (final IOException ex) {
-            throw new BenchException("the figures cannot be written: " + Failures.reason(ex), ex);
-        } catch (final IllegalStateException ex) {
-            throw new BenchException(ex.getMessage(), ex);
-        }
+        });
     }
 
     /** Prints the results of one series and returns them as a JSON object. */
@@ -102,8 +80,7 @@ final class ElectionCommand implements Callable<Integer> {
         final long[] led = done.stream().mapToLong(LeaderKills.Kill::electionNs).sorted().toArray();
         final long[] silent = done.stream().mapToLong(LeaderKills.Kill::writeGapNs).sorted().toArray();
         final long[] resumed = done.stream().mapToLong(LeaderKills.Kill::resumedNs).sorted().toArray();
-        progress.clear();
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         out.println(members + " members, profile " + profile + (overrides.isEmpty() ? "" : " " + overrides) + ", " + done.size() + " leaders killed"
             + (signal == LeaderKills.Signal.KILL ? "" : " (SIG" + signal + ")") + (series.stores() == 1 ? "" : ", " + series.stores() + " stores"));
         out.println("until another leads:           " + line(led));
@@ -117,7 +94,7 @@ final class ElectionCommand implements Callable<Integer> {
         document.put("configuration", overrides);
         document.put("members", members);
         document.put("kills", (long) done.size());
-        document.put("signal", signal.name().toLowerCase(Locale.ROOT));
+        document.put("signal", Figures.name(signal));
         document.put("stores", (long) series.stores());
         document.put("ledNs", figures(led));
         document.put("silentNs", figures(silent));
@@ -126,18 +103,11 @@ final class ElectionCommand implements Callable<Integer> {
     }
 
     private static String line(final long[] sorted) {
-        return "median " + Figures.nanos(median(sorted)) + ", min " + Figures.nanos(sorted[0]) + ", max " + Figures.nanos(sorted[sorted.length - 1]);
-    }
-
-    private static long median(final long[] sorted) {
-        return sorted[sorted.length / 2];
+        return "median " + Figures.nanos(sorted[sorted.length / 2]) + ", min " + Figures.nanos(sorted[0])
+            + ", max " + Figures.nanos(sorted[sorted.length - 1]);
     }
 
     private static Map<String, Object> figures(final long[] sorted) {
-        final Map<String, Object> figures = new LinkedHashMap<>();
-        figures.put("median", median(sorted));
-        figures.put("min", sorted[0]);
-        figures.put("max", sorted[sorted.length - 1]);
-        return figures;
+        return Json.object("median", sorted[sorted.length / 2], "min", sorted[0], "max", sorted[sorted.length - 1]);
     }
 }

@@ -1,7 +1,6 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.embedded.EngineSettings;
-import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.Profile;
 import io.cairn.engine.config.ThreadingMode;
@@ -31,10 +30,6 @@ final class EngineOptions {
     @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Override a key of the configuration; may be repeated.")
     Map<String, String> overrides = new LinkedHashMap<>();
 
-    @Option(names = "--data-dir", paramLabel = "DIR",
-        description = "Data directory, new or of an earlier run, kept afterwards; by default a temporary directory that is deleted.")
-    Path dataDirectory;
-
     EngineSettings settings() {
         return new EngineSettings(profile, durability, threading, overrides, config);
     }
@@ -42,11 +37,7 @@ final class EngineOptions {
     /** Rejects an unknown profile before the benchmark starts. */
     void check() {
         if (profile != null) {
-            try {
-                Profile.named(profile);
-            } catch (final ConfigException ex) {
-                throw new BenchException(ex.getMessage(), ex);
-            }
+            Profile.named(profile);
         }
     }
 }

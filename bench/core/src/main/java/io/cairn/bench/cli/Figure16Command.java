@@ -13,21 +13,15 @@ import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-import picocli.CommandLine.TypeConversionException;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /**
  * {@code cairn-bench election figure-16}: the election experiment of the Raft paper.
@@ -42,7 +36,7 @@ import java.util.stream.Collectors;
         "On virtual time only the Raft protocol runs; it takes seconds, and the same seed gives the same figures. On real engines messages "
             + "are delayed, and the report shows how long a client could not write."
     })
-final class Figure16Command implements Callable<Integer> {
+final class Figure16Command extends DirectoryCommand {
     private static final int TRIALS_MAX = 1_000_000;
     private static final int VIRTUAL_TRIALS = 1000;
     private static final int ENGINE_TRIALS = 100;
@@ -51,9 +45,6 @@ final class Figure16Command implements Callable<Integer> {
     private static final long LAUNCH_NS = TimeUnit.SECONDS.toNanos(2);
     /** Estimated overhead of a trial in heartbeat intervals: the waits before the leader is killed and until it has rejoined. */
     private static final int OVERHEAD_HEARTBEATS = 3;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--on", paramLabel = "WHAT", defaultValue = "virtual",
         description = "virtual time, real engines or both: virtual, engine or both (default: ${DEFAULT-VALUE}).")
@@ -87,17 +78,11 @@ final class Figure16Command implements Callable<Integer> {
     @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Random seed (default: ${DEFAULT-VALUE}).")
     private long seed;
 
-    @Option(names = "--data-dir", paramLabel = "DIR",
-        description = "Data directory of the real engines, kept afterwards; by default a temporary directory.")
-    private Path dataDirectory;
-
     @Option(names = "--json", paramLabel = "FILE", description = "Write the figures and the distributions as JSON.")
     private Path json;
 
     @Option(names = "--html", paramLabel = "FILE", description = "Write a self-contained page with the distributions, drawn beside the paper's.")
     private Path html;
-
-    private final Progress progress = new Progress();
 
     /** Whether trials run with PreVote, without it, or both ways. */
     enum PreVote {
@@ -116,7 +101,7 @@ final class Figure16Command implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        DataOptions.require(spec.commandLine(), trials == null || trials <= TRIALS_MAX, "--trials " + trials + " is more than " + TRIALS_MAX);
+        require(trials == null || trials <= TRIALS_MAX, "--trials " + trials + " is more than " + TRIALS_MAX);
         OutputOptions.check("--json", json);
         OutputOptions.check("--html", html);
         try (progress) {
@@ -132,20 +117,17 @@ final class Figure16Command implements Callable<Integer> {
             if (mode != Mode.VIRTUAL) {
                 series.addAll(runOnEngines());
             }
-            progress.clear();
             write(series);
             return 0;
-        } catch (final IllegalStateException ex) {
-            throw new BenchException(ex.getMessage(), ex);
         }
-    }
-
-    private int trials(final int otherwise) {
-        return trials == null ? otherwise : trials.intValue();
     }
 
     private static String name(final TimeoutRange range, final boolean isPreVote) {
         return "timeouts of " + range.label() + " ms, " + (isPreVote ? "with" : "without") + " PreVote";
+    }
+
+    private int trials(final int otherwise) {
+        return trials == null ? otherwise : trials.intValue();
     }
 
     private Distribution runOnVirtualTime(final TimeoutRange range, final boolean isPreVote, final int count) {
@@ -161,7 +143,7 @@ final class Figure16Command implements Callable<Integer> {
                     * (runOnVirtualTime(range, isPreVote, ESTIMATE_TRIALS).meanNs() + OVERHEAD_HEARTBEATS * range.heartbeatNs());
             }
         }
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         out.println("real engines, " + count + " trials each: about " + minutes(estimateNs));
         out.flush();
         final List<ElectionSeries> series = new ArrayList<>();
@@ -184,11 +166,7 @@ final class Figure16Command implements Callable<Integer> {
     }
 
     private List<Boolean> preVotes() {
-        return switch (preVote) {
-            case ON -> List.of(true);
-            case OFF -> List.of(false);
-            case BOTH -> List.of(true, false);
-        };
+        return preVote == PreVote.BOTH ? List.of(true, false) : List.of(preVote == PreVote.ON);
     }
 
     private Delays delays() {
@@ -200,7 +178,7 @@ final class Figure16Command implements Callable<Integer> {
     }
 
     private void write(final List<ElectionSeries> series) {
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         final Map<String, Object> facts = describeSetup();
         facts.forEach((name, value) -> out.println(name + ": " + value));
         for (final boolean isEngine : new boolean[] {false, true}) {
@@ -235,12 +213,8 @@ final class Figure16Command implements Callable<Integer> {
         final Map<String, Object> document = new LinkedHashMap<>();
         document.put("schemaVersion", 1L);
         document.put("command", "election figure-16");
-        final Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("broadcastNs", broadcastNs);
-        configuration.put("networkNs", delays().networkNs());
-        configuration.put("storeNs", delays().storeNs());
-        configuration.put("cutOffNs", limitNs);
-        configuration.put("seed", seed);
+        final Map<String, Object> configuration = Json.object(
+            "broadcastNs", broadcastNs, "networkNs", delays().networkNs(), "storeNs", delays().storeNs(), "cutOffNs", limitNs, "seed", seed);
         document.put("configuration", configuration);
         document.put("machine", MachineFacts.collect(null));
         document.put("series", series.stream().map(ElectionSeries::toJson).toList());
@@ -251,12 +225,7 @@ final class Figure16Command implements Callable<Integer> {
     static final class Range implements ITypeConverter<TimeoutRange> {
         @Override
         public TimeoutRange convert(final String text) {
-            final TimeoutRange range = TimeoutRange.fromLabel(text.strip());
-            if (range == null) {
-                throw new TypeConversionException("'" + text + "' is not one of the figure's ranges: "
-                    + Arrays.stream(TimeoutRange.values()).map(TimeoutRange::label).collect(Collectors.joining(", ")));
-            }
-            return range;
+            return Converters.choice(text, List.of(TimeoutRange.values()), TimeoutRange::label);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.baseline.GroupCommitBaseline;
 import io.cairn.bench.report.Baseline;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import org.agrona.CloseHelper;
@@ -76,10 +77,8 @@ public final class GroupCommits implements AutoCloseable {
         final List<Baseline> baselines = new ArrayList<>();
         byRate.forEach((ratePerSecond, groupCommit) -> {
             final Latency all = Latency.merge(groupCommit.runs);
-            final Map<String, Object> more = new LinkedHashMap<>();
-            more.put("count", all.histogram().getTotalCount());
-            more.put("rate", ratePerSecond);
-            more.put("runs", groupCommit.runs.stream().map(Latency::toJson).toList());
+            final Map<String, Object> more = Json.object(
+                "count", all.histogram().getTotalCount(), "rate", ratePerSecond, "runs", groupCommit.runs.stream().map(Latency::toJson).toList());
             final boolean isFirst = baselines.stream().noneMatch(baseline -> Baseline.GROUP_COMMIT.equals(baseline.name()));
             baselines.add(new Baseline(Baseline.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond), all, more));
         });

@@ -54,6 +54,7 @@ final class JoinMeasurement {
     JoinMeasurement(
         final ProcessCluster rig,
         final EmbeddedTarget client,
+        final LoadSession session,
         final ClusterOptions cluster,
         final JoinOptions options,
         final long rate,
@@ -66,9 +67,8 @@ final class JoinMeasurement {
         this.durationNs = durationNs;
         this.warmUpNs = warmUpNs;
         this.progress = progress;
-        final RigTarget target = new RigTarget(rig, client);
-        session = new LoadSession(target, cluster.inFlightMax(), null, rig.generatorIdle());
-        load = new JoinLoad(target, client, rate, cluster.inFlightMax());
+        this.session = session;
+        load = new JoinLoad(new RigTarget(rig, client), client, rate, cluster.inFlightMax());
         members = new JoinMembers(rig, load::doWork);
     }
 

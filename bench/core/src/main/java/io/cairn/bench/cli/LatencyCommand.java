@@ -1,32 +1,28 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.cli.LoadRunner.Measured;
-import io.cairn.bench.cli.LoadRunner.Phase;
-import io.cairn.bench.cli.LoadRunner.Setup;
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
+import org.openjdk.jmh.annotations.Setup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /** {@code cairn-bench latency}: measures put and get latency of an embedded engine in open and closed loops, along with the machine's baselines. */
@@ -38,7 +34,7 @@ import java.util.concurrent.TimeUnit;
         "The report lists the worst spikes with their causes; --html plots latency over time above the engine's events, GC and host pauses.",
         "By default: a million keys of 16 bytes with values of 100 bytes, 10,000 operations per second, 3 runs; about a minute."
     })
-final class LatencyCommand implements Callable<Integer> {
+final class LatencyCommand extends LoadCommand {
     private static final long WARM_UP_OPERATIONS_MAX = 1_500_000;
 
     /** The phases of a run, in execution order. */
@@ -62,14 +58,8 @@ final class LatencyCommand implements Callable<Integer> {
         }
     }
 
-    @Spec
-    private CommandSpec spec;
-
     @Mixin
-    private LoadRunner runner;
-
-    @Mixin
-    private LoadRunner.ClosedPhases closed;
+    private ClosedPhases closed;
 
     @Option(names = "--rate", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
         description = "Operations per second in the open loop (default: ${DEFAULT-VALUE}).")
@@ -96,23 +86,23 @@ final class LatencyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        DataOptions.require(spec.commandLine(), rate <= 100_000_000, "--rate " + rate + " is more than 100,000,000");
-        DataOptions.require(spec.commandLine(), runner.runs <= 1_000, "--runs " + runner.runs + " is more than 1,000");
-        DataOptions.require(spec.commandLine(), !rows.isEmpty(), "--rows is empty");
+        requireAtMost("--rate", rate, 100_000_000);
+        requireAtMost("--runs", runs, 1_000);
+        require(!rows.isEmpty(), "--rows is empty");
         rows = rows.stream().distinct().sorted().toList();
-        runner.hasTimelines = !isWithoutTimeline;
-        return runner.run(spec, inFlight, 1, this::measure);
+        hasTimelines = !isWithoutTimeline;
+        return run(inFlight, 1, this::measure);
     }
 
     private Measured measure(final Setup setup) {
         final Bench bench = setup.bench();
         final List<Phase> phases = rows.stream().map(row -> phase(bench, row)).toList();
         try (Baselines meter = new Baselines(setup.directory().path(), bench.recordBytes())) {
-            final String durability = TuneReport.configValue(setup.engine().durability());
-            final List<Result> synced = LoadRunner.series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
+            final String durability = Figures.name(setup.engine().durability());
+            final List<Result> synced = series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
             synced.forEach(put -> meter.groupCommits().prepare(put.rate(), durationNs));
             warmUp(bench.session());
-            final List<List<Result>> byRun = runner.repeat(bench, phases, () -> {
+            final List<List<Result>> byRun = repeat(bench, phases, () -> {
                 meter.measureSlice();
                 meter.measureRate(rate);
                 meter.groupCommits().measureAtRatesOf(synced, durability, durationNs);
@@ -124,26 +114,28 @@ final class LatencyCommand implements Callable<Integer> {
                 findings.addAll(compareWithGroupCommit(
                     byRun.stream().map(results -> results.get(row)).toList(), Baseline.groupCommitRuns(baselines, synced.get(i), durability)));
             }
-            findings.addAll(findings(setup.engine(), setup.directory(), LoadRunner.series(phases), baselines));
-            return new Measured(phases, byRun, configuration(), baselines, findings);
+            findings.addAll(findings(setup.engine(), setup.directory(), series(phases), baselines));
+            final Map<String, Object> configuration = Json.object("rate", rate, "durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs),
+                "runs", runs, "inFlight", inFlight, "operationsMax", closed.operationsMax);
+            return new Measured(phases, byRun, configuration, baselines, findings);
         }
     }
 
     private Phase phase(final Bench bench, final Row row) {
         final String name = LoadOperation.name(row.operation);
         final OperationMix mix = OperationMix.only(row.operation);
-        final Series series = row.isOpen ? new Series(name, row.operation, "open", rate, Map.of()) :
-            new Series(name, row.operation, "closed", null, Map.of("inFlight", inFlight));
+        final Series series = row.isOpen ? new Series(name, row.operation, rate, Map.of()) :
+            new Series(name, row.operation, null, Map.of("inFlight", inFlight));
         return row.isOpen ? new Phase(series.name(), List.of(series), keys -> bench.session().openLoop(mix, keys, rate, durationNs)) :
             closed.phase(bench, series.name(), List.of(series), mix, inFlight, durationNs);
     }
 
     private void warmUp(final LoadSession session) {
         for (final int operation : rows.stream().map(row -> row.operation).distinct().toList()) {
-            runner.progress.show("warming up: " + LoadOperation.name(operation));
+            progress.show("warming up: " + LoadOperation.name(operation));
             WarmUp.untilCompiled(warmUpNs, () -> {
-                session.closedLoop(OperationMix.only(operation), runner.data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
-                session.openLoop(OperationMix.only(operation), runner.data.chooser(), rate, warmUpNs);
+                session.closedLoop(OperationMix.only(operation), data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
+                session.openLoop(OperationMix.only(operation), data.chooser(), rate, warmUpNs);
             });
         }
     }
@@ -159,16 +151,6 @@ final class LatencyCommand implements Callable<Integer> {
         return findings;
     }
 
-    private Map<String, Object> configuration() {
-        final Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("rate", rate);
-        configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs));
-        configuration.put("runs", runner.runs);
-        configuration.put("inFlight", inFlight);
-        configuration.put("operationsMax", closed.operationsMax);
-        return configuration;
-    }
-
     private List<String> findings(
         final EmbeddedEngine engine, final DataDirectory directory, final List<Series> series, final List<Baseline> baselines) {
         final List<String> findings = new ArrayList<>();
@@ -178,10 +160,7 @@ final class LatencyCommand implements Callable<Integer> {
                 case GROUP -> Baseline.FSYNC.equals(baseline.name());
                 case OS, INTERVAL -> Baseline.RING_ROUND_TRIP.equals(baseline.name());
             };
-            if (isAnchor && baseline.latency().p50() > 0 && closedPut != null && closedPut.count() > 0) {
-                findings.add(closedPut.label() + ": its median is " + Figures.ratio((double) closedPut.latency().p50() / baseline.latency().p50())
-                    + " that of " + baseline.label() + " (" + Figures.nanos(baseline.latency().p50()) + ")");
-            }
+            findings.addAll(isAnchor && closedPut != null ? baseline.compareMedian(closedPut) : List.of());
             if (Baseline.JITTER.equals(baseline.name())) {
                 findings.add("the machine kept a spinning thread waiting for over 100 µs "
                     + Figures.count(((Number) baseline.extraFields().get("gapsOver100MicrosPerSecond")).doubleValue())

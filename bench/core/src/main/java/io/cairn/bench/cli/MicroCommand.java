@@ -1,6 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.report.Document;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
@@ -20,14 +21,11 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 import org.openjdk.jmh.util.Statistics;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -35,7 +33,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -45,12 +42,9 @@ import java.util.regex.PatternSyntaxException;
     name = "micro",
     description = "JMH benchmarks of the parts: CRC32C, command codec, page copy, freeze, B-tree, ring hop, log append. Each runs in JVMs of its own,"
         + " with the flags of this one; bytes allocated per operation come from JMH's GC profiler.")
-final class MicroCommand implements Callable<Integer> {
+final class MicroCommand extends BenchCommand {
     private static final String PACKAGE = "io.cairn.bench.micro.";
     private static final double NANOS_PER_SECOND = 1e9;
-
-    @Spec
-    private CommandSpec spec;
 
     @Parameters(arity = "0..*", paramLabel = "FILTER", description = "Regular expressions; a benchmark runs if its name contains one (default: all).")
     private List<String> filters = new ArrayList<>();
@@ -84,20 +78,17 @@ final class MicroCommand implements Callable<Integer> {
     @Mixin
     private OutputOptions output;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
         filters.forEach(this::checkPattern);
         output.check();
-        final PrintWriter out = spec.commandLine().getOut();
         final List<String> names = matching();
         if (names.isEmpty()) {
             throw new BenchException("no benchmark matches " + String.join(" ", filters) + ": --list prints the names");
         }
         if (isList) {
-            names.forEach(name -> out.println(shortName(name)));
-            out.flush();
+            names.forEach(name -> out().println(shortName(name)));
+            out().flush();
             return 0;
         }
         System.setProperty("jmh.ignoreLock", "true");
@@ -109,13 +100,10 @@ final class MicroCommand implements Callable<Integer> {
                 results.add(result(run));
             }
         }
-        progress.clear();
-        final Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("forks", forks);
-        configuration.put("iterationMs", TimeUnit.NANOSECONDS.toMillis(timeNs));
+        final Map<String, Object> configuration = Json.object("forks", forks, "iterationMs", TimeUnit.NANOSECONDS.toMillis(timeNs));
         final Document document = new Document(
             "micro", null, null, configuration, MachineFacts.collect(null), results, List.of(), List.of(results), Map.of());
-        output.write(out, document);
+        output.write(out(), document);
         return 0;
     }
 
@@ -123,7 +111,7 @@ final class MicroCommand implements Callable<Integer> {
         try {
             Pattern.compile(filter);
         } catch (final PatternSyntaxException ex) {
-            DataOptions.require(spec.commandLine(), false, "'" + filter + "' is not a regular expression: " + ex.getDescription());
+            require(false, "'" + filter + "' is not a regular expression: " + ex.getDescription());
         }
     }
 
@@ -211,9 +199,6 @@ final class MicroCommand implements Callable<Integer> {
     }
 
     private static Latency toLatency(final Statistics statistics, final long unitNs) {
-        return new Latency(
-            Math.round(statistics.getPercentile(50) * unitNs), Math.round(statistics.getPercentile(90) * unitNs),
-            Math.round(statistics.getPercentile(99) * unitNs), Math.round(statistics.getPercentile(99.9) * unitNs),
-            Math.round(statistics.getPercentile(99.99) * unitNs), Math.round(statistics.getMax() * unitNs), List.of());
+        return Latency.of(Latency.LEVELS.stream().mapToLong(level -> Math.round(statistics.getPercentile(level) * unitNs)).toArray(), List.of());
     }
 }

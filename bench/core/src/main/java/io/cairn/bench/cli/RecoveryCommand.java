@@ -14,10 +14,7 @@ import io.cairn.engine.config.ThreadChoice;
 import io.cairn.wal.io.FileTrees;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,9 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,15 +37,9 @@ import java.util.stream.Stream;
             + "the start of the JVM is not part of it, and its classes are loaded and compiled.",
         "Writes about three times the size of the state, and 200 bytes for each command of the log."
     })
-final class RecoveryCommand implements Callable<Integer> {
+final class RecoveryCommand extends LoadCommand {
     private static final String SNAPSHOTS = "snapshots";
     private static final String LOG = "wal";
-
-    @Spec
-    private CommandSpec spec;
-
-    @Mixin
-    private LoadRunner runner;
 
     @Option(names = "--state-size", paramLabel = "SIZE", defaultValue = "256m", split = ",", converter = Converters.SizeBytes.class,
         description = "Bytes of keys and values in the state; several may be given (default: ${DEFAULT-VALUE}).")
@@ -70,10 +59,10 @@ final class RecoveryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        runner.check(spec);
-        runner.disableSnapshotTriggers();
-        try (runner.progress; DataDirectory directory = DataDirectory.open(runner.engineOptions.dataDirectory)) {
-            for (int run = 0; run < runner.runs; run++) {
+        check();
+        disableSnapshotTriggers();
+        return inDirectory(directory -> {
+            for (int run = 0; run < runs; run++) {
                 byRun.add(new ArrayList<>());
             }
             for (final long size : stateSizes) {
@@ -83,18 +72,15 @@ final class RecoveryCommand implements Callable<Integer> {
                 fromLog(requireAbsent(directory.path().resolve("log-" + count)), count);
             }
             final Map<String, Object> configuration = new LinkedHashMap<>(description);
-            runner.data.describe(configuration);
+            data.describe(configuration);
             configuration.remove("keys");
-            configuration.put("runs", runner.runs);
-            configuration.put("pageCache", cache.name().toLowerCase(Locale.ROOT));
+            configuration.put("runs", runs);
+            configuration.put("pageCache", Figures.name(cache));
             final Document document = new Document("recovery", profile, durability, configuration, MachineFacts.collect(directory.path()), results,
                 List.of(), byRun, Map.of("findings", findings));
-            runner.progress.clear();
-            runner.output.write(spec.commandLine().getOut(), document);
+            output.write(out(), document);
             return 0;
-        } catch (final IOException ex) {
-            throw new BenchException("recovery cannot be measured: " + Failures.reason(ex), ex);
-        }
+        });
     }
 
     /** Rejects an existing directory, because the measurement always deletes its directory afterwards. */
@@ -106,7 +92,7 @@ final class RecoveryCommand implements Callable<Integer> {
     }
 
     private void fromSnapshot(final Path directory, final long size) throws IOException {
-        final long keys = Math.max(1, size / (runner.data.keyBytes + runner.data.valueBytes));
+        final long keys = Math.max(1, size / (data.keyBytes + data.valueBytes));
         try {
             fill(directory, keys, keys, true);
             final long bytes = MachineFacts.directoryBytes(directory.resolve(SNAPSHOTS));
@@ -127,7 +113,7 @@ final class RecoveryCommand implements Callable<Integer> {
 
     private void fromLog(final Path directory, final long count) throws IOException {
         try {
-            fill(directory, runner.data.keys, count, false);
+            fill(directory, data.keys, count, false);
             final long bytes = MachineFacts.directoryBytes(directory.resolve(LOG));
             final Opened opened = reopen(directory, LOG, "replay", "of " + Figures.count(count) + " commands", count);
             results.add(result("cat", "of the log's files", bytes, opened.catsNs()));
@@ -146,12 +132,12 @@ final class RecoveryCommand implements Callable<Integer> {
     /** In each run, times {@code cat} on the subdirectory {@code part} and then times opening the engine, both with a cold page cache. */
     private Opened reopen(final Path directory, final String part, final String operation, final String mode, final long units) throws IOException {
         final Opened opened = new Opened(new long[byRun.size()], new long[byRun.size()]);
-        for (int run = 0; run < runner.runs; run++) {
-            runner.progress.show(operation + ' ' + mode + ": run " + (run + 1) + " of " + runner.runs);
+        for (int run = 0; run < runs; run++) {
+            progress.show(operation + ' ' + mode + ": run " + (run + 1) + " of " + runs);
             ColdCache.drop(filesBelow(directory));
             opened.catsNs()[run] = Math.max(1, ColdCache.catNs(filesBelow(directory.resolve(part))));
             cache = ColdCache.drop(filesBelow(directory));
-            try (EmbeddedEngine engine = EmbeddedEngine.open(directory, runner.engineOptions.settings())) {
+            try (EmbeddedEngine engine = EmbeddedEngine.open(directory, engineOptions.settings())) {
                 opened.opensNs()[run] = engine.openNs();
             }
             byRun.get(run).add(result(operation, mode, units, opened.opensNs()[run]));
@@ -169,23 +155,23 @@ final class RecoveryCommand implements Callable<Integer> {
     }
 
     private void fill(final Path directory, final long keys, final long count, final boolean isSnapshotTaken) throws IOException {
-        final DataOptions own = DataOptions.create(keys, runner.data.keyBytes, runner.data.valueBytes, runner.data.distribution, runner.data.seed);
-        DataOptions.require(spec.commandLine(), keys <= Integer.MAX_VALUE, "a state of " + keys + " keys is more than this benchmark loads");
-        try (EmbeddedEngine engine = EmbeddedEngine.open(directory, runner.engineOptions.settings());
-            Bench bench = new Bench(engine, own, runner.progress, 1)) {
+        final DataOptions own = DataOptions.create(keys, data.keyBytes, data.valueBytes, data.distribution, data.seed);
+        require(keys <= Integer.MAX_VALUE, "a state of " + keys + " keys is more than this benchmark loads");
+        try (EmbeddedEngine engine = EmbeddedEngine.open(directory, engineOptions.settings());
+            Bench bench = new Bench(engine, own, progress, 1)) {
             profile = engine.profile();
-            durability = engine.durability().name().toLowerCase(Locale.ROOT);
+            durability = Figures.name(engine.durability());
             description = engine.describe();
             ThreadChoice.of(engine.engine().configuration(), false, true).warning().filter(warning -> !findings.contains(warning))
                 .ifPresent(findings::add);
             if (isSnapshotTaken) {
                 bench.load();
-                runner.progress.show("taking a snapshot");
+                progress.show("taking a snapshot");
                 final SnapshotLoop snapshots = new SnapshotLoop(engine);
                 snapshots.run();
                 snapshots.await();
             } else {
-                runner.progress.show("writing a log of " + Figures.count(count) + " commands");
+                progress.show("writing a log of " + Figures.count(count) + " commands");
                 bench.session().closedLoop(OperationMix.only(LoadOperation.PUT), own.chooser(), 4_096, TimeUnit.HOURS.toNanos(2), count)
                     .requireSuccess("writing the log");
             }

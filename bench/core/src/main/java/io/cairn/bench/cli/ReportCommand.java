@@ -10,17 +10,14 @@ import io.cairn.bench.report.TextReport;
 import io.cairn.bench.report.Timeline;
 import io.cairn.bench.report.Verdict;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 
 /** {@code cairn-bench report}: prints a saved JSON result, or compares several. */
 @Command(
@@ -29,10 +26,7 @@ import java.util.concurrent.Callable;
         "Show the JSON of an earlier run again, or compare several against the first.",
         "A comparison lists the settings that differ, and the ratios of p50, p99, p99.9 and the rate with their ranges over the runs."
     })
-final class ReportCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec;
-
+final class ReportCommand extends BenchCommand {
     @Parameters(arity = "1..*", paramLabel = "FILE", description = "JSON written by --json; with several, the first is the base.")
     private List<Path> files;
 
@@ -53,13 +47,12 @@ final class ReportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        DataOptions.require(spec.commandLine(), tolerancePercent >= 0 && Double.isFinite(tolerancePercent),
-            "--tolerance " + tolerancePercent + " is not a percentage of 0 or more");
-        DataOptions.require(spec.commandLine(), !isFailingOnRegression || files.size() > 1, "--fail-on-regression needs at least two files");
-        DataOptions.require(spec.commandLine(), isFailingOnRegression || series == null, "--series needs --fail-on-regression");
+        require(tolerancePercent >= 0 && Double.isFinite(tolerancePercent), "--tolerance " + tolerancePercent + " is not a percentage of 0 or more");
+        require(!isFailingOnRegression || files.size() > 1, "--fail-on-regression needs at least two files");
+        require(isFailingOnRegression || series == null, "--series needs --fail-on-regression");
         final List<Document> documents = files.stream().map(ReportCommand::read).toList();
         final Differences differences = new Differences(documents, names(), tolerancePercent);
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         out.print(documents.size() == 1 ? TextReport.render(documents.get(0)) : TextReport.compare(differences));
         OutputOptions.write(out, html, () -> HtmlReport.render(differences));
         if (isFailingOnRegression) {

@@ -1,22 +1,18 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.cli.LoadRunner.Measured;
-import io.cairn.bench.cli.LoadRunner.Phase;
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import org.agrona.IoUtil;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /** {@code cairn-bench snapshot}: measures put latency at a fixed rate, alternating between phases with and without a running snapshot. */
@@ -35,15 +30,9 @@ import java.util.concurrent.TimeUnit;
             + "runs, a snapshot is always being written: when one is published the next one starts.",
         "Takes about eight times the size of the state on disk. On two cores, --threading invoker leaves a core to the snapshot."
     })
-final class SnapshotCommand implements Callable<Integer> {
+final class SnapshotCommand extends LoadCommand {
     private static final String INCREMENTAL = "snapshot.incremental";
     private static final String BACKUP = "backup";
-
-    @Spec
-    private CommandSpec spec;
-
-    @Mixin
-    private LoadRunner runner;
 
     @Option(names = "--state-size", paramLabel = "SIZE", converter = Converters.SizeBytes.class,
         description = "Bytes of keys and values in the state; sets --keys (default: 256m unless --keys is given).")
@@ -69,23 +58,22 @@ final class SnapshotCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (stateBytes != null || !spec.commandLine().getParseResult().hasMatchedOption("--keys")) {
+        if (stateBytes != null || !isGiven("--keys")) {
             final long size = stateBytes == null ? 256L << 20 : stateBytes;
-            runner.data.keys = Math.max(1, size / (runner.data.keyBytes + runner.data.valueBytes));
+            data.keys = Math.max(1, size / (data.keyBytes + data.valueBytes));
         }
-        runner.engineOptions.overrides.putIfAbsent(INCREMENTAL, String.valueOf(isIncremental));
-        runner.disableSnapshotTriggers();
-        return runner.run(spec, 1, 1, setup -> measure(setup.directory(), setup.engine(), setup.bench()));
+        engineOptions.overrides.putIfAbsent(INCREMENTAL, String.valueOf(isIncremental));
+        disableSnapshotTriggers();
+        return run(1, 1, setup -> measure(setup.directory(), setup.engine(), setup.bench()));
     }
 
     private Measured measure(final DataDirectory directory, final EmbeddedEngine engine, final Bench bench) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
-        runner.progress.show("warming up");
-        WarmUp.untilCompiled(warmUpNs, () -> bench.session().openLoop(mix, runner.data.chooser(), rate, warmUpNs));
+        progress.show("warming up");
+        WarmUp.untilCompiled(warmUpNs, () -> bench.session().openLoop(mix, data.chooser(), rate, warmUpNs));
         final SnapshotLoop snapshots = new SnapshotLoop(engine);
-        runner.progress.show("first snapshot");
-        whileRunning(bench, snapshots, runner.data.chooser());
-        snapshots.resetStatistics();
+        progress.show("first snapshot");
+        whileRunning(bench, new SnapshotLoop(engine), data.chooser());
         final SnapshotLoop backups = new SnapshotLoop(engine, () -> engine.backup(directory.path().resolve(BACKUP)));
         final List<Phase> phases = new ArrayList<>(
             List.of(phase(bench, "no snapshot", null), phase(bench, "during a snapshot", snapshots)));
@@ -93,31 +81,31 @@ final class SnapshotCommand implements Callable<Integer> {
             phases.add(phase(bench, "during a backup", backups));
         }
         final List<List<Result>> byRun = new ArrayList<>();
-        for (int run = 0; run < runner.runs; run++) {
+        for (int run = 0; run < runs; run++) {
             final Result[] results = new Result[phases.size()];
             for (int i = 0; i < results.length; i++) {
                 final int turn = (run + i) % results.length;
                 final Phase phase = phases.get(turn);
-                runner.progress.show("run " + (run + 1) + " of " + runner.runs + ": " + phase.name());
-                results[turn] = phase.series().get(0).add(phase.load().apply(runner.data.chooser()));
+                progress.show("run " + (run + 1) + " of " + runs + ": " + phase.name());
+                results[turn] = phase.series().get(0).add(phase.load().apply(data.chooser()));
             }
             byRun.add(List.of(results));
-            runner.measureGroupCommit(bench, List.of(results));
+            measureGroupCommit(bench, List.of(results));
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("stateBytes", runner.data.keys * (runner.data.keyBytes + runner.data.valueBytes));
+        configuration.put("stateBytes", data.keys * (data.keyBytes + data.valueBytes));
         configuration.put("rate", rate);
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs));
-        configuration.put("runs", runner.runs);
+        configuration.put("runs", runs);
         configuration.put("snapshots", snapshots.count());
         configuration.put("snapshotBytesMean", snapshots.bytesMean());
         configuration.put("snapshotMsMean", snapshots.durationMsMean());
         final List<String> findings = findings(phases, List.of(snapshots, backups), byRun);
         if (isBackedUp) {
-            runner.progress.show("restoring a last backup");
+            progress.show("restoring a last backup");
             backups.run();
             backups.await();
-            findings.add(compareRestored(directory.path(), engine.digest()));
+            findings.add(compareRestored(directory.path(), engine.engine().digest(false).value()));
         }
         return new Measured(phases, byRun, configuration, List.of(), findings);
     }
@@ -126,7 +114,7 @@ final class SnapshotCommand implements Callable<Integer> {
     private Phase phase(final Bench bench, final String name, final SnapshotLoop loop) {
         final OperationMix mix = OperationMix.only(LoadOperation.PUT);
         return new Phase(
-            name, List.of(new Series("put", LoadOperation.PUT, "open", rate, Map.of(Result.VARIANT, name))),
+            name, List.of(new Series("put", LoadOperation.PUT, rate, Map.of(Result.VARIANT, name))),
             keys -> loop == null ? bench.session().openLoop(mix, keys, rate, durationNs) : whileRunning(bench, loop, keys));
     }
 
@@ -143,7 +131,7 @@ final class SnapshotCommand implements Callable<Integer> {
     private String compareRestored(final Path directory, final long digest) {
         final Path restored = directory.resolve("restored-" + UUID.randomUUID());
         try {
-            final long restoredDigest = EmbeddedEngine.digestOfBackup(directory.resolve(BACKUP), restored, runner.engineOptions.settings());
+            final long restoredDigest = EmbeddedEngine.digestOfBackup(directory.resolve(BACKUP), restored, engineOptions.settings());
             if (restoredDigest != digest) {
                 throw new BenchException("the restored backup has the digest " + Long.toHexString(restoredDigest) + ", the node has "
                     + Long.toHexString(digest));

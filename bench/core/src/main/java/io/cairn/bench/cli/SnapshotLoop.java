@@ -69,13 +69,6 @@ final class SnapshotLoop implements Runnable {
         }
     }
 
-    /** Resets the snapshot statistics. */
-    void resetStatistics() {
-        count = 0;
-        bytes = 0;
-        durationNs = 0;
-    }
-
     int count() {
         return count;
     }

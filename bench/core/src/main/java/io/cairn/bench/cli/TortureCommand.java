@@ -11,10 +11,7 @@ import io.cairn.engine.history.Operation;
 import io.cairn.engine.history.Verdict;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-import picocli.CommandLine.TypeConversionException;
 
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -25,7 +22,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /** {@code cairn-bench torture}: randomly kills, pauses and restarts member processes while clients record a history, then checks that history. */
@@ -38,15 +34,12 @@ import java.util.concurrent.TimeUnit;
             + "members; and with --tls renews certificates, lets them expire and rotates the CA.",
         "One writer, one reader and one watch live through the whole run, and must make progress whenever a majority is healthy.",
         "Afterwards every acknowledged write must be there exactly once, the history of all clients linearizable, every member up without help "
-            + "and all digests equal, and the watch must have every change exactly once. Exit code 0 if so."
+            + "and all digests equal, and the watch must have every change exactly once. Exit code 0 if so; otherwise the data is kept."
     })
-final class TortureCommand implements Callable<Integer> {
+final class TortureCommand extends DirectoryCommand {
     private static final int MEMBERS_MAX = 7;
     private static final int CLIENTS_MAX = 64;
     private static final int SHOWN_MAX = 20;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--members", paramLabel = "N", defaultValue = "3", converter = Converters.Count.class,
         description = "Members of the cluster, 1 to " + MEMBERS_MAX + " (default: ${DEFAULT-VALUE}).")
@@ -91,42 +84,31 @@ final class TortureCommand implements Callable<Integer> {
     @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Override a key of the members' configuration; may be repeated.")
     private final Map<String, String> overrides = new LinkedHashMap<>();
 
-    @Option(names = "--data-dir", paramLabel = "DIR",
-        description = "Directory for the members' data and output, kept afterwards; by default a temporary directory, which is kept if the run "
-            + "fails.")
-    private Path dataDirectory;
-
     @Option(names = "--history", paramLabel = "FILE", description = "Write the history of all clients, as check-history reads it.")
     private Path historyFile;
 
     @Option(names = "--json", paramLabel = "FILE", description = "Write the result as JSON.")
     private Path json;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
-        DataOptions.require(spec.commandLine(), members <= MEMBERS_MAX, "--members " + members + " is more than " + MEMBERS_MAX);
-        DataOptions.require(spec.commandLine(), clients <= CLIENTS_MAX, "--clients " + clients + " is more than " + CLIENTS_MAX);
-        DataOptions.require(spec.commandLine(), contenders <= CLIENTS_MAX, "--contenders " + contenders + " is more than " + CLIENTS_MAX);
-        DataOptions.require(spec.commandLine(), contenders == 0 || !usesTls, "--contenders cannot be combined with --tls");
+        requireAtMost("--members", members, MEMBERS_MAX);
+        requireAtMost("--clients", clients, CLIENTS_MAX);
+        requireAtMost("--contenders", contenders, CLIENTS_MAX);
+        require(contenders == 0 || !usesTls, "--contenders cannot be combined with --tls");
         final long chosen = seed == null ? System.nanoTime() >>> 10 & 0xFFFF_FFFFL : seed;
-        final PrintWriter out = spec.commandLine().getOut();
-        out.println("seed " + chosen);
-        out.flush();
-        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+        out().println("seed " + chosen);
+        out().flush();
+        return inDirectory(directory -> {
             final Torture.Report report = new Torture(plan(directory.path(), chosen), progress::show).run();
-            progress.clear();
-            write(out, report, chosen);
+            write(out(), report, chosen);
             if (!report.findings().isEmpty()) {
                 directory.keep();
                 throw new BenchException("seed " + chosen + ", data in " + directory.path() + ": " + report.findings().get(0)
                     + (report.findings().size() > 1 ? ", and " + (report.findings().size() - 1) + " more" : ""));
             }
             return 0;
-        } catch (final IOException ex) {
-            throw new BenchException("the history cannot be written: " + Failures.reason(ex), ex);
-        }
+        });
     }
 
     private Torture.Plan plan(final Path directory, final long chosen) {
@@ -158,9 +140,7 @@ final class TortureCommand implements Callable<Integer> {
                 }
             }
         }
-        if (json != null) {
-            Files.writeString(json, Json.write(document(report, chosen)));
-        }
+        OutputOptions.write(out, json, () -> Json.write(document(report, chosen)));
     }
 
     private Map<String, Object> document(final Torture.Report report, final long chosen) {
@@ -189,13 +169,7 @@ final class TortureCommand implements Callable<Integer> {
     static final class Faults implements ITypeConverter<FaultKind> {
         @Override
         public FaultKind convert(final String text) {
-            for (final FaultKind kind : FaultKind.values()) {
-                if (kind.spelling().equals(text.strip())) {
-                    return kind;
-                }
-            }
-            throw new TypeConversionException("'" + text + "' is not kill, pause, restart, partition, loss, full-disk, stall, membership " +
-                "or certificates");
+            return Converters.choice(text, List.of(FaultKind.values()), FaultKind::spelling);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.tune.Decision;
 import io.cairn.bench.tune.EngineTurns;
 import io.cairn.bench.tune.Tunable;
@@ -11,23 +12,20 @@ import io.cairn.bench.tune.WorkloadTurns;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
 import io.cairn.bench.workload.WorkloadLimits;
-import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** {@code cairn-bench tune}: benchmarks the important settings on this machine and disk, and writes the faster values to a configuration file. */
@@ -39,16 +37,13 @@ import java.util.concurrent.TimeUnit;
         "A setting is changed only if every turn of the new value is faster than every turn of the old. Takes a few minutes; with a "
             + "workload, its duration for each turn of each value."
     })
-final class TuneCommand implements Callable<Integer> {
+final class TuneCommand extends DirectoryCommand {
     private static final long COMPILE_NS = TimeUnit.SECONDS.toNanos(5);
     /** With {@code --quick}, no further setting is tried after this time. Trying one setting takes about ten seconds. */
     private static final long QUICK_NS = TimeUnit.SECONDS.toNanos(40);
     private static final int QUICK_SHARE = 5;
     private static final int LONG_MINUTES = 15;
     private static final int WARM_UP_SHARE = 3;
-
-    @Spec
-    private CommandSpec spec;
 
     @Parameters(arity = "0..1", paramLabel = "WORKLOAD",
         description = "A workload file or built-in workload with a rate, as for 'run'. Its settings replace the defaults of the options below.")
@@ -71,9 +66,6 @@ final class TuneCommand implements Callable<Integer> {
     @Option(names = "--durability", paramLabel = "LEVEL",
         description = "Durability of acknowledged writes: os, group or interval (default: the profile's).")
     private Durability durability;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
-    private Path dataDirectory;
 
     @Option(names = "--quick", description = "A rough result in less than a minute: fewer keys and turns, fractions of a second for each.")
     private boolean isQuick;
@@ -105,7 +97,6 @@ final class TuneCommand implements Callable<Integer> {
     @Mixin
     private OutputOptions output;
 
-    private final Progress progress = new Progress();
     /** The workload to tune for, or null if none was given. */
     private Workload workload;
 
@@ -114,7 +105,8 @@ final class TuneCommand implements Callable<Integer> {
         final TunePlan defaults = plan();
         workload = workload(defaults);
         final TunePlan plan = workload == null ? defaults : WorkloadTurns.plan(workload, defaults);
-        final EffectiveConfiguration configuration = configuration();
+        final EffectiveConfiguration configuration =
+            new EngineSettings(profile, workload == null ? durability : workload.durability(), null, Map.of()).conclude();
         if (workload != null) {
             WorkloadLimits.check(workload, configuration);
         }
@@ -122,23 +114,17 @@ final class TuneCommand implements Callable<Integer> {
         output.check();
         checkFile();
         announceIfLong(plan, tunables);
-        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            return measure(directory, directory.scratch("tune-bench"), configuration, plan, tunables);
-        } catch (final IOException ex) {
-            throw new BenchException("the settings cannot be tried: " + Failures.reason(ex), ex);
-        }
+        return inDirectory(directory -> measure(directory, directory.scratch("tune-bench"), configuration, plan, tunables));
     }
 
     private TunePlan plan() {
         final long turns = runs != null ? runs : isQuick ? 3 : 5;
         final long turnNs = durationNs != null ? durationNs : TimeUnit.MILLISECONDS.toNanos(isQuick ? 300 : 1_500);
         final long keyCount = keys != null ? keys : isQuick ? 20_000 : 200_000;
-        DataOptions.require(spec.commandLine(), rate <= 10_000_000, "--rate " + rate + " is more than 10,000,000");
-        DataOptions.require(spec.commandLine(), turns >= 2 && turns <= 100,
-            "--runs " + turns + " is not between 2 and 100: one turn shows no spread");
-        DataOptions.require(spec.commandLine(), keyCount <= 100_000_000, "--keys " + keyCount + " is more than 100,000,000");
-        DataOptions.require(spec.commandLine(), valueBytes >= 8 && valueBytes <= 64 << 10,
-            "--value-size " + valueBytes + " is not between 8 and " + (64 << 10));
+        requireAtMost("--rate", rate, 10_000_000);
+        require(turns >= 2 && turns <= 100, "--runs " + turns + " is not between 2 and 100: one turn shows no spread");
+        requireAtMost("--keys", keyCount, 100_000_000);
+        require(valueBytes >= 8 && valueBytes <= 64 << 10, "--value-size " + valueBytes + " is not between 8 and " + (64 << 10));
         final long compileNs = isQuick ? COMPILE_NS / QUICK_SHARE : COMPILE_NS;
         return new TunePlan(rate, (int) turns, turnNs, Math.max(1, turnNs / WARM_UP_SHARE), Math.min(compileNs, 10 * turnNs), (int) keyCount,
             (int) valueBytes);
@@ -146,14 +132,12 @@ final class TuneCommand implements Callable<Integer> {
 
     /** Returns the workload with the command-line options applied, or null if none was given. {@link #plan} has already validated the options. */
     private Workload workload(final TunePlan defaults) {
-        final CommandLine commandLine = spec.commandLine();
         if (workloadName == null) {
-            DataOptions.require(commandLine, threads == null, "--threads: only with a workload file");
+            require(threads == null, "--threads: only with a workload file");
             return null;
         }
-        DataOptions.require(commandLine, threads == null || threads <= Workload.THREADS_MAX,
-            "--threads " + threads + " is more than " + Workload.THREADS_MAX);
-        final CommandLine.ParseResult given = commandLine.getParseResult();
+        require(threads == null || threads <= Workload.THREADS_MAX, "--threads " + threads + " is more than " + Workload.THREADS_MAX);
+        final CommandLine.ParseResult given = spec.commandLine().getParseResult();
         Workload read = WorkloadFile.read(workloadName).withSetting("threads", threads).withSetting("durability", durability)
             .withSetting("rate", given.hasMatchedOption("--rate") ? rate : null)
             .withSetting("value.size", given.hasMatchedOption("--value-size") ? valueBytes : null);
@@ -163,19 +147,9 @@ final class TuneCommand implements Callable<Integer> {
         if (durationNs != null || isQuick && read.durationNs() > defaults.durationNs()) {
             read = read.withDurations(defaults.warmUpNs(), defaults.durationNs());
         }
-        DataOptions.require(commandLine, read.rate() > 0, workloadName + " has no rate, and tune compares latencies at a fixed one: add --rate");
-        DataOptions.require(commandLine, read.threads().size() == 1, workloadName + " has several thread counts: choose one with --threads");
+        require(read.rate() > 0, workloadName + " has no rate, and tune compares latencies at a fixed one: add --rate");
+        require(read.threads().size() == 1, workloadName + " has several thread counts: choose one with --threads");
         return read;
-    }
-
-    private EffectiveConfiguration configuration() {
-        final Durability level = workload == null ? durability : workload.durability();
-        try {
-            return EffectiveConfiguration.builder().profile(profile)
-                .set(ConfigKeys.DURABILITY.name(), level == null ? null : TuneReport.configValue(level)).conclude();
-        } catch (final ConfigException ex) {
-            throw new BenchException(ex.getMessage(), ex);
-        }
     }
 
     private List<Tunable> tunables(final EffectiveConfiguration configuration, final TunePlan plan) {
@@ -186,8 +160,7 @@ final class TuneCommand implements Callable<Integer> {
             return tunables;
         }
         final List<String> names = tunables.stream().map(tunable -> tunable.key().name()).toList();
-        only.forEach(name -> DataOptions.require(
-            spec.commandLine(), names.contains(name), "--only " + name + " is not tried: there are " + String.join(", ", names)));
+        only.forEach(name -> require(names.contains(name), "--only " + name + " is not tried: there are " + String.join(", ", names)));
         return tunables.stream().map(tunable -> only.contains(tunable.key().name()) ? tunable : tunable.skipped("left out by --only")).toList();
     }
 
@@ -219,23 +192,19 @@ final class TuneCommand implements Callable<Integer> {
         final List<Tunable> tunables) throws IOException {
         final TuneReport report = new TuneReport(configuration, plan, workload, isQuick, directory, tunables, progress);
         final Durability level = configuration.choice(ConfigKeys.DURABILITY, Durability.class);
-        final TuneRun.Turns turns = workload == null ? new EngineTurns(plan, configuration.profileName(), level, place, report) :
-            new WorkloadTurns(workload.withSetting("durability", level), plan.compileNs(), configuration.profileName(), place, report);
+        final TuneRun.Turns turns = workload == null ? new EngineTurns(plan, configuration.profileName(), level, place) :
+            new WorkloadTurns(workload.withSetting("durability", level), plan.compileNs(), configuration.profileName(), place);
         final long startNs = System.nanoTime();
-        final List<Decision> decisions = new TuneRun(plan.runs(), turns).decide(
+        final List<Decision> decisions = new TuneRun(plan.runs(), report.recording(turns)).decide(
             tunables, () -> !isQuick || System.nanoTime() - startNs < QUICK_NS);
-        progress.clear();
         final String command = "cairn-bench " + String.join(" ", spec.commandLine().getParseResult().originalArgs());
         final String text = report.file(command, file, decisions);
-        output.write(spec.commandLine().getOut(), report.document(decisions));
-        try {
-            Files.writeString(file, text);
-        } catch (final IOException ex) {
-            throw new BenchException("--out " + file + " cannot be written any more: " + Failures.reason(ex), ex);
-        }
-        spec.commandLine().getOut().println("\nwritten: " + file + "\nTo use it:");
-        TunedFile.usage(file.toString()).forEach(line -> spec.commandLine().getOut().println("  " + line));
-        spec.commandLine().getOut().flush();
+        output.write(out(), report.document(decisions));
+        out().println();
+        OutputOptions.write(out(), file, () -> text);
+        out().println("To use it:");
+        TunedFile.usage(file.toString()).forEach(line -> out().println("  " + line));
+        out().flush();
         return 0;
     }
 }

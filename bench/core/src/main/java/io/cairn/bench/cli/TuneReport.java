@@ -1,20 +1,17 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.load.LoadOperation;
-import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.report.Caveats;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.tune.Decision;
-import io.cairn.bench.tune.EngineTurns;
+import io.cairn.bench.tune.Sample;
 import io.cairn.bench.tune.Tunable;
 import io.cairn.bench.tune.TunePlan;
+import io.cairn.bench.tune.TuneRun;
 import io.cairn.bench.tune.TunedFile;
-import io.cairn.bench.tune.WorkloadTurns;
 import io.cairn.bench.workload.Workload;
-import io.cairn.bench.workload.WorkloadOutcome;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -25,13 +22,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Collects the measurements of {@code tune}, shows progress, and renders the report and the configuration file. Not thread-safe. */
-final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
+final class TuneReport {
     private static final double RATE_SHARE_MIN = 0.9;
 
     private final EffectiveConfiguration configuration;
@@ -42,8 +39,6 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
     private final DataDirectory directory;
     private final List<Tunable> tunables;
     private final Progress progress;
-    private final Map<String, Series> series = new LinkedHashMap<>();
-    private final Map<String, WorkloadOutcome> outcomes = new LinkedHashMap<>();
     private final List<List<Result>> runs = new ArrayList<>();
 
     TuneReport(
@@ -66,39 +61,23 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         }
     }
 
-    /** Returns an enum constant as it is spelled in a configuration file. */
-    static String configValue(final Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
+    /** Returns the same turns, with their progress shown and their results collected. */
+    TuneRun.Turns recording(final TuneRun.Turns turns) {
+        return (tunable, value, settings, run) -> {
+            progress.show("setting " + (tunables.indexOf(tunable) + 1) + " of " + tunables.size() + ", "
+                + (run == 0 ? "warming up" : "turn " + run + " of " + plan.runs()) + ": " + tunable.label(value));
+            final Sample sample = turns.runTurn(tunable, value, settings, run);
+            if (run > 0) {
+                runs.get(run - 1).add(sample.result());
+            }
+            return sample;
+        };
     }
 
-    @Override
-    public void onTurn(final Tunable tunable, final String value, final int run) {
-        progress.show("setting " + (tunables.indexOf(tunable) + 1) + " of " + tunables.size() + ", "
-            + (run == 0 ? "warming up" : "turn " + run + " of " + plan.runs()) + ": " + tunable.key().name() + '=' + value);
-    }
-
-    @Override
-    public void onOutcome(final Tunable tunable, final String value, final int run, final PhaseOutcome outcome) {
-        final String variant = tunable.key().name() + '=' + value;
-        runs.get(run - 1).add(series.computeIfAbsent(
-            variant, name -> new Series("put", LoadOperation.PUT, "open", plan.rate(), Map.of(Result.VARIANT, name))).add(outcome));
-    }
-
-    @Override
-    public void onOutcome(final Tunable tunable, final String value, final int run, final WorkloadOutcome outcome) {
-        final String variant = tunable.key().name() + '=' + value;
-        runs.get(run - 1).add(result(variant, outcome));
-        outcomes.merge(variant, outcome, WorkloadOutcome::add);
-    }
-
-    private static Result result(final String variant, final WorkloadOutcome outcome) {
-        return outcome.total("open", Map.of(Result.VARIANT, variant));
-    }
-
-    /** Returns one result per tried value, aggregated over all turns of that value. */
+    /** Returns one result per tried value, aggregated over all turns of that value. Every run has the same values in the same order. */
     private List<Result> results() {
-        return workload == null ? series.values().stream().map(one -> withoutThreads(one.result())).toList() :
-            outcomes.entrySet().stream().map(entry -> result(entry.getKey(), entry.getValue())).toList();
+        return IntStream.range(0, runs.get(0).size()).mapToObj(i -> Result.merge(runs.stream().map(run -> run.get(i)).toList()).withoutThreads())
+            .toList();
     }
 
     /** Returns the text of the tuned configuration file. */
@@ -184,12 +163,5 @@ final class TuneReport implements EngineTurns.Listener, WorkloadTurns.Listener {
         findings.addAll(warnings());
         return new Document("tune", configuration.profileName(), configuration.text(ConfigKeys.DURABILITY), asked,
             MachineFacts.collect(directory.path()), results(), List.of(), runs, Map.of("findings", findings, "settings", settings));
-    }
-
-    /** Removes the per-thread allocation figures, which are irrelevant to tuning and would add a line for each tried value. */
-    private static Result withoutThreads(final Result result) {
-        final Map<String, Object> more = new LinkedHashMap<>(result.extraFields());
-        more.remove("allocatedBytesPerOperationByThread");
-        return result.withExtraFields(more);
     }
 }

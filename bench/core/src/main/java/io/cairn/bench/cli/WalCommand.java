@@ -4,14 +4,13 @@ import io.cairn.bench.baseline.DiskBaseline;
 import io.cairn.bench.log.LogRig;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.wal.io.FileTrees;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +19,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /**
  * {@code cairn-bench wal}: measures appends to the write-ahead log in isolation, as a burst into recycled segments and as a sustained stream. The
@@ -30,13 +28,7 @@ import java.util.concurrent.Callable;
     name = "wal",
     description = "Append to the write-ahead log alone, without fsync: a burst into recycled segments, and a sustained stream that has to reach the "
         + "disk, beside the disk's own sequential write (fsynced every 64 MiB) of as many bytes in the same run.")
-final class WalCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
-    private Path dataDirectory;
-
+final class WalCommand extends DirectoryCommand {
     @Option(names = "--payload", paramLabel = "SIZE", defaultValue = "64", converter = Converters.SizeBytes.class,
         description = "Bytes of every payload (default: ${DEFAULT-VALUE}).")
     private long payloadBytes;
@@ -56,18 +48,12 @@ final class WalCommand implements Callable<Integer> {
     @Mixin
     private OutputOptions output;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
-        DataOptions.require(spec.commandLine(), payloadBytes <= 1 << 20, "--payload " + payloadBytes + " is more than 1m");
-        DataOptions.require(spec.commandLine(), burstBytes <= 16L << 30, "--burst " + burstBytes + " is more than 16g");
+        require(payloadBytes <= 1 << 20, "--payload " + payloadBytes + " is more than 1m");
+        require(burstBytes <= 16L << 30, "--burst " + burstBytes + " is more than 16g");
         output.check();
-        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            return measure(directory, directory.scratch("wal-bench"));
-        } catch (final IOException ex) {
-            throw new BenchException("the log cannot be measured: " + Failures.reason(ex), ex);
-        }
+        return inDirectory(directory -> measure(directory, directory.scratch("wal-bench")));
     }
 
     private Integer measure(final DataDirectory directory, final Path place) throws IOException {
@@ -88,7 +74,7 @@ final class WalCommand implements Callable<Integer> {
                 } else {
                     progress.show(of + "the disk's own sequential write");
                     disk = bytesResult("disk, sequential write of 1 MiB pieces", sustainedBytes,
-                        DiskBaseline.sequentialWriteBytesPerSecond(directory.path(), sustainedBytes, LogRig.segmentBytes()), 1 << 20, 0);
+                        DiskBaseline.sequentialWriteBytesPerSecond(directory.path(), sustainedBytes, LogRig.SEGMENT_BYTES), 1 << 20, 0);
                 }
             }
             results.add(disk);
@@ -105,29 +91,24 @@ final class WalCommand implements Callable<Integer> {
             "burst: " + Figures.count(medians.get(0).achievedRate()) + " records/s; each row is the median run of " + runs,
             "sustained: " + Figures.bytes(rate(medians.get(1))) + "/s, " + Figures.ratio(rate(medians.get(1)) / rate(medians.get(2)))
                 + " the disk's own sequential write (" + Figures.bytes(rate(medians.get(2))) + "/s)");
-        final Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("payloadBytes", payloadBytes);
-        configuration.put("burstBytes", burstBytes);
-        configuration.put("sustainedBytes", sustainedBytes);
-        configuration.put("forceMethod", LogRig.syncMethod());
-        configuration.put("runs", runs);
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("durabilityMeaning", "handed to the operating system: survives a process crash, not a power loss");
-        more.put("findings", findings);
+        final Map<String, Object> configuration = Json.object(
+            "payloadBytes", payloadBytes, "burstBytes", burstBytes, "sustainedBytes", sustainedBytes,
+            "forceMethod", Figures.name(LogRig.SYNC_METHOD), "runs", runs);
+        final Map<String, Object> more = Json.object(
+            "durabilityMeaning", "handed to the operating system: survives a process crash, not a power loss", "findings", findings);
         final Document document = new Document(
             "wal", null, "os", configuration, MachineFacts.collect(directory.path()), medians, List.of(), byRun, more);
-        progress.clear();
-        output.write(spec.commandLine().getOut(), document);
+        output.write(out(), document);
         return 0;
     }
 
     private Result burst(final Path place) {
-        final int segments = Math.toIntExact(burstBytes / LogRig.segmentBytes()) + 3;
+        final int segments = Math.toIntExact(burstBytes / LogRig.SEGMENT_BYTES) + 3;
         try (LogRig rig = new LogRig(place, (int) payloadBytes, segments)) {
             final long records = Math.max(1, burstBytes / rig.recordBytes());
             rig.prepare();
             // Fill every segment once before timing starts.
-            rig.append((long) segments * LogRig.segmentBytes() / rig.recordBytes());
+            rig.append((long) segments * LogRig.SEGMENT_BYTES / rig.recordBytes());
             rig.recycle();
             final long stallsBefore = rig.stalls();
             final long elapsedNs = rig.append(records);

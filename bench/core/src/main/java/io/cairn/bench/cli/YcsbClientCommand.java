@@ -7,12 +7,9 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.ycsb.YcsbRunner;
 import io.cairn.engine.config.ThreadingMode;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /** {@code cairn-bench ycsb-client}: runs the official YCSB client against an embedded engine. */
 @Command(
@@ -29,11 +25,8 @@ import java.util.concurrent.Callable;
         "Run YCSB's own client: load records of ten fields of 100 bytes, then run its core workloads on one shared KeyValueStore.",
         "Fails if an operation does not return OK or a field reads back wrong. Each workload starts a JVM; YCSB's rates include opening the engine."
     })
-final class YcsbClientCommand implements Callable<Integer> {
+final class YcsbClientCommand extends DirectoryCommand {
     private static final int COUNT_MAX = 1_000_000_000;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private EngineOptions engineOptions;
@@ -56,26 +49,20 @@ final class YcsbClientCommand implements Callable<Integer> {
         description = "Operations of each workload (default: ${DEFAULT-VALUE}).")
     private long operations;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
-        final CommandLine commandLine = spec.commandLine();
         final String letters = workloads.toUpperCase(Locale.ROOT).replace(",", "");
-        DataOptions.require(commandLine, letters.matches("[A-F]+"), "--workloads " + workloads + ": give letters of ABCDEF");
-        DataOptions.require(commandLine, threads <= Math.min(keys, operations), "--threads " + threads + " is more than --keys or --operations");
-        DataOptions.require(commandLine, Math.max(keys, operations) <= COUNT_MAX, "--keys and --operations are limited to " + COUNT_MAX);
-        DataOptions.require(commandLine, output.hgrm == null && output.hlog == null, "--hgrm, --hlog: YCSB reports only percentiles; use --json");
+        require(letters.matches("[A-F]+"), "--workloads " + workloads + ": give letters of ABCDEF");
+        require(threads <= Math.min(keys, operations), "--threads " + threads + " is more than --keys or --operations");
+        require(Math.max(keys, operations) <= COUNT_MAX, "--keys and --operations are limited to " + COUNT_MAX);
+        require(output.hgrm == null && output.hlog == null, "--hgrm, --hlog: YCSB reports only percentiles; use --json");
         engineOptions.check();
         output.check();
-        try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory)) {
+        return inDirectory(directory -> {
             final Document document = measure(directory.path(), letters);
-            progress.clear();
-            output.write(commandLine.getOut(), document);
+            output.write(out(), document);
             return 0;
-        } catch (final IOException | IllegalStateException ex) {
-            throw new BenchException(Failures.reason(ex), ex);
-        }
+        });
     }
 
     private Document measure(final Path directory, final String letters) throws IOException {
@@ -83,9 +70,9 @@ final class YcsbClientCommand implements Callable<Integer> {
         final String durability;
         final Map<String, Object> configuration;
         try (EmbeddedEngine engine = EmbeddedEngine.open(directory, engineOptions.settings())) {
-            DataOptions.require(spec.commandLine(), engine.threading() != ThreadingMode.INVOKER, "invoker mode serves a single thread: use callers");
+            require(engine.threading() != ThreadingMode.INVOKER, "invoker mode serves a single thread: use callers");
             profile = engine.profile();
-            durability = engine.durability().name().toLowerCase(Locale.ROOT);
+            durability = Figures.name(engine.durability());
             configuration = engine.describe();
         }
         configuration.put("threads", threads);

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -38,7 +39,7 @@ public final class MemberProcess implements AutoCloseable {
     private final List<String> command;
     private final Path out;
     private final Path err;
-    private Map<String, String> environment = Map.of();
+    private Consumer<Map<String, String>> environment = variables -> { };
     private Process process;
     private long outputStartOffset;
     private boolean isPaused;
@@ -75,9 +76,9 @@ public final class MemberProcess implements AutoCloseable {
         return out;
     }
 
-    /** Sets further environment variables for the process, and returns this member. */
-    public MemberProcess environment(final Map<String, String> variables) {
-        environment = variables;
+    /** Sets what changes the environment that the process inherits, and returns this member. */
+    public MemberProcess environment(final Consumer<Map<String, String>> change) {
+        environment = change;
         return this;
     }
 
@@ -115,7 +116,7 @@ public final class MemberProcess implements AutoCloseable {
         try {
             outputStartOffset = Files.exists(out) ? Files.size(out) : 0;
             final ProcessBuilder builder = new ProcessBuilder(command);
-            builder.environment().putAll(environment);
+            environment.accept(builder.environment());
             process = builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(out.toFile())).redirectError(ProcessBuilder.Redirect.appendTo(err.toFile())).start();
             isPaused = false;

@@ -75,11 +75,15 @@ public final class Distribution {
         return points;
     }
 
-    public Map<String, Object> toJson() {
+    /** Returns nanoseconds in the order of {@link #NAMES} as a mutable JSON object. */
+    static Map<String, Object> toJson(final List<Double> statistics) {
         final Map<String, Object> json = new LinkedHashMap<>();
-        for (int i = 0; i < NAMES.size(); i++) {
-            json.put(NAMES.get(i), Math.round(statistics().get(i)));
-        }
+        NAMES.forEach(name -> json.put(name, Math.round(statistics.get(NAMES.indexOf(name)))));
+        return json;
+    }
+
+    public Map<String, Object> toJson() {
+        final Map<String, Object> json = toJson(statistics());
         json.put("cutOff", timedOutCount());
         json.put("curve", curve());
         return json;

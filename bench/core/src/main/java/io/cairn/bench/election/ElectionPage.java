@@ -46,9 +46,7 @@ public final class ElectionPage {
         for (final boolean isEngine : new boolean[] {false, true}) {
             table(series.stream().filter(one -> isEngine == one.isEngine()).toList());
         }
-        final StringBuilder list = new StringBuilder("<dl>");
-        facts.forEach((name, value) -> list.append(Html.tags("dt", List.of(name))).append(Html.tags("dd", List.of(String.valueOf(value)))));
-        return Html.page("Cairn election", out.append(Html.panel("How and where", list.append("</dl>"))).append("</main>\n"));
+        return Html.page("Cairn election", out.append(Html.panel("How and where", Html.definitions(facts))).append("</main>\n"));
     }
 
     private void panel(final boolean isEngine, final boolean isPreVote, final boolean isUpper) {
@@ -85,11 +83,8 @@ public final class ElectionPage {
     }
 
     private static List<List<Number>> paper(final TimeoutRange range) {
-        final List<List<Number>> points = new ArrayList<>();
-        for (int i = 0; i < TimeoutRange.PERCENTILES.size(); i++) {
-            points.add(List.of(TimeoutRange.PERCENTILES.get(i), range.paperNs(i)));
-        }
-        return points;
+        return IntStream.range(0, TimeoutRange.PERCENTILES.size()).mapToObj(i -> List.<Number>of(TimeoutRange.PERCENTILES.get(i), range.paperNs(i)))
+            .toList();
     }
 
     private void table(final List<ElectionSeries> shown) {

@@ -1,7 +1,6 @@
 package io.cairn.bench.election;
 
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -22,12 +21,7 @@ public record ElectionSeries(TimeoutRange range, boolean isPreVote, boolean isEn
         if (writeOutage != null) {
             json.put("withoutWriteNs", writeOutage.toJson());
         }
-        final Map<String, Object> paper = new LinkedHashMap<>();
-        final List<Double> figures = range.paperFigures();
-        for (int i = 0; i < figures.size(); i++) {
-            paper.put(Distribution.NAMES.get(i), figures.get(i));
-        }
-        json.put("paperNs", paper);
+        json.put("paperNs", Distribution.toJson(range.paperFigures()));
         return json;
     }
 }

@@ -50,16 +50,6 @@ public enum TimeoutRange {
         return minMs + "-" + maxMs;
     }
 
-    /** Returns the range with the given {@link #label}, or null if there is none. */
-    public static TimeoutRange fromLabel(final String label) {
-        for (final TimeoutRange range : values()) {
-            if (range.label().equals(label)) {
-                return range;
-            }
-        }
-        return null;
-    }
-
     /**
      * Returns true if the range appears in the given panel of the figure. The upper panel varies the randomization, and the lower panel varies the
      * minimum timeout.

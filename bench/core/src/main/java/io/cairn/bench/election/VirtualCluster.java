@@ -67,20 +67,9 @@ final class VirtualCluster {
         events.add(new Event(atNs, nextSequence++, member, what));
     }
 
-    private long diskDoneNs() {
-        return nowNs + Delays.draw(delays.storeNs(), random);
-    }
-
-    void storeHardState(final VirtualMember member) {
-        schedule(diskDoneNs(), member, member::onStored);
-    }
-
-    void truncate(final VirtualMember member) {
-        schedule(diskDoneNs(), member, member::onTruncated);
-    }
-
-    void sync(final VirtualMember member, final long index, final int generation) {
-        schedule(diskDoneNs(), member, () -> member.onSynced(index, generation));
+    /** Runs the action when a write to the member's disk that starts now has completed. */
+    void afterDiskWrite(final VirtualMember member, final Runnable action) {
+        schedule(nowNs + Delays.draw(delays.storeNs(), random), member, action);
     }
 
     void send(final Packet packet) {

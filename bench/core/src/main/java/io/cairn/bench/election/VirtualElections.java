@@ -2,6 +2,8 @@ package io.cairn.bench.election;
 
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Runs the election experiment on virtual time. Each trial creates a new cluster whose leader crashes within one heartbeat interval after a
@@ -29,11 +31,7 @@ public final class VirtualElections {
     /** Runs one or more trials and returns the times from the leader's crash until all survivors have heard from a new leader. */
     public Distribution run(final int trials, final long seed) {
         final Random seeds = new Random(seed);
-        final long[] leaderlessNs = new long[trials];
-        for (int i = 0; i < trials; i++) {
-            leaderlessNs[i] = trial(seeds);
-        }
-        return new Distribution(leaderlessNs, limitNs);
+        return new Distribution(LongStream.generate(() -> trial(seeds)).limit(trials).toArray(), limitNs);
     }
 
     private long trial(final Random seeds) {
@@ -61,12 +59,8 @@ public final class VirtualElections {
     }
 
     private static boolean isCommittedOnAll(final VirtualCluster cluster, final VirtualMember leader) {
-        for (int id = 0; id < VirtualCluster.MEMBERS; id++) {
-            if (cluster.member(id).core.commitIndex() < leader.core.lastIndex()) {
-                return false;
-            }
-        }
-        return leader.core.lastIndex() > 0;
+        return leader.core.lastIndex() > 0
+            && IntStream.range(0, VirtualCluster.MEMBERS).allMatch(id -> cluster.member(id).core.commitIndex() >= leader.core.lastIndex());
     }
 
     /** Runs a few heartbeat intervals and stops just after a heartbeat to all followers. Returns false if leadership changes meanwhile. */

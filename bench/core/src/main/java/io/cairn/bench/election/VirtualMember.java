@@ -84,7 +84,7 @@ final class VirtualMember implements RaftLog {
     void propose() {
         append(core.term());
         core.log().onAppended(lastLogIndex);
-        cluster.sync(this, lastLogIndex, generation);
+        startSync(lastLogIndex, generation);
     }
 
     void receive(final Packet packet) {
@@ -101,10 +101,10 @@ final class VirtualMember implements RaftLog {
                 append(packet.term((int) (index - packet.message().logIndex - 1)));
             }
             core.log().onEntriesAppended(lastLogIndex, terms[lastLogIndex], termStart(lastLogIndex));
-            cluster.sync(this, lastLogIndex, generation);
+            startSync(lastLogIndex, generation);
         } else if (outcome == Outcome.TRUNCATE && !isTruncating) {
             isTruncating = true;
-            cluster.truncate(this);
+            cluster.afterDiskWrite(this, this::onTruncated);
         }
         return outcome != Outcome.BUSY && outcome != Outcome.TRUNCATE;
     }
@@ -122,9 +122,9 @@ final class VirtualMember implements RaftLog {
         deliverDeferred();
     }
 
-    /** Called when an fsync of the log up to {@code index} has completed. */
-    void onSynced(final long index, final int ofGeneration) {
-        core.log().onDurable(index, ofGeneration);
+    /** Starts an fsync of the log up to {@code index}. */
+    private void startSync(final long index, final int ofGeneration) {
+        cluster.afterDiskWrite(this, () -> core.log().onDurable(index, ofGeneration));
     }
 
     /** Called when the truncation of the log's tail has completed. */
@@ -148,7 +148,7 @@ final class VirtualMember implements RaftLog {
         if (core.isHardStatePending() && !isStoring) {
             isStoring = true;
             campaignNs = id == core.vote() ? cluster.nowNs() : campaignNs;
-            cluster.storeHardState(this);
+            cluster.afterDiskWrite(this, this::onStored);
         }
         if (core.isNoOpDue()) {
             propose();

@@ -27,7 +27,7 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
     }
 
     /**
-     * Restores a backup, opens it and returns its {@link #digest}.
+     * Restores a backup, opens it and returns the digest of its state.
      *
      * @param directory a new directory for the restored store, including its log and snapshots.
      */
@@ -63,26 +63,12 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         return engine.backup(new Backup(directory).retain(2).rateBytesPerSecond(configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE)));
     }
 
-    /** Returns a digest of the state, which is equal for stores with the same keys and values. */
-    public long digest() {
-        return engine.digest(false).value();
-    }
-
     public String profile() {
         return configuration().profileName();
     }
 
     public Durability durability() {
         return configuration().choice(ConfigKeys.DURABILITY, Durability.class);
-    }
-
-    /** Describes the durability level for reports, as a phrase without a final full stop. */
-    public String durabilityMeaning() {
-        return switch (durability()) {
-            case OS -> "handed to the operating system: survives a process crash, not a power loss";
-            case GROUP -> "fsynced before acknowledged, by group commit: survives power loss";
-            case INTERVAL -> "fsynced every " + configuration().text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
-        };
     }
 
     public ThreadingMode threading() {
@@ -103,7 +89,7 @@ public record EmbeddedEngine(StorageEngine engine, long openNs) implements AutoC
         return facts;
     }
 
-    private EffectiveConfiguration configuration() {
+    public EffectiveConfiguration configuration() {
         return engine.configuration();
     }
 

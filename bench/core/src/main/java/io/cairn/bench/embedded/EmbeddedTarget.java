@@ -2,6 +2,7 @@ package io.cairn.bench.embedded;
 
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.LoadOperation;
+import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.load.Target;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
@@ -155,6 +156,11 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
     /** Returns the {@link ReplyStatus} of the last failed operation. It is {@code OK} if none failed, or if the reply had wrong content. */
     public int lastFailedStatus() {
         return lastFailedStatus;
+    }
+
+    /** Returns the outcome of a phase on this target if every operation succeeded, and otherwise throws with the last refusal. */
+    public PhaseOutcome requireSuccess(final PhaseOutcome outcome, final String phase) {
+        return outcome.requireSuccess(phase + (lastFailedStatus == ReplyStatus.OK ? "" : " (" + ReplyStatus.explain(lastFailedStatus) + ')'));
     }
 
     @Override

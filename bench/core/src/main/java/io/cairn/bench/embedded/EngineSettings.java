@@ -1,7 +1,9 @@
 package io.cairn.bench.embedded;
 
+import io.cairn.bench.report.Figures;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadingMode;
@@ -10,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -31,6 +32,26 @@ public record EngineSettings(String profile, Durability durability, ThreadingMod
         return context;
     }
 
+    /** Resolves the settings without opening an engine. Throws if they are invalid. */
+    public EffectiveConfiguration conclude() {
+        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(profile).file(file);
+        values().forEach(builder::set);
+        return builder.conclude();
+    }
+
+    /**
+     * Describes the durability level for reports, as a phrase without a final full stop.
+     *
+     * @param where the members that must have a write, after a space; empty for a single node.
+     */
+    public static String durabilityMeaning(final EffectiveConfiguration configuration, final String where) {
+        return switch (configuration.choice(ConfigKeys.DURABILITY, Durability.class)) {
+            case OS -> "handed to the operating system" + where + ": survives a process crash, not a power loss";
+            case GROUP -> "fsynced" + where + " before acknowledged, by group commit: survives power loss";
+            case INTERVAL -> "fsynced every " + configuration.text(ConfigKeys.DURABILITY_INTERVAL) + ": a power loss may take that window";
+        };
+    }
+
     /** Returns the value of every key, from whichever layer it came. */
     public static Map<String, String> valuesInEffect(final EffectiveConfiguration configuration) {
         final Map<String, String> values = new LinkedHashMap<>();
@@ -48,10 +69,10 @@ public record EngineSettings(String profile, Durability durability, ThreadingMod
     private Map<String, String> values() {
         final Map<String, String> values = new LinkedHashMap<>();
         if (durability != null) {
-            values.put(ConfigKeys.DURABILITY.name(), durability.name().toLowerCase(Locale.ROOT));
+            values.put(ConfigKeys.DURABILITY.name(), Figures.name(durability));
         }
         if (threading != null) {
-            values.put(ConfigKeys.THREADING_MODE.name(), threading.name().toLowerCase(Locale.ROOT));
+            values.put(ConfigKeys.THREADING_MODE.name(), Figures.name(threading));
         }
         values.putAll(overrides);
         return values;

@@ -1,5 +1,6 @@
 package io.cairn.bench.history;
 
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.engine.history.Operation;
 
@@ -13,8 +14,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /** Reads and writes histories as JSON Lines with one operation per line. {@code docs/formats/history.md} defines the format. */
 public final class HistoryFile {
@@ -96,7 +97,7 @@ public final class HistoryFile {
             number(fields, "process", 0L), kind, text(fields, "key", true), text(fields, "expected", false),
             text(fields, "value", kind == Operation.Kind.PUT || kind == Operation.Kind.CAS),
             number(fields, "delta", kind == Operation.Kind.INCR ? null : 0L), start, number(fields, "end", isAnswered ? null : start), outcome,
-            isAnswered ? result(fields, kind) : null, flag(fields));
+            isAnswered ? result(fields, kind) : null, field(fields, "success", Boolean.class, "neither true nor false", false));
     }
 
     private static String result(final Map<?, ?> fields, final Operation.Kind kind) {
@@ -114,53 +115,34 @@ public final class HistoryFile {
         }
         final List<String> names = new ArrayList<>();
         for (final E constant : type.getEnumConstants()) {
-            if (lower(constant).equals(value)) {
+            if (Figures.name(constant).equals(value)) {
                 return constant;
             }
-            names.add(lower(constant));
+            names.add(Figures.name(constant));
         }
         throw new IllegalArgumentException("field " + name + " is " + value + ": it must be one of " + String.join(", ", names));
     }
 
     private static long number(final Map<?, ?> fields, final String name, final Long otherwise) {
-        final Object value = fields.get(name);
-        if (value instanceof final Long number) {
-            return number;
-        }
-        if (value == null && otherwise != null) {
-            return otherwise;
-        }
-        throw new IllegalArgumentException("field " + name + (value == null ? " is missing" : " is no whole number"));
+        return Objects.requireNonNullElse(field(fields, name, Long.class, "no whole number", otherwise == null), otherwise);
     }
 
     private static String text(final Map<?, ?> fields, final String name, final boolean isNeeded) {
+        return field(fields, name, String.class, "no string", isNeeded);
+    }
+
+    /** Returns the field's value, or null if it is missing and not needed. */
+    private static <T> T field(final Map<?, ?> fields, final String name, final Class<T> type, final String otherType, final boolean isNeeded) {
         final Object value = fields.get(name);
-        if (value instanceof final String text) {
-            return text;
+        if (value == null ? isNeeded : !type.isInstance(value)) {
+            throw new IllegalArgumentException("field " + name + " is " + (value == null ? "missing" : otherType));
         }
-        if (value == null && !isNeeded) {
-            return null;
-        }
-        throw new IllegalArgumentException("field " + name + (value == null ? " is missing" : " is no string"));
-    }
-
-    private static Boolean flag(final Map<?, ?> fields) {
-        final Object value = fields.get("success");
-        if (value == null || value instanceof Boolean) {
-            return (Boolean) value;
-        }
-        throw new IllegalArgumentException("field success is neither true nor false");
-    }
-
-    private static String lower(final Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
+        return type.cast(value);
     }
 
     /** Returns the header line of a history file, without a line feed. */
     public static String header() {
-        final Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("format", FORMAT);
-        fields.put("version", VERSION);
+        final Map<String, Object> fields = Json.object("format", FORMAT, "version", VERSION);
         return Json.writeCompact(fields);
     }
 
@@ -168,7 +150,7 @@ public final class HistoryFile {
     public static Map<String, Object> fields(final Operation operation) {
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("process", operation.process());
-        fields.put("op", lower(operation.kind()));
+        fields.put("op", Figures.name(operation.kind()));
         fields.put("key", operation.key());
         switch (operation.kind()) {
             case PUT -> fields.put("value", operation.value());
@@ -191,7 +173,7 @@ public final class HistoryFile {
                 fields.put("success", operation.success());
             }
         }
-        fields.put("outcome", lower(operation.outcome()));
+        fields.put("outcome", Figures.name(operation.outcome()));
         return fields;
     }
 

@@ -9,17 +9,14 @@ import org.agrona.concurrent.NanoClock;
  *
  * <p>Owned by one thread. Does not allocate after construction.
  */
-public final class ClosedLoop implements Generator {
-    private final NanoClock clock;
-    private final InFlight inFlight;
+public final class ClosedLoop extends Generator {
     private long endNs;
     private long operationsMax;
     private long drainTimeoutNs;
 
     public ClosedLoop(
         final Target target, final NanoClock clock, final LatencyRecorder recorder, final OperationMix mix, final KeyChooser keys, final int window) {
-        this.clock = clock;
-        inFlight = new InFlight(target, clock, recorder, mix, keys, window);
+        super(target, clock, recorder, mix, keys, window);
     }
 
     /**
@@ -30,8 +27,8 @@ public final class ClosedLoop implements Generator {
      * @param drainTimeout how long to wait for outstanding replies after sending stops, in nanoseconds.
      */
     public void start(final long durationNs, final long operations, final long drainTimeout) {
-        inFlight.start(clock.nanoTime());
-        endNs = tally().startNs + durationNs;
+        begin(clock.nanoTime());
+        endNs = tally.startNs + durationNs;
         operationsMax = operations;
         drainTimeoutNs = drainTimeout;
     }
@@ -39,26 +36,16 @@ public final class ClosedLoop implements Generator {
     @Override
     public int doWork() {
         int sent = 0;
-        while (inFlight.isSending() && !inFlight.isFull()) {
+        while (isSending() && !isFull()) {
             final long nowNs = clock.nanoTime();
-            if (nowNs - endNs >= (tally().sent > 0 ? 0 : drainTimeoutNs) || tally().sent >= operationsMax) {
-                inFlight.drain(nowNs + drainTimeoutNs);
-            } else if (inFlight.offer(nowNs)) {
+            if (nowNs - endNs >= (tally.sent > 0 ? 0 : drainTimeoutNs) || tally.sent >= operationsMax) {
+                drain(nowNs + drainTimeoutNs);
+            } else if (offer(nowNs)) {
                 sent++;
             } else {
                 break;
             }
         }
-        return sent + inFlight.poll();
-    }
-
-    @Override
-    public boolean isDone() {
-        return inFlight.isDone();
-    }
-
-    @Override
-    public PhaseTally tally() {
-        return inFlight.tally;
+        return sent + poll();
     }
 }

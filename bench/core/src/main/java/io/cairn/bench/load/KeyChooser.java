@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.Function;
@@ -19,16 +20,6 @@ public final class KeyChooser {
         ZIPFIAN,
         /** Key numbers in ascending order, wrapping around to 0. */
         SEQUENTIAL;
-
-        /** Parses a distribution name, ignoring case. */
-        public static Distribution parse(final String name) {
-            for (final Distribution distribution : values()) {
-                if (distribution.name().equalsIgnoreCase(name)) {
-                    return distribution;
-                }
-            }
-            throw new IllegalArgumentException("unknown distribution '" + name + "': uniform, zipfian or sequential");
-        }
 
         @Override
         public String toString() {
@@ -57,9 +48,7 @@ public final class KeyChooser {
         }
         final int[] drawn = new int[Math.min(DRAWN_MAX, Math.max(1 << 16, Integer.highestOneBit(keys) << 1))];
         final IntSupplier source = perThread(distribution, keys).apply(new SplittableRandom(seed));
-        for (int i = 0; i < drawn.length; i++) {
-            drawn[i] = source.getAsInt();
-        }
+        Arrays.setAll(drawn, i -> source.getAsInt());
         return new KeyChooser(drawn, drawn.length);
     }
 
@@ -72,7 +61,11 @@ public final class KeyChooser {
     public static Function<SplittableRandom, IntSupplier> perThread(final Distribution distribution, final int keys) {
         return switch (distribution) {
             case UNIFORM -> random -> () -> random.nextInt(keys);
-            case SEQUENTIAL -> random -> new KeyChooser(null, keys).startingAt(random.nextInt())::next;
+            case SEQUENTIAL -> random -> {
+                final KeyChooser cycle = new KeyChooser(null, keys);
+                cycle.position = Math.floorMod(random.nextInt(), keys);
+                return cycle::next;
+            };
             case ZIPFIAN -> {
                 final Zipfian zipfian = new Zipfian(keys);
                 yield random -> () -> zipfian.next(random);
@@ -85,16 +78,5 @@ public final class KeyChooser {
         final int key = drawn == null ? position : drawn[position];
         position = position + 1 == length ? 0 : position + 1;
         return key;
-    }
-
-    /**
-     * Returns an independent cursor over the same sequence, for use by another thread.
-     *
-     * @param offset the starting position, modulo the length of the sequence.
-     */
-    public KeyChooser startingAt(final int offset) {
-        final KeyChooser chooser = new KeyChooser(drawn, length);
-        chooser.position = Math.floorMod(offset, length);
-        return chooser;
     }
 }

@@ -22,7 +22,7 @@ public final class LoadSession {
 
     private final Target target;
     private final int inFlightMax;
-    private final DutyCycleObserver observer;
+    private final JitterMeter jitter;
     private final IdleStrategy idle;
     private final NanoClock clock = SystemNanoClock.INSTANCE;
     private final LatencyRecorder recorder = new LatencyRecorder();
@@ -43,13 +43,13 @@ public final class LoadSession {
      * Creates a session with a custom idle strategy and optional jitter measurement.
      *
      * @param inFlightMax the maximum number of in-flight operations that the target accepts.
-     * @param observer notified of every duty cycle, or null.
+     * @param jitter measures the stalls of idle duty cycles, or is null.
      * @param idle used when a duty cycle finds no work. A spinning strategy takes a core away from members on the same machine.
      */
-    public LoadSession(final Target target, final int inFlightMax, final DutyCycleObserver observer, final IdleStrategy idle) {
+    public LoadSession(final Target target, final int inFlightMax, final JitterMeter jitter, final IdleStrategy idle) {
         this.target = target;
         this.inFlightMax = inFlightMax;
-        this.observer = observer;
+        this.jitter = jitter;
         this.idle = idle;
     }
 
@@ -85,7 +85,7 @@ public final class LoadSession {
             }
             runCycle(loop);
         }
-        return finish(loop.tally());
+        return finish(loop.tally);
     }
 
     /**
@@ -101,6 +101,12 @@ public final class LoadSession {
         return run(loop);
     }
 
+    /** Puts the keys with the numbers below {@code keys} once, with {@code window} puts in flight. */
+    public PhaseOutcome putAll(final int keys, final int window, final long timeoutNs) {
+        return closedLoop(
+            OperationMix.only(LoadOperation.PUT), KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, keys, 0), window, timeoutNs, keys);
+    }
+
     /** Returns the latency over time of the last phase. The next phase overwrites it. */
     public LatencyTrace trace() {
         return recorder.trace();
@@ -111,7 +117,7 @@ public final class LoadSession {
         while (!loop.isDone()) {
             runCycle(loop);
         }
-        return finish(loop.tally());
+        return finish(loop.tally);
     }
 
     private void runCycle(final Generator loop) {
@@ -120,14 +126,14 @@ public final class LoadSession {
             return;
         }
         idle.idle();
-        if (observer != null) {
-            observer.onIdle();
+        if (jitter != null) {
+            jitter.onIdle();
         }
     }
 
     private void onWork() {
-        if (observer != null) {
-            observer.onWork();
+        if (jitter != null) {
+            jitter.onWork();
         }
     }
 

@@ -12,12 +12,10 @@ import org.agrona.concurrent.NanoClock;
  *
  * <p>Owned by one thread. Does not allocate after construction.
  */
-public final class OpenLoop implements Generator {
+public final class OpenLoop extends Generator {
     static final int BURST_MAX = 2_048;
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-    private final NanoClock clock;
-    private final InFlight inFlight;
     private long ratePerSecond;
     private long operationsMax;
     private long drainTimeoutNs;
@@ -26,8 +24,7 @@ public final class OpenLoop implements Generator {
     /** Creates a generator with at most {@code window} operations in flight. Time spent waiting for a free slot counts as latency. */
     public OpenLoop(
         final Target target, final NanoClock clock, final LatencyRecorder recorder, final OperationMix mix, final KeyChooser keys, final int window) {
-        this.clock = clock;
-        inFlight = new InFlight(target, clock, recorder, mix, keys, window);
+        super(target, clock, recorder, mix, keys, window);
     }
 
     /**
@@ -42,7 +39,7 @@ public final class OpenLoop implements Generator {
             throw new IllegalArgumentException("rate must be at least 1 per second, not " + rate);
         }
         lastSentNs = clock.nanoTime();
-        inFlight.start(lastSentNs);
+        begin(lastSentNs);
         ratePerSecond = rate;
         operationsMax = Math.max(1, multiplyDivide(durationNs, rate, NANOS_PER_SECOND));
         drainTimeoutNs = drainTimeout;
@@ -50,36 +47,35 @@ public final class OpenLoop implements Generator {
 
     /** Shortens the phase to the operations that are already due. They are still sent, and their replies are awaited. */
     public void stopWithWhatIsDue() {
-        if (inFlight.isSending()) {
-            final long due = 1 + multiplyDivide(clock.nanoTime() - tally().startNs, ratePerSecond, NANOS_PER_SECOND);
-            operationsMax = Math.min(operationsMax, Math.max(tally().sent, due));
+        if (isSending()) {
+            final long due = 1 + multiplyDivide(clock.nanoTime() - tally.startNs, ratePerSecond, NANOS_PER_SECOND);
+            operationsMax = Math.min(operationsMax, Math.max(tally.sent, due));
         }
     }
 
     /** Stops sending, but still waits for the replies to operations in flight. */
     public void stop() {
-        if (inFlight.isSending()) {
-            inFlight.drain(clock.nanoTime() + drainTimeoutNs);
+        if (isSending()) {
+            drain(clock.nanoTime() + drainTimeoutNs);
         }
     }
 
     @Override
     public int doWork() {
-        final int work = (inFlight.isSending() ? send() : 0) + inFlight.poll();
-        if (work == 0 && inFlight.isSending() && clock.nanoTime() - Math.max(lastSentNs, tally().lastCompletionNs) >= drainTimeoutNs) {
+        final int work = (isSending() ? send() : 0) + poll();
+        if (work == 0 && isSending() && clock.nanoTime() - Math.max(lastSentNs, tally.lastCompletionNs) >= drainTimeoutNs) {
             // Give up on a target that neither accepts nor answers, or the phase would never end.
-            inFlight.abort();
+            abort();
         }
         return work;
     }
 
     private int send() {
-        final PhaseTally tally = tally();
         final long nowNs = clock.nanoTime();
         int sent = 0;
         while (sent < BURST_MAX && tally.sent < operationsMax) {
             final long intendedNs = tally.startNs + multiplyDivide(tally.sent, NANOS_PER_SECOND, ratePerSecond);
-            if (nowNs - intendedNs < 0 || !inFlight.offer(intendedNs)) {
+            if (nowNs - intendedNs < 0 || !offer(intendedNs)) {
                 break;
             }
             tally.sendDelayNsMax = Math.max(tally.sendDelayNsMax, nowNs - intendedNs);
@@ -87,7 +83,7 @@ public final class OpenLoop implements Generator {
             sent++;
         }
         if (tally.sent == operationsMax) {
-            inFlight.drain(nowNs + drainTimeoutNs);
+            drain(nowNs + drainTimeoutNs);
         }
         return sent;
     }
@@ -95,15 +91,5 @@ public final class OpenLoop implements Generator {
     /** Returns {@code value * multiplier / divisor}, rounded down, without overflowing the intermediate product. */
     private static long multiplyDivide(final long value, final long multiplier, final long divisor) {
         return value / divisor * multiplier + value % divisor * multiplier / divisor;
-    }
-
-    @Override
-    public boolean isDone() {
-        return inFlight.isDone();
-    }
-
-    @Override
-    public PhaseTally tally() {
-        return inFlight.tally;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /** A cyclic sequence of operation types, drawn by weight before the measurement. Owned by the generator thread. */
@@ -24,10 +25,7 @@ public final class OperationMix {
      * @param weights the relative frequency of each {@link LoadOperation}, indexed by its number. At least one must be positive.
      */
     public static OperationMix weighted(final double[] weights, final long seed) {
-        double sum = 0;
-        for (final double weight : weights) {
-            sum += weight;
-        }
+        final double sum = Arrays.stream(weights).sum();
         if (weights.length > LoadOperation.COUNT || !(sum > 0)) {
             throw new IllegalArgumentException("weights must be at most " + LoadOperation.COUNT + " and one above 0");
         }

@@ -21,8 +21,8 @@ public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally t
 
     /** Returns this outcome if every operation succeeded, and otherwise throws with a message that starts with {@code phase}. */
     public PhaseOutcome requireSuccess(final String phase) {
-        if (failed > 0 || tally.unanswered() > 0) {
-            throw new IllegalStateException(phase + ": " + failed + " operations failed, " + tally.unanswered() + " were never answered");
+        if (failed > 0 || tally.unanswered > 0) {
+            throw new IllegalStateException(phase + ": " + failed + " operations failed, " + tally.unanswered + " were never answered");
         }
         return this;
     }

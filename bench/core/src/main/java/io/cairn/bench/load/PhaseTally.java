@@ -4,15 +4,17 @@ package io.cairn.bench.load;
 public final class PhaseTally {
     long startNs;
     long lastCompletionNs;
+    /** The operations that the target accepted. */
     long sent;
     long completed;
+    /** The operations that had no reply when the phase ended. Any such operation fails the run. */
     long unanswered;
+    /** The operations that were back pressured at least once. */
     long backPressured;
+    /** The back-pressured submissions, counting every retry. */
     long backPressureRetries;
+    /** The longest delay between an operation's intended send time and its acceptance; 0 in a closed loop. */
     long sendDelayNsMax;
-
-    PhaseTally() {
-    }
 
     void start(final long nowNs) {
         startNs = nowNs;
@@ -25,43 +27,13 @@ public final class PhaseTally {
         sendDelayNsMax = 0;
     }
 
-    /** Returns the number of operations that the target accepted. */
-    public long sent() {
-        return sent;
-    }
-
     /** Returns the number of replies, including errors. */
     public long completed() {
         return completed;
     }
 
-    /** Returns the number of operations that had no reply when the phase ended. A non-zero count fails the run. */
-    public long unanswered() {
-        return unanswered;
-    }
-
-    /** Returns the number of operations that were back pressured at least once. */
-    public long backPressured() {
-        return backPressured;
-    }
-
-    /** Returns the number of back-pressured submissions, counting every retry. */
-    public long backPressureRetries() {
-        return backPressureRetries;
-    }
-
-    /** Returns the longest delay between an operation's intended send time and its acceptance; 0 in a closed loop. */
-    public long sendDelayNsMax() {
-        return sendDelayNsMax;
-    }
-
     /** Returns the time from the start of the phase to its last reply. */
     public long elapsedNs() {
         return lastCompletionNs - startNs;
-    }
-
-    /** Returns the replies per second over {@link #elapsedNs}. */
-    public double achievedRate() {
-        return elapsedNs() <= 0 ? 0 : completed * 1e9 / elapsedNs();
     }
 }

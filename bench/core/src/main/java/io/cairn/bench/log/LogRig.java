@@ -13,7 +13,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -25,14 +24,15 @@ import java.util.concurrent.locks.LockSupport;
 public final class LogRig implements AutoCloseable {
     /** Number of records appended before each publish to readers. */
     public static final int PUBLISH_EVERY = 64;
+    /** The size of a segment. */
+    public static final int SEGMENT_BYTES = 64 << 20;
 
-    private static final int SEGMENT_BYTES = 64 << 20;
     private static final int TERM = 1;
     private static final int SEGMENTS_KEPT = 2;
     private static final long PARK_NS = 20_000;
 
     /** The sync method that the engine uses at durability levels that do not wait for an fsync. */
-    private static final ForceMethod SYNC_METHOD = ForceMethod.MSYNC_RANGE;
+    public static final ForceMethod SYNC_METHOD = ForceMethod.MSYNC_RANGE;
 
     private final WriteAheadLog log;
     private final BackgroundLoop allocator;
@@ -155,15 +155,6 @@ public final class LogRig implements AutoCloseable {
     /** Returns how many appends have had to wait for a preallocated segment since the log was opened. */
     public long stalls() {
         return stalls;
-    }
-
-    /** Returns the name of the sync method, for reports. */
-    public static String syncMethod() {
-        return SYNC_METHOD.name().toLowerCase(Locale.ROOT);
-    }
-
-    public static int segmentBytes() {
-        return SEGMENT_BYTES;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.cairn.bench.report;
 
+import org.HdrHistogram.Histogram;
+
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +31,13 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
     /** Stalls of the generator thread while it generates load. */
     public static final String JITTER_UNDER_LOAD = "jitterUnderLoad";
 
+    /** Summarizes a histogram. The JSON fields are its count, followed by the given names and values. */
+    public static Baseline of(final String name, final Histogram histogram, final Object... namesAndValues) {
+        final Map<String, Object> fields = Json.object("count", histogram.getTotalCount());
+        fields.putAll(Json.object(namesAndValues));
+        return new Baseline(name, Latency.fromHistogram(histogram), fields);
+    }
+
     /** Returns the display name for tables and charts. */
     public String label() {
         if (isGroupCommit() && !GROUP_COMMIT.equals(name)) {
@@ -46,6 +55,12 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
             case JITTER_UNDER_LOAD -> "jitter under the load";
             default -> name;
         };
+    }
+
+    /** Returns a finding that compares a series' median with this baseline's, or none if either is empty. */
+    public List<String> compareMedian(final Result series) {
+        return latency.p50() == 0 || series.count() == 0 ? List.of() : List.of(series.label() + ": its median is "
+            + Figures.ratio((double) series.latency().p50() / latency.p50()) + " that of " + label() + " (" + Figures.nanos(latency.p50()) + ")");
     }
 
     boolean isGroupCommit() {
@@ -78,8 +93,7 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
     }
 
     List<Latency> runs() {
-        return !(extraFields.get("runs") instanceof final List<?> runs) ? List.of() :
-            runs.stream().filter(Map.class::isInstance).map(run -> Latency.fromJson(Document.object((Map<?, ?>) run), null)).toList();
+        return Json.objects(extraFields.get("runs")).map(run -> Latency.fromJson(run, null)).toList();
     }
 
     public Map<String, Object> toJson() {

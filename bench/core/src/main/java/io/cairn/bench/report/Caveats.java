@@ -25,8 +25,8 @@ public final class Caveats {
         final Set<String> caveats = new LinkedHashSet<>(document.texts(FIELD));
         final Set<String> shortfalls = document.results().stream().flatMap(result -> result.rateWarnings().stream()).collect(Collectors.toSet());
         document.findings().stream()
-            .filter(finding -> finding.startsWith(MachineFacts.BUSY_WARNING_PREFIX) || finding.startsWith(
-            MachineFacts.IN_MEMORY) || shortfalls.contains(finding))
+            .filter(finding -> finding.startsWith(MachineFacts.BUSY_WARNING_PREFIX) || finding.startsWith(MachineFacts.IN_MEMORY)
+                || shortfalls.contains(finding))
             .forEach(caveats::add);
         document.results().stream().filter(result -> compilerCores(result) > Result.COMPILER_CORES_SETTLED)
             .max(Comparator.comparingDouble(Caveats::compilerCores))
@@ -49,7 +49,7 @@ public final class Caveats {
     static List<String> collect(final Differences differences) {
         final List<String> caveats = new ArrayList<>();
         for (int i = 0; i < differences.documents().size(); i++) {
-            final String prefix = differences.documents().size() > 1 ? differences.names().get(i) + ": " : "";
+            final String prefix = differences.prefix(i);
             collect(differences.documents().get(i)).forEach(caveat -> caveats.add(prefix + caveat));
         }
         if (differences.documents().size() > 1 && differences.documents().stream().anyMatch(document -> document.runs().size() < RUNS_MIN)) {

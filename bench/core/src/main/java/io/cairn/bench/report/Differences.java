@@ -61,19 +61,18 @@ public record Differences(List<Document> documents, List<String> names, double t
     /** Returns the engine's values in effect. Those of a variant are listed only where they differ from the first store's, under its name. */
     static Map<String, Object> engineSettings(final Document document) {
         final Map<String, Object> settings = new LinkedHashMap<>();
-        if (document.extraFields().get(Document.ENGINE_SETTINGS) instanceof final Map<?, ?> stores) {
-            stores.forEach((store, values) -> {
-                if (values instanceof final Map<?, ?> keys) {
-                    keys.forEach((key, value) -> {
-                        final Object first = settings.putIfAbsent(key.toString(), value);
-                        if (first != null && !first.equals(value)) {
-                            settings.put(store + ": " + key, value);
-                        }
-                    });
-                }
-            });
-        }
+        Json.fields(document.extraFields().get(Document.ENGINE_SETTINGS)).forEach((store, values) -> Json.fields(values).forEach((key, value) -> {
+            final Object first = settings.putIfAbsent(key, value);
+            if (first != null && !first.equals(value)) {
+                settings.put(store + ": " + key, value);
+            }
+        }));
         return settings;
+    }
+
+    /** Returns what precedes a text of one document: its name, if there are several. */
+    String prefix(final int document) {
+        return documents.size() > 1 ? names.get(document) + ": " : "";
     }
 
     /** Says that {@link #settings} is empty, and whether that covers the engine's. */

@@ -1,10 +1,10 @@
 package io.cairn.bench.report;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -52,14 +52,8 @@ public record Document(
         final Map<String, Object> baselineMap = new LinkedHashMap<>();
         baselines.forEach(baseline -> baselineMap.put(baseline.name(), baseline.toJson()));
         json.put("floors", baselineMap);
-        final List<Object> runList = new ArrayList<>();
-        for (int i = 0; i < runs.size(); i++) {
-            final Map<String, Object> run = new LinkedHashMap<>();
-            run.put("run", i + 1);
-            run.put("results", runs.get(i).stream().map(Result::toJson).toList());
-            runList.add(run);
-        }
-        json.put("runs", runList);
+        json.put("runs", IntStream.range(0, runs.size())
+            .mapToObj(i -> Json.object("run", i + 1, "results", runs.get(i).stream().map(Result::toJson).toList())).toList());
         json.put("summary", Summary.summarize(runs).stream().map(Summary::toJson).toList());
         json.putAll(extraFields);
         json.put(Caveats.FIELD, Caveats.collect(this));
@@ -79,35 +73,20 @@ public record Document(
             throw new IllegalArgumentException(
                 "schemaVersion " + version + " is newer than " + SCHEMA_VERSION + ", which is what this version reads");
         }
-        final Map<String, Object> json = object(raw);
-        final List<Result> results = results(json.get("results"));
-        final List<Baseline> baselines = new ArrayList<>();
-        if (json.get("floors") instanceof final Map<?, ?> baselineMap) {
-            object(baselineMap).forEach((name, baseline) -> {
-                if (baseline instanceof final Map<?, ?> fields) {
-                    baselines.add(Baseline.fromJson(name, object(fields)));
-                }
-            });
-        }
-        final List<List<Result>> runs = new ArrayList<>();
-        if (json.get("runs") instanceof final List<?> runList) {
-            for (final Object run : runList) {
-                if (run instanceof final Map<?, ?> fields) {
-                    runs.add(results(fields.get("results")));
-                }
-            }
-        }
+        final Map<String, Object> json = Json.fields(raw);
+        final List<Baseline> baselines = Json.fields(json.get("floors")).entrySet().stream().filter(floor -> floor.getValue() instanceof Map)
+            .map(floor -> Baseline.fromJson(floor.getKey(), Json.fields(floor.getValue()))).toList();
         final Map<String, Object> more = new LinkedHashMap<>(json);
         more.keySet().removeAll(OWN_FIELDS);
         return new Document(
             text(json.get("command")),
             text(json.get("profile")),
             text(json.get("durability")),
-            json.get("configuration") instanceof final Map<?, ?> configuration ? object(configuration) : Map.of(),
-            json.get("machine") instanceof final Map<?, ?> machine ? object(machine) : Map.of(),
-            results,
+            Json.fields(json.get("configuration")),
+            Json.fields(json.get("machine")),
+            results(json),
             baselines,
-            runs,
+            Json.objects(json.get("runs")).map(Document::results).toList(),
             more);
     }
 
@@ -158,38 +137,14 @@ public record Document(
     }
 
     List<String> texts(final String field) {
-        return extraFields.get(field) instanceof final List<?> texts ? texts.stream().map(String::valueOf).toList() : List.of();
+        return Json.list(extraFields.get(field)).stream().map(String::valueOf).toList();
     }
 
-    private static List<Result> results(final Object value) {
-        final List<Result> results = new ArrayList<>();
-        if (value instanceof final List<?> list) {
-            for (final Object item : list) {
-                if (item instanceof final Map<?, ?> fields) {
-                    results.add(Result.fromJson(object(fields)));
-                }
-            }
-        }
-        return results;
+    private static List<Result> results(final Map<String, Object> json) {
+        return Json.objects(json.get("results")).map(Result::fromJson).toList();
     }
 
     private static String text(final Object value) {
         return value == null ? null : value.toString();
-    }
-
-    static Map<String, Object> object(final Map<?, ?> raw) {
-        final Map<String, Object> object = new LinkedHashMap<>();
-        raw.forEach((key, value) -> object.put(String.valueOf(key), value));
-        return object;
-    }
-
-    /** Returns the baseline with the given name, which is a constant of {@link Baseline}, or null if it was not measured. */
-    public Baseline baseline(final String name) {
-        for (final Baseline baseline : baselines) {
-            if (baseline.name().equals(name)) {
-                return baseline;
-            }
-        }
-        return null;
     }
 }

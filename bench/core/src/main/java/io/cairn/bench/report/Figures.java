@@ -48,6 +48,11 @@ public final class Figures {
         return String.format(Locale.ROOT, "%,.0f", value);
     }
 
+    /** Returns an enum constant as files and command lines spell it. */
+    public static String name(final Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+
     /** Formats a ratio, such as {@code 1.08 ×}. */
     public static String ratio(final double value) {
         return value < 0.005 ? "< 0.01 ×" : threeDigits(value) + " ×";

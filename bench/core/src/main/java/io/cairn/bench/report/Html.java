@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -40,6 +41,12 @@ public final class Html {
 
     public static String row(final String label, final List<String> cells) {
         return "<tr><th>" + escape(label) + "</th>" + tags("td", cells) + "</tr>\n";
+    }
+
+    /** Renders names and values as a definition list. */
+    public static String definitions(final Map<String, Object> facts) {
+        return facts.entrySet().stream().map(fact -> tags("dt", List.of(HtmlReport.splitCamelCase(fact.getKey())))
+            + tags("dd", List.of(HtmlReport.show(fact.getValue())))).collect(Collectors.joining("", "<dl>", "</dl>"));
     }
 
     /** Escapes each text and wraps it in an element with the given name. */

@@ -44,6 +44,7 @@ public final class HtmlReport {
 
     private String page() {
         final Document first = documents.get(0);
+        final List<SeriesComparison> peers = SeriesComparison.readAll(first);
         out.append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
         chips(first);
         out.append("</p>\n");
@@ -57,12 +58,11 @@ public final class HtmlReport {
             out.append(HtmlOverview.renderCards(differences.comparisons()));
             settings();
             renderComparison("Against " + names.get(0), differences.rule(), differences.comparisons());
-        } else if (SeriesComparison.readAll(first).isEmpty()) {
+        } else if (peers.isEmpty()) {
             cards(first);
         } else {
-            out.append(HtmlOverview.renderCards(SeriesComparison.readAll(first)));
-            renderComparison(
-                "Cairn against its peers", Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), SeriesComparison.readAll(first));
+            out.append(HtmlOverview.renderCards(peers));
+            renderComparison("Cairn against its peers", Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), peers);
         }
         out.append(new HtmlCharts(differences).render());
         table();
@@ -138,10 +138,6 @@ public final class HtmlReport {
             + (obstacles.isEmpty() ? "" : "<ul>" + Html.tags("li", obstacles) + "</ul>\n")));
     }
 
-    private String prefix(final int document) {
-        return documents.size() > 1 ? names.get(document) + ": " : "";
-    }
-
     private void table() {
         final boolean isScored = documents.stream().allMatch(document -> document.results().stream().allMatch(Result::isMicrobenchmark));
         final StringBuilder rows = new StringBuilder();
@@ -150,13 +146,14 @@ public final class HtmlReport {
             for (final Result result : documents.get(i).results()) {
                 final String rate = Figures.count(result.achievedRate());
                 final String bytes = Figures.bytesPerOperation(result.allocatedBytesPerOperation());
-                rows.append(Html.row(prefix(i) + result.label(), isScored ?
+                rows.append(Html.row(differences.prefix(i) + result.label(), isScored ?
                     List.of(Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()), rate, bytes) :
                     cells(result.latency(), rate, Figures.count(result.count()), bytes)));
             }
             for (final Baseline baseline : documents.get(i).baselines()) {
                 floorRows.append(
-                    Html.row(prefix(i) + baseline.label(), cells(baseline.latency(), "", "", "")).replace("<tr>", "<tr class=\"floor-row\">"));
+                    Html.row(differences.prefix(i) + baseline.label(), cells(baseline.latency(), "", "", ""))
+                        .replace("<tr>", "<tr class=\"floor-row\">"));
             }
         }
         final String aggregation =
@@ -179,7 +176,8 @@ public final class HtmlReport {
             final Timeline worst = timelines.stream().max(Comparator.comparingLong(Timeline::maxNs)).orElse(null);
             for (final Timeline timeline : timelines) {
                 final TimelineChart chart = new TimelineChart(timeline);
-                phases.append(timeline == worst ? "<details open>" : "<details>").append("<summary>").append(escape(prefix(i) + timeline.label()))
+                phases.append(timeline == worst ? "<details open>" : "<details>").append("<summary>")
+                    .append(escape(differences.prefix(i) + timeline.label()))
                     .append(" <span>max ").append(Figures.nanos(timeline.maxNs()))
                     .append(timeline.spikes().isEmpty() ? "" : escape(": " + timeline.spikes().get(0).summary())).append(" · intervals of ")
                     .append(Figures.nanos(timeline.intervalNs())).append("</span></summary>\n<div class=\"scroll\">").append(chart.draw())
@@ -241,28 +239,15 @@ public final class HtmlReport {
             facts("Machine" + suffix, documents.get(i).machine());
             final Map<String, Object> engine = Differences.engineSettings(documents.get(i));
             if (!engine.isEmpty()) {
-                out.append("<details class=\"panel\">").append(Html.tags("summary", List.of("Engine settings in effect" + suffix)));
-                definitions(engine);
-                out.append("</details>\n");
+                out.append("<details class=\"panel\">").append(Html.tags("summary", List.of("Engine settings in effect" + suffix)))
+                    .append(Html.definitions(engine)).append("</details>\n");
             }
         }
         out.append("</section>\n");
     }
 
     private void facts(final String title, final Map<String, Object> facts) {
-        if (facts.isEmpty()) {
-            return;
-        }
-        out.append("<div class=\"panel\"><h2>").append(escape(title)).append("</h2>");
-        definitions(facts);
-        out.append("</div>\n");
-    }
-
-    private void definitions(final Map<String, Object> facts) {
-        out.append("<dl>");
-        facts.forEach(
-            (key, value) -> out.append("<dt>").append(escape(splitCamelCase(key))).append("</dt><dd>").append(escape(show(value))).append("</dd>"));
-        out.append("</dl>");
+        out.append(facts.isEmpty() ? "" : Html.panel(title, Html.definitions(facts)));
     }
 
     /** Converts camel case to lower-case words, such as "keyBytes" to "key bytes". */

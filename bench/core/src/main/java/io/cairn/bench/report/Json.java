@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Converts between JSON and plain Java values with Jackson: maps (in their order), lists, strings, {@code Long}, {@code Double}, booleans and null.
@@ -32,6 +33,34 @@ public final class Json {
         .withObjectEmptySeparator("").withArrayEmptySeparator("")).withArrayIndenter(null);
 
     private Json() {
+    }
+
+    /** Returns a mutable object of the given names and values, in their order. Unlike with {@code Map.of}, values may be null. */
+    public static Map<String, Object> object(final Object... namesAndValues) {
+        final Map<String, Object> json = new LinkedHashMap<>();
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            json.put((String) namesAndValues[i], namesAndValues[i + 1]);
+        }
+        return json;
+    }
+
+    /** Returns a mutable copy of a parsed object, which is empty if the value is no object. */
+    static Map<String, Object> fields(final Object value) {
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        if (value instanceof final Map<?, ?> map) {
+            map.forEach((name, field) -> fields.put(String.valueOf(name), field));
+        }
+        return fields;
+    }
+
+    /** Returns the items of a parsed array, or none if the value is no array. */
+    static List<?> list(final Object value) {
+        return value instanceof final List<?> items ? items : List.of();
+    }
+
+    /** Returns the objects among the items of a parsed array. */
+    static Stream<Map<String, Object>> objects(final Object value) {
+        return list(value).stream().filter(Map.class::isInstance).map(Json::fields);
     }
 
     /**

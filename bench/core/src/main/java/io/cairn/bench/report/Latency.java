@@ -30,7 +30,7 @@ public record Latency(
     public static final int DIGITS = 3;
 
     /** The percentile of each of the {@link #KEYS}. */
-    private static final List<Double> LEVELS = List.of(50.0, 90.0, 99.0, 99.9, 99.99, 100.0);
+    public static final List<Double> LEVELS = List.of(50.0, 90.0, 99.0, 99.9, 99.99, 100.0);
     private static final int TICKS_PER_HALF_DISTANCE = 6;
     private static final Histogram RESOLUTION = new Histogram(DIGITS);
 
@@ -38,6 +38,11 @@ public record Latency(
     public Latency(
         final long p50, final long p90, final long p99, final long p999, final long p9999, final long max, final List<List<Number>> curve) {
         this(p50, p90, p99, p999, p9999, max, curve, null, List.of());
+    }
+
+    /** Creates a summary from the percentiles in the order of {@link #KEYS}. */
+    public static Latency of(final long[] ns, final List<List<Number>> curve) {
+        return new Latency(ns[0], ns[1], ns[2], ns[3], ns[4], ns[5], curve);
     }
 
     /** Summarizes a histogram of nanoseconds. All percentiles are 0 if it is empty. */
@@ -95,7 +100,7 @@ public record Latency(
         final List<List<Number>> curve = curves.stream().flatMap(List::stream).map(point -> point.get(0).doubleValue()).distinct().sorted()
             .map(level -> List.<Number>of(level, medianNs(curves.stream().mapToDouble(points -> valueAt(points, level))))).toList();
         final long[] ns = KEYS.stream().mapToLong(key -> medianNs(runs.stream().mapToDouble(run -> run.percentile(key)))).toArray();
-        return new Latency(ns[0], ns[1], ns[2], ns[3], ns[4], ns[5], curve);
+        return of(ns, curve);
     }
 
     private static long medianNs(final DoubleStream runs) {
@@ -127,10 +132,7 @@ public record Latency(
     /** Returns the six percentiles as a new map, in the order of {@link #KEYS}. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
-        final List<Long> figures = percentiles();
-        for (int i = 0; i < KEYS.size(); i++) {
-            json.put(KEYS.get(i), figures.get(i));
-        }
+        KEYS.forEach(key -> json.put(key, percentile(key)));
         return json;
     }
 
@@ -142,12 +144,10 @@ public record Latency(
      */
     public static Latency fromJson(final Map<String, Object> json, final Object curve) {
         final List<List<Number>> points = new ArrayList<>();
-        if (curve instanceof final List<?> list) {
-            for (final Object item : list) {
-                if (item instanceof final List<?> pair && pair.size() == 2
-                    && pair.get(0) instanceof final Number percentile && pair.get(1) instanceof final Number valueNs) {
-                    points.add(List.of(percentile, valueNs));
-                }
+        for (final Object item : Json.list(curve)) {
+            if (item instanceof final List<?> pair && pair.size() == 2
+                && pair.get(0) instanceof final Number percentile && pair.get(1) instanceof final Number valueNs) {
+                points.add(List.of(percentile, valueNs));
             }
         }
         final long[] figures = new long[KEYS.size()];
@@ -157,6 +157,6 @@ public record Latency(
             }
             figures[i] = number.longValue();
         }
-        return new Latency(figures[0], figures[1], figures[2], figures[3], figures[4], figures[5], points);
+        return of(figures, points);
     }
 }

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -77,14 +76,9 @@ public final class MachineFacts {
     }
 
     private static String processor() {
-        try {
-            final List<String> lines = Files.readAllLines(Path.of("/proc/cpuinfo"));
-            for (final String line : lines) {
-                if (line.startsWith("model name")) {
-                    return line.substring(line.indexOf(':') + 1).strip();
-                }
-            }
-            return System.getProperty("os.arch");
+        try (Stream<String> lines = Files.lines(Path.of("/proc/cpuinfo"))) {
+            return lines.filter(line -> line.startsWith("model name")).map(line -> line.substring(line.indexOf(':') + 1).strip()).findFirst()
+                .orElse(System.getProperty("os.arch"));
         } catch (final IOException ex) {
             return System.getProperty("os.arch");
         }

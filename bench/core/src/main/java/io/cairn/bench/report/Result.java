@@ -33,6 +33,8 @@ public record Result(
     public static final String VARIANT = "variant";
     /** Field of {@link #extraFields}: the time of JIT compilation during the recorded load, divided by its duration. */
     public static final String COMPILER_CORES = "compilerCores";
+    /** Field of {@link #extraFields}: the allocated bytes per operation, by the name of the thread. */
+    public static final String BY_THREAD = "allocatedBytesPerOperationByThread";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
 
@@ -122,6 +124,13 @@ public record Result(
         return new Result(operation, mode, rate, achievedRate, count, latency, allocatedBytesPerOperation, fields);
     }
 
+    /** Returns a copy without the allocation of each thread, for reports that have too many series to list it. */
+    public Result withoutThreads() {
+        final Map<String, Object> fields = new LinkedHashMap<>(extraFields);
+        fields.remove(BY_THREAD);
+        return withExtraFields(fields);
+    }
+
     /** Returns a warning if an open loop achieved less than 98 % of its target rate, and otherwise an empty list. */
     public List<String> rateWarnings() {
         return rate == null || achievedRate >= 0.98 * rate ? List.of() :
@@ -156,7 +165,7 @@ public record Result(
             json.get("rate") instanceof final Number rate ? Long.valueOf(rate.longValue()) : null,
             json.get("achievedRate") instanceof final Number achieved ? achieved.doubleValue() : 0,
             json.get("count") instanceof final Number count ? count.longValue() : 0,
-            json.get("latencyNs") instanceof final Map<?, ?> latency ? Latency.fromJson(Document.object(latency), json.get("curve")) : null,
+            json.get("latencyNs") instanceof final Map<?, ?> latency ? Latency.fromJson(Json.fields(latency), json.get("curve")) : null,
             json.get("allocatedBytesPerOperation") instanceof final Number bytes ? Double.valueOf(bytes.doubleValue()) : null,
             more);
     }

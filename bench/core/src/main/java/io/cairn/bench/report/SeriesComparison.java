@@ -23,8 +23,7 @@ public record SeriesComparison(String series, String ownName, String otherName, 
      * @throws IllegalArgumentException if one is malformed.
      */
     public static List<SeriesComparison> readAll(final Document document) {
-        return document.extraFields().get(FIELD) instanceof final List<?> list ?
-            list.stream().map(item -> fromJson(item, document)).toList() : List.of();
+        return Json.list(document.extraFields().get(FIELD)).stream().map(item -> fromJson(item, document)).toList();
     }
 
     public Map<String, Object> toJson() {

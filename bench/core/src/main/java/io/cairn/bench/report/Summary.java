@@ -1,9 +1,9 @@
 package io.cairn.bench.report;
 
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The median, minimum and maximum of each percentile and of the rate, over all runs of one series.
@@ -19,13 +19,8 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
 
     /** Groups the runs' results by {@link Result#key} and returns one summary per series, in the order of the first run. */
     public static List<Summary> summarize(final List<List<Result>> runs) {
-        final Map<String, List<Result>> byKey = new LinkedHashMap<>();
-        for (final List<Result> run : runs) {
-            for (final Result result : run) {
-                byKey.computeIfAbsent(result.key(), key -> new ArrayList<>()).add(result);
-            }
-        }
-        return byKey.values().stream().map(Summary::summarizeSeries).toList();
+        return runs.stream().flatMap(List::stream).collect(Collectors.groupingBy(Result::key, LinkedHashMap::new, Collectors.toList()))
+            .values().stream().map(Summary::summarizeSeries).toList();
     }
 
     private static Summary summarizeSeries(final List<Result> series) {
@@ -46,9 +41,7 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
     }
 
     Map<String, Object> toJson() {
-        final Map<String, Object> json = new LinkedHashMap<>();
-        json.put("operation", sample.operation());
-        json.put("mode", sample.mode());
+        final Map<String, Object> json = Json.object("operation", sample.operation(), "mode", sample.mode());
         if (sample.extraFields().containsKey(Result.VARIANT)) {
             json.put(Result.VARIANT, sample.extraFields().get(Result.VARIANT));
         }

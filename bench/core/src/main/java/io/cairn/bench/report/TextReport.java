@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Renders benchmark results as text for a terminal: the environment, the measured series, the baselines and the findings. */
@@ -51,11 +52,7 @@ public final class TextReport {
         }
         if (!document.baselines().isEmpty()) {
             out.append("baselines of the machine, in this run\n");
-            for (final Baseline baseline : document.baselines()) {
-                name("  " + baseline.label());
-                figures(baseline.latency());
-                out.append('\n');
-            }
+            baselines("", document);
         }
         allocations(document);
         spread(document);
@@ -63,6 +60,14 @@ public final class TextReport {
         paragraph(ComparisonTable.lines(SeriesComparison.readAll(document)));
         paragraph(Caveats.otherFindings(document));
         return out.toString();
+    }
+
+    private void baselines(final String prefix, final Document document) {
+        for (final Baseline baseline : document.baselines()) {
+            name("  " + prefix + baseline.label());
+            figures(baseline.latency());
+            out.append('\n');
+        }
     }
 
     private void paragraph(final List<String> lines) {
@@ -176,11 +181,7 @@ public final class TextReport {
         ratios(differences);
         out.append("\nbaselines of the machine, in each run\n");
         for (int i = 0; i < documents.size(); i++) {
-            for (final Baseline baseline : documents.get(i).baselines()) {
-                name("  " + names.get(i) + ": " + baseline.label());
-                figures(baseline.latency());
-                out.append('\n');
-            }
+            baselines(names.get(i) + ": ", documents.get(i));
         }
         return out.toString();
     }
@@ -284,19 +285,12 @@ public final class TextReport {
     }
 
     private void allocations(final Document document) {
-        final List<String> lines = new ArrayList<>();
-        for (final Result result : document.results()) {
-            if (result.extraFields().get("allocatedBytesPerOperationByThread") instanceof final Map<?, ?> threads && !threads.isEmpty()) {
-                final StringBuilder line = new StringBuilder("  ").append(result.label()).append(':');
-                threads.forEach((thread, bytes) -> line.append(' ').append(thread).append(' ')
-                    .append(Figures.bytesPerOperation(((Number) bytes).doubleValue())).append(" B;"));
-                lines.add(line.substring(0, line.length() - 1));
-            }
-        }
-        if (!lines.isEmpty()) {
-            out.append("\nbytes allocated on the Java heap per operation, by thread\n");
-            lines.forEach(line -> out.append(line).append('\n'));
-        }
+        final List<String> lines = document.results().stream()
+            .filter(result -> !Json.fields(result.extraFields().get(Result.BY_THREAD)).isEmpty())
+            .map(result -> Json.fields(result.extraFields().get(Result.BY_THREAD)).entrySet().stream()
+                .map(thread -> thread.getKey() + ' ' + Figures.bytesPerOperation(((Number) thread.getValue()).doubleValue()) + " B")
+                .collect(Collectors.joining("; ", "  " + result.label() + ": ", ""))).toList();
+        paragraph(lines.isEmpty() ? lines : prepend("bytes allocated on the Java heap per operation, by thread", lines));
     }
 
     private void spread(final Document document) {

@@ -1,6 +1,5 @@
 package io.cairn.bench.report;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -30,12 +29,12 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
      */
     public record Lane(String name, long count, List<Event> events, boolean isMeasured) {
         Map<String, Object> toJson() {
-            return object("name", name, "measured", isMeasured, "count", count, "events", events.stream().map(Event::toJson).toList());
+            return Json.object("name", name, "measured", isMeasured, "count", count, "events", events.stream().map(Event::toJson).toList());
         }
 
         static Lane fromJson(final Map<?, ?> json) {
-            return new Lane(text(json.get("name")), number(json.get("count")), list(json.get("events")).stream().map(Event::fromJson).toList(),
-                !Boolean.FALSE.equals(json.get("measured")));
+            return new Lane(text(json.get("name")), number(json.get("count")),
+                Json.list(json.get("events")).stream().map(Event::fromJson).toList(), !Boolean.FALSE.equals(json.get("measured")));
         }
     }
 
@@ -46,7 +45,7 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
         }
 
         static Event fromJson(final Object json) {
-            final List<?> fields = list(json);
+            final List<?> fields = Json.list(json);
             if (fields.size() < 3) {
                 throw new IllegalArgumentException(FIELD + ": an event needs a start, a duration and a detail, not " + json);
             }
@@ -72,13 +71,13 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
         }
 
         Map<String, Object> toJson() {
-            return object("operation", operation, "startNs", startNs, "latencyNs", latencyNs, "cause", cause,
+            return Json.object("operation", operation, "startNs", startNs, "latencyNs", latencyNs, "cause", cause,
                 "overlaps", overlaps.stream().map(Overlap::toJson).toList());
         }
 
         static Spike fromJson(final Map<?, ?> json) {
             return new Spike(text(json.get("operation")), number(json.get("startNs")), number(json.get("latencyNs")), text(json.get("cause")),
-                objects(json.get("overlaps")).stream().map(Overlap::fromJson).toList());
+                Json.objects(json.get("overlaps")).map(Overlap::fromJson).toList());
         }
     }
 
@@ -96,7 +95,7 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
         }
 
         Map<String, Object> toJson() {
-            return object("name", name, "count", count, "overlapNs", overlapNs, "detail", detail, "background", isBackground);
+            return Json.object("name", name, "count", count, "overlapNs", overlapNs, "detail", detail, "background", isBackground);
         }
 
         static Overlap fromJson(final Map<?, ?> json) {
@@ -111,11 +110,11 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
      * @throws IllegalArgumentException if a timeline is malformed.
      */
     public static List<Timeline> readAll(final Document document) {
-        return objects(document.extraFields().get(FIELD)).stream().map(Timeline::fromJson).toList();
+        return Json.objects(document.extraFields().get(FIELD)).map(Timeline::fromJson).toList();
     }
 
     public Map<String, Object> toJson() {
-        return object("label", label, "intervalNs", intervalNs, "worstNs", worstNs, "meanNs", meanNs,
+        return Json.object("label", label, "intervalNs", intervalNs, "worstNs", worstNs, "meanNs", meanNs,
             "lanes", lanes.stream().map(Lane::toJson).toList(), "spikes", spikes.stream().map(Spike::toJson).toList());
     }
 
@@ -125,28 +124,13 @@ public record Timeline(String label, long intervalNs, List<Long> worstNs, List<L
 
     private static Timeline fromJson(final Map<?, ?> json) {
         final Timeline timeline = new Timeline(text(json.get("label")), number(json.get("intervalNs")),
-            list(json.get("worstNs")).stream().map(Timeline::number).toList(), list(json.get("meanNs")).stream().map(Timeline::number).toList(),
-            objects(json.get("lanes")).stream().map(Lane::fromJson).toList(), objects(json.get("spikes")).stream().map(Spike::fromJson).toList());
+            Json.list(json.get("worstNs")).stream().map(Timeline::number).toList(),
+            Json.list(json.get("meanNs")).stream().map(Timeline::number).toList(),
+            Json.objects(json.get("lanes")).map(Lane::fromJson).toList(), Json.objects(json.get("spikes")).map(Spike::fromJson).toList());
         if (timeline.intervalNs <= 0 || timeline.worstNs.isEmpty() || timeline.worstNs.size() != timeline.meanNs.size()) {
             throw new IllegalArgumentException(FIELD + ": '" + timeline.label + "' needs a positive intervalNs, and as many worstNs as meanNs");
         }
         return timeline;
-    }
-
-    private static Map<String, Object> object(final Object... namesAndValues) {
-        final Map<String, Object> json = new LinkedHashMap<>();
-        for (int i = 0; i < namesAndValues.length; i += 2) {
-            json.put((String) namesAndValues[i], namesAndValues[i + 1]);
-        }
-        return json;
-    }
-
-    private static List<?> list(final Object value) {
-        return value instanceof final List<?> items ? items : List.of();
-    }
-
-    private static List<Map<?, ?>> objects(final Object value) {
-        return list(value).stream().filter(Map.class::isInstance).<Map<?, ?>>map(item -> (Map<?, ?>) item).toList();
     }
 
     private static long number(final Object value) {

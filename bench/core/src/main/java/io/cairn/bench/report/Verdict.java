@@ -2,22 +2,16 @@ package io.cairn.bench.report;
 
 /** The outcome of a {@link MetricComparison}. */
 public enum Verdict {
-    BETTER("better"),
-    WORSE("worse"),
+    BETTER,
+    WORSE,
     /** The medians are within the tolerance. */
-    TIE("tie"),
+    TIE,
     /** The medians differ, but chance or the disk could have caused that. */
-    UNDECIDED("undecided"),
+    UNDECIDED,
     /** One side has no range, so nothing can be decided. */
-    SINGLE_RUN("single run"),
+    SINGLE_RUN,
     /** A run had too few calls to measure the percentile. */
-    TOO_FEW_CALLS("too few calls");
-
-    private final String text;
-
-    Verdict(final String text) {
-        this.text = text;
-    }
+    TOO_FEW_CALLS;
 
     boolean isInconclusive() {
         return this != BETTER && this != WORSE && this != TIE;
@@ -25,6 +19,6 @@ public enum Verdict {
 
     @Override
     public String toString() {
-        return text;
+        return Figures.name(this).replace('_', ' ');
     }
 }

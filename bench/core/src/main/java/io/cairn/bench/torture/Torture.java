@@ -2,6 +2,7 @@ package io.cairn.bench.torture;
 
 import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.process.Threads;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.client.EngineException;
@@ -22,7 +23,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -154,7 +154,7 @@ public final class Torture {
         progress.accept("checking the history");
         final Verdict verdict = new LinearizabilityChecker(LinearizabilityChecker.BUDGET_DEFAULT).check(history);
         if (verdict.answer() != Verdict.Answer.LINEARIZABLE) {
-            findings.add("the history is " + verdict.answer().name().toLowerCase(Locale.ROOT).replace('_', ' '));
+            findings.add("the history is " + Figures.name(verdict.answer()).replace('_', ' '));
         }
         final long longestSilenceNs = clients.stream().mapToLong(client -> client.longestOutageNs()).max().orElse(0);
         return new Report(

@@ -1,5 +1,6 @@
 package io.cairn.bench.torture;
 
+import io.cairn.bench.report.Figures;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.EngineException;
@@ -16,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -214,7 +214,7 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
 
     @Override
     public String name() {
-        return type == Type.SHORT_LIVED ? "client " + number : "the long-lived " + type.name().toLowerCase(Locale.ROOT);
+        return type == Type.SHORT_LIVED ? "client " + number : "the long-lived " + Figures.name(type);
     }
 
     @Override

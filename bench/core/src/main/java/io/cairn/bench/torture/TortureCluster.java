@@ -102,7 +102,7 @@ final class TortureCluster implements AutoCloseable {
         final List<String> flags = new ArrayList<>(plan.jvmFlags());
         flags.addAll(links.flags(id));
         return new MemberProcess(id, list, plan.directory(), arguments, flags, bootstraps)
-            .environment(stalls == null ? Map.of() : stalls.environment(id));
+            .environment(variables -> variables.putAll(stalls == null ? Map.of() : stalls.environment(id)));
     }
 
     /** Starts a member with a new id and an empty directory, which waits to be added. */

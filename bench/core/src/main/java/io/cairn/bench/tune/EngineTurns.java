@@ -10,9 +10,9 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
-import io.cairn.engine.client.ReplyStatus;
+import io.cairn.bench.load.Series;
+import io.cairn.bench.report.Result;
 import io.cairn.engine.config.Durability;
-import org.HdrHistogram.Histogram;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -32,6 +32,7 @@ public final class EngineTurns implements TuneRun.Turns {
     /** Limit on the state size if a setting is measured with longer values than the plan specifies. */
     private static final long LONG_VALUES_BYTES_MAX = 64L << 20;
     private static final long SEED = 1;
+    private static final String OVERLOADED = "a turn failed, so try a lower --rate";
     /** The snapshot triggers, which are disabled. A snapshot during only one turn would be mistaken for an effect of the setting. */
     private static final List<String> TRIGGERS = List.of(
         "snapshot.trigger.entries", "snapshot.trigger.bytes", "snapshot.trigger.ratio", "snapshot.trigger.interval");
@@ -40,19 +41,9 @@ public final class EngineTurns implements TuneRun.Turns {
     private final String profile;
     private final Durability durability;
     private final Path directory;
-    private final Listener listener;
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     private Tunable loadedTunable;
     private boolean isWarmedUp;
-
-    /** Receives the start and the outcome of every turn (one measurement of one value). */
-    public interface Listener {
-        /** Called when a turn starts. Run 0 is the warm-up. */
-        void onTurn(Tunable tunable, String value, int run);
-
-        /** Called when a recorded turn has ended. Recorded runs are numbered from 1. */
-        void onOutcome(Tunable tunable, String value, int run, PhaseOutcome outcome);
-    }
 
     /**
      * Prepares the measurements without opening an engine.
@@ -60,18 +51,15 @@ public final class EngineTurns implements TuneRun.Turns {
      * @param profile the base profile of every engine.
      * @param directory an empty directory on the disk to measure.
      */
-    public EngineTurns(
-        final TunePlan plan, final String profile, final Durability durability, final Path directory, final Listener listener) {
+    public EngineTurns(final TunePlan plan, final String profile, final Durability durability, final Path directory) {
         this.plan = plan;
         this.profile = profile;
         this.durability = durability;
         this.directory = directory;
-        this.listener = listener;
     }
 
     @Override
     public Sample runTurn(final Tunable tunable, final String value, final Map<String, String> settings, final int run) {
-        listener.onTurn(tunable, value, run);
         final Map<String, String> overrides = new LinkedHashMap<>(settings);
         TRIGGERS.forEach(trigger -> overrides.put(trigger, "0"));
         final int keys = tunable.valueBytes() == plan.valueBytes() ? plan.keys() :
@@ -83,40 +71,29 @@ public final class EngineTurns implements TuneRun.Turns {
             final OperationMix puts = OperationMix.only(LoadOperation.PUT);
             final KeyChooser chooser = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, keys, SEED + run);
             if (loadedTunable != tunable) {
-                final KeyChooser all = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, keys, SEED);
-                check(session.closedLoop(puts, all, LOAD_WINDOW, LOAD_TIMEOUT_NS, keys), target);
+                target.requireSuccess(session.putAll(keys, LOAD_WINDOW, LOAD_TIMEOUT_NS), "loading failed");
                 loadedTunable = tunable;
             }
             if (!isWarmedUp) {
-                check(session.openLoop(puts, chooser, plan.rate(), plan.compileNs()), target);
+                target.requireSuccess(session.openLoop(puts, chooser, plan.rate(), plan.compileNs()), OVERLOADED);
                 isWarmedUp = true;
             }
-            check(session.openLoop(puts, chooser, plan.rate(), plan.warmUpNs()), target);
-            return run == 0 ? null : record(tunable, value, run, session, target, chooser);
+            target.requireSuccess(session.openLoop(puts, chooser, plan.rate(), plan.warmUpNs()), OVERLOADED);
+            return run == 0 ? null : record(tunable.label(value), session, target, chooser);
         }
     }
 
-    private Sample record(
-        final Tunable tunable, final String value, final int run, final LoadSession session, final EmbeddedTarget target, final KeyChooser keys) {
+    private Sample record(final String variant, final LoadSession session, final EmbeddedTarget target, final KeyChooser keys) {
         final long startNs = System.nanoTime();
         final long busyBeforeNs = engineTimeNs();
         final PhaseOutcome outcome = session.openLoop(OperationMix.only(LoadOperation.PUT), keys, plan.rate(), plan.durationNs());
         final double cores = Math.max(0, engineTimeNs() - busyBeforeNs) / (double) Math.max(1, System.nanoTime() - startNs);
-        check(outcome, target);
-        listener.onOutcome(tunable, value, run, outcome);
-        final Histogram latency = outcome.histogram(LoadOperation.PUT);
-        return new Sample(latency.getValueAtPercentile(50), latency.getValueAtPercentile(99), latency.getTotalCount(), cores);
+        target.requireSuccess(outcome, OVERLOADED);
+        return new Sample(new Series("put", LoadOperation.PUT, plan.rate(), Map.of(Result.VARIANT, variant)).add(outcome), cores);
     }
 
     /** Returns the CPU time of all threads except the generator thread, which busy-spins to send on schedule. */
     private long engineTimeNs() {
         return system.getProcessCpuTime() - ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-    }
-
-    private static void check(final PhaseOutcome outcome, final EmbeddedTarget target) {
-        if (outcome.failed() > 0 || outcome.tally().unanswered() > 0) {
-            throw new IllegalStateException(outcome.failed() + " puts were refused (" + ReplyStatus.explain(target.lastFailedStatus()) + "), "
-                + outcome.tally().unanswered() + " never answered: try a lower --rate");
-        }
     }
 }

@@ -18,6 +18,11 @@ public record Tunable(ConfigKey key, List<String> values, int valueBytes, String
         return values.get(0);
     }
 
+    /** Returns one of the values as {@code KEY=VALUE}. */
+    public String label(final String value) {
+        return key.name() + '=' + value;
+    }
+
     /** Returns a copy without alternative values, with the reason as its remark. */
     public Tunable skipped(final String reason) {
         return new Tunable(key, List.of(currentValue()), valueBytes, reason);

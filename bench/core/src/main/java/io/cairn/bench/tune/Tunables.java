@@ -10,7 +10,6 @@ import io.cairn.engine.config.ThreadingMode;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Selects the settings and values that are worth trying on this machine, at the given durability and rate. */
@@ -52,11 +51,11 @@ public final class Tunables {
         final List<String> others = new ArrayList<>();
         for (final ThreadingMode mode : THREADINGS) {
             if (effectiveMode(mode) == mode && mode != current) {
-                others.add(mode.name().toLowerCase(Locale.ROOT));
+                others.add(Figures.name(mode));
             }
         }
         return tunable(ConfigKeys.THREADING_MODE, others,
-            current == configured ? "" : configuration.text(ConfigKeys.THREADING_MODE) + " is " + current.name().toLowerCase(Locale.ROOT) + " here");
+            current == configured ? "" : configuration.text(ConfigKeys.THREADING_MODE) + " is " + Figures.name(current) + " here");
     }
 
     /** Resolves the effective threading mode. {@code SINGLE} behaves like {@code SHARED} unless the durability is {@code group}. */

@@ -26,18 +26,8 @@ public final class WorkloadTurns implements TuneRun.Turns {
     private final long compileNs;
     private final String profile;
     private final Path directory;
-    private final Listener listener;
     private final SplittableRandom seeds = new SplittableRandom(SEED);
     private boolean isLoaded;
-
-    /** Receives the start and the outcome of every turn (one measurement of one value). */
-    public interface Listener {
-        /** Called when a turn starts. Run 0 is the warm-up. */
-        void onTurn(Tunable tunable, String value, int run);
-
-        /** Called when a recorded turn has ended. */
-        void onOutcome(Tunable tunable, String value, int run, WorkloadOutcome outcome);
-    }
 
     /**
      * Prepares the measurements without opening a store.
@@ -46,12 +36,11 @@ public final class WorkloadTurns implements TuneRun.Turns {
      * @param compileNs the duration of each warm-up turn, which lets the JIT compile the code paths of that value.
      * @param directory an empty directory on the disk to measure.
      */
-    public WorkloadTurns(final Workload workload, final long compileNs, final String profile, final Path directory, final Listener listener) {
+    public WorkloadTurns(final Workload workload, final long compileNs, final String profile, final Path directory) {
         this.workload = workload;
         this.compileNs = compileNs;
         this.profile = profile;
         this.directory = directory;
-        this.listener = listener;
     }
 
     /** Derives a tuning plan from a workload. The number of runs and the JIT warm-up time come from {@code defaults}. */
@@ -75,15 +64,11 @@ public final class WorkloadTurns implements TuneRun.Turns {
 
     @Override
     public Sample runTurn(final Tunable tunable, final String value, final Map<String, String> settings, final int run) {
-        listener.onTurn(tunable, value, run);
         final WorkloadOutcome outcome = measure(run == 0 ? workload.withDurations(0, compileNs) : workload, settings);
         if (run == 0) {
             return null;
         }
-        final Result total = outcome.total("", Map.of());
-        final Sample sample = new Sample(total.latency().p50(), total.latency().p99(), total.recordedCount(), outcome.cores());
-        listener.onOutcome(tunable, value, run, outcome);
-        return sample;
+        return new Sample(outcome.total("open", Map.of(Result.VARIANT, tunable.label(value))), outcome.cores());
     }
 
     private WorkloadOutcome measure(final Workload turn, final Map<String, String> settings) {

@@ -28,9 +28,7 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
 
     @Override
     public void putAll(final List<Row> rows) {
-        final WriteBatch batch = new WriteBatch();
-        rows.forEach(row -> batch.put(table.id(), row.key(), row.value()));
-        store.write(batch);
+        putAll(rows, null);
     }
 
     @Override
@@ -44,13 +42,10 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
 
     @Override
     public void putAll(final List<Row> rows, final Duration timeToLive) {
-        if (timeToLive == null) {
-            putAll(rows);
-        } else {
-            final WriteBatch batch = new WriteBatch();
-            rows.forEach(row -> batch.put(table.id(), row.key(), row.value(), timeToLive));
-            store.write(batch);
-        }
+        final WriteBatch batch = new WriteBatch();
+        rows.forEach(timeToLive == null ?
+            row -> batch.put(table.id(), row.key(), row.value()) : row -> batch.put(table.id(), row.key(), row.value(), timeToLive));
+        store.write(batch);
     }
 
     @Override

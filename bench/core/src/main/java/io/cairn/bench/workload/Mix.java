@@ -1,5 +1,6 @@
 package io.cairn.bench.workload;
 
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.timeline.TracedOperation;
 
 import java.util.List;
@@ -16,7 +17,7 @@ public final class Mix {
         final TracedOperation traced;
 
         Operation(final boolean isWrite) {
-            traced = new TracedOperation(Notation.lowerCaseName(this), isWrite);
+            traced = new TracedOperation(Figures.name(this), isWrite);
         }
     }
 
@@ -35,7 +36,7 @@ public final class Mix {
         final int[] parts = new int[OPERATIONS.length];
         for (final Notation.Share share : Notation.shares(text, "get 95%, put 5%")) {
             final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction");
-            Notation.require(Stream.of(OPERATIONS).map(Notation::lowerCaseName).anyMatch(name::equals),
+            Notation.require(Stream.of(OPERATIONS).map(Figures::name).anyMatch(name::equals),
                 "expected get, scan, put, batch, transaction or delete, or several with percentages, such as get 95%, put 5%");
             final int index = Notation.choice(name, OPERATIONS).ordinal();
             Notation.require(parts[index] == 0, name + " is named twice");
@@ -73,7 +74,7 @@ public final class Mix {
 
     @Override
     public String toString() {
-        return operations().stream().map(operation -> new Notation.Share(Notation.lowerCaseName(operation), parts[operation.ordinal()]).toString())
+        return operations().stream().map(operation -> new Notation.Share(Figures.name(operation), parts[operation.ordinal()]).toString())
             .collect(Collectors.joining(", "));
     }
 }

@@ -5,7 +5,6 @@ import io.cairn.bench.report.Figures;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleFunction;
 import java.util.regex.Matcher;
@@ -135,13 +134,9 @@ final class Notation {
     }
 
     static <E extends Enum<E>> E choice(final String text, final E[] choices) {
-        final List<String> words = Stream.of(choices).map(Notation::lowerCaseName).toList();
+        final List<String> words = Stream.of(choices).map(Figures::name).toList();
         require(words.contains(text), "expected one of " + String.join(", ", words));
         return choices[words.indexOf(text)];
-    }
-
-    static String lowerCaseName(final Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
     }
 
     static void require(final boolean isRight, final String otherwise) {

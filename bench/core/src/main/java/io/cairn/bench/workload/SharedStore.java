@@ -56,10 +56,14 @@ public interface SharedStore {
         }
 
         /** Deletes keys in one atomic batch. */
-        void deleteAll(List<byte[]> keys) throws Exception;
+        default void deleteAll(final List<byte[]> keys) throws Exception {
+            throw new UnsupportedOperationException("no suite deletes from this store");
+        }
 
         /** Returns up to {@code rowsMax} rows in key order, starting at {@code from} inclusive. */
-        List<Row> scan(byte[] from, int rowsMax) throws Exception;
+        default List<Row> scan(final byte[] from, final int rowsMax) throws Exception {
+            throw new UnsupportedOperationException("no suite scans this store");
+        }
 
         @Override
         default void close() {

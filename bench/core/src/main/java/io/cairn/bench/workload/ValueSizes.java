@@ -58,11 +58,7 @@ public final class ValueSizes {
 
     /** Returns an upper bound on the length of any value, random or JSON. */
     public int boundBytes() {
-        int maxBytes = 0;
-        for (final Range range : ranges) {
-            maxBytes = Math.max(maxBytes, range.maxBytes);
-        }
-        return maxBytes + JsonOrders.EXCESS_BYTES;
+        return Stream.of(ranges).mapToInt(Range::maxBytes).max().orElseThrow() + JsonOrders.EXCESS_BYTES;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.cairn.bench.workload;
 
 import io.cairn.bench.load.KeyChooser;
+import io.cairn.bench.report.Figures;
 import io.cairn.engine.config.Durability;
 import io.cairn.fsm.Limits;
 
@@ -14,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The settings of a workload file. Immutable: {@link #withSetting} returns a modified copy. */
-public final class Workload {
+public final class Workload implements Cloneable {
     /** Upper limit for each of the settings {@code threads} and {@code writers}. */
     public static final int THREADS_MAX = 1_024;
 
@@ -67,24 +68,13 @@ public final class Workload {
         this.name = name;
     }
 
-    private Workload(final Workload other) {
-        name = other.name;
-        keys = other.keys;
-        keyBytes = other.keyBytes;
-        keyOrder = other.keyOrder;
-        valueSizes = other.valueSizes;
-        valueKind = other.valueKind;
-        distribution = other.distribution;
-        mix = other.mix;
-        scanRows = other.scanRows;
-        batchPuts = other.batchPuts;
-        timeToLiveNs = other.timeToLiveNs;
-        threads = other.threads;
-        writers = other.writers;
-        rate = other.rate;
-        durationNs = other.durationNs;
-        warmUpNs = other.warmUpNs;
-        durability = other.durability;
+    /** Returns a shallow copy, which is enough because no value of a field is ever modified. */
+    private Workload copy() {
+        try {
+            return (Workload) clone();
+        } catch (final CloneNotSupportedException ex) {
+            throw new AssertionError(ex);
+        }
     }
 
     /**
@@ -97,14 +87,14 @@ public final class Workload {
         if (value == null) {
             return this;
         }
-        final Workload copy = new Workload(this);
+        final Workload copy = copy();
         copy.set(key, value.toString().toLowerCase(Locale.ROOT));
         return copy;
     }
 
     /** Returns a copy with a different warm-up and duration. The minimum duration of a workload file is not enforced. */
     public Workload withDurations(final long newWarmUpNs, final long newDurationNs) {
-        final Workload copy = new Workload(this);
+        final Workload copy = copy();
         copy.warmUpNs = newWarmUpNs;
         copy.durationNs = newDurationNs;
         return copy;
@@ -156,11 +146,11 @@ public final class Workload {
             settings.put("key.size", keyBytes[0] + (keyBytes[0] == keyBytes[1] ? "" : "-" + keyBytes[1]));
         }
         if (isAscending()) {
-            settings.put("key.order", Notation.lowerCaseName(keyOrder));
+            settings.put("key.order", Figures.name(keyOrder));
         }
         settings.put("value.size", valueSizes.toString());
-        settings.put("value.kind", Notation.lowerCaseName(valueKind));
-        settings.put("distribution", Notation.lowerCaseName(distribution));
+        settings.put("value.kind", Figures.name(valueKind));
+        settings.put("distribution", Figures.name(distribution));
         settings.put("mix", mix.toString());
         if (mix.share(Mix.Operation.SCAN) > 0) {
             settings.put("scan.rows", String.valueOf(scanRows));
@@ -179,7 +169,7 @@ public final class Workload {
         settings.put("duration", Notation.duration(durationNs));
         settings.put("warmup", Notation.duration(warmUpNs()));
         if (durability != null) {
-            settings.put("durability", Notation.lowerCaseName(durability));
+            settings.put("durability", Figures.name(durability));
         }
         return settings;
     }

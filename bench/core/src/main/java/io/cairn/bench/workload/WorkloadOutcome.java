@@ -1,5 +1,6 @@
 package io.cairn.bench.workload;
 
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Summary;
@@ -32,26 +33,13 @@ public final class WorkloadOutcome {
 
     private final Workload workload;
     private final int threads;
-    private long durationNs;
+    private final long durationNs;
 
     WorkloadOutcome(final Workload workload, final int threads, final long durationNs) {
         this.workload = workload;
         this.threads = threads;
         this.durationNs = durationNs;
         workload.mix().operations().forEach(operation -> tallies.put(operation, new Tally()));
-    }
-
-    /** Adds the measurements of another run of the same workload, and returns this outcome. */
-    public WorkloadOutcome add(final WorkloadOutcome other) {
-        tallies.forEach((operation, tally) -> tally.add(other.tallies.get(operation)));
-        writerPuts.add(other.writerPuts);
-        timerDelays.add(other.timerDelays);
-        allocatedBytes += other.allocatedBytes;
-        processorNs += other.processorNs;
-        compilerNs += other.compilerNs;
-        elapsedNs += other.elapsedNs;
-        durationNs += other.durationNs;
-        return this;
     }
 
     /** Returns the length of the measurement. */
@@ -97,7 +85,7 @@ public final class WorkloadOutcome {
         return switch (operation) {
             case SCAN -> "scan of " + workload.scanRows();
             case BATCH -> "batch of " + workload.batchPuts();
-            default -> Notation.lowerCaseName(operation);
+            default -> Figures.name(operation);
         };
     }
 

@@ -52,6 +52,6 @@ final class YcsbOutput {
     private Result result(final String phase, final String operation) {
         final long[] ns = LATENCIES.stream().mapToLong(name -> Math.round(1_000 * figures.get(operation + ' ' + name + "Latency(us)"))).toArray();
         return new Result(operation.toLowerCase(Locale.ROOT), "closed", null, count(operation) * 1e3 / figures.get("OVERALL RunTime(ms)"),
-            count(operation), new Latency(ns[0], ns[1], ns[2], ns[3], ns[4], ns[5], List.of()), null, Map.of(Result.VARIANT, phase));
+            count(operation), Latency.of(ns, List.of()), null, Map.of(Result.VARIANT, phase));
     }
 }

@@ -3,6 +3,7 @@ package io.cairn.bench.ycsb;
 import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.process.Programs;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.config.ConfigKeys;
 
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -50,7 +50,7 @@ public final class YcsbRunner {
 
     private void set(final String name, final Object value) {
         if (value != null) {
-            common.add(name + '=' + (value instanceof final Enum<?> choice ? choice.name().toLowerCase(Locale.ROOT) : value));
+            common.add(name + '=' + (value instanceof final Enum<?> choice ? Figures.name(choice) : value));
         }
     }
 

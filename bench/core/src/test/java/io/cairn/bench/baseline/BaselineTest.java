@@ -1,6 +1,7 @@
 package io.cairn.bench.baseline;
 
 import io.cairn.bench.cluster.InvokedDriver;
+import io.cairn.bench.load.JitterMeter;
 import io.cairn.bench.load.LatencyRecorder;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Tag;

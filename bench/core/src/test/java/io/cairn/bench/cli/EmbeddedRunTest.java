@@ -72,12 +72,12 @@ final class EmbeddedRunTest {
         assertEquals(8, Timeline.readAll(document).size());
         assertEquals("put, open 2,000/s, run 1", Timeline.readAll(document).get(0).label());
         for (final String floor : List.of(Baseline.RING_ROUND_TRIP, Baseline.FSYNC, Baseline.JITTER)) {
-            assertTrue(document.baseline(floor).latency().max() > 0, floor);
+            assertTrue(baseline(document, floor).latency().max() > 0, floor);
         }
         assertTrue(Files.readString(directory.resolve("out.html")).contains("put, open 2,000/s"));
         assertTrue(Files.readString(directory.resolve("out.hgrm")).contains("TotalCount"));
         assertTrue(out.toString().contains("survives power loss"));
-        assertEquals(200, ((Number) document.baseline(Baseline.GROUP_COMMIT).extraFields().get("count")).intValue());
+        assertEquals(200, ((Number) baseline(document, Baseline.GROUP_COMMIT).extraFields().get("count")).intValue());
         assertTrue(out.toString().matches("(?s).*p90 is [^\n]* that of a plain group commit.*"), out.toString());
     }
 
@@ -107,7 +107,7 @@ final class EmbeddedRunTest {
     void shouldCountCommandsWhenThroughputRuns() throws IOException {
         final Document document = run("throughput --profile small --keys 500 --in-flight 1,50 --duration 50ms --warm-up 20ms --runs 1 --batch 4");
 
-        assertTrue(document.baseline(Baseline.GROUP_COMMIT + "Closed").latency().max() > 0);
+        assertTrue(baseline(document, Baseline.GROUP_COMMIT + "Closed").latency().max() > 0);
         assertEquals(4, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals("put of 4", document.results().get(0).operation());
@@ -160,7 +160,7 @@ final class EmbeddedRunTest {
         assertEquals(6, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals(50, document.results().get(1).count());
-        assertTrue(document.baseline(Baseline.AERON_ROUND_TRIP).latency().p50() > 0);
+        assertTrue(baseline(document, Baseline.AERON_ROUND_TRIP).latency().p50() > 0);
         assertEquals(members, ((Number) document.configuration().get("members")).intValue());
     }
 
@@ -171,5 +171,9 @@ final class EmbeddedRunTest {
 
         assertEquals("udp", document.configuration().get("transport"));
         document.results().forEach(EmbeddedRunTest::assertSound);
+    }
+
+    private static Baseline baseline(final Document document, final String name) {
+        return document.baselines().stream().filter(baseline -> baseline.name().equals(name)).findFirst().orElseThrow();
     }
 }

@@ -8,7 +8,6 @@ import java.util.Map;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class ElectionReportTest {
@@ -56,13 +55,11 @@ final class ElectionReportTest {
     }
 
     @Test
-    void shouldKnowTheRangesOfTheFigureOnly() {
+    void shouldHaveACumulativeDistributionForEachRangeOfTheFigure() {
         for (final TimeoutRange range : TimeoutRange.values()) {
-            assertEquals(range, TimeoutRange.fromLabel(range.label()));
             for (int i = 1; i < TimeoutRange.PERCENTILES.size(); i++) {
                 assertTrue(range.paperNs(i) >= range.paperNs(i - 1), range + " is no cumulative distribution");
             }
         }
-        assertNull(TimeoutRange.fromLabel("150-400"));
     }
 }

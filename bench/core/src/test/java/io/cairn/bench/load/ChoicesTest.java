@@ -65,7 +65,6 @@ final class ChoicesTest {
     @Test
     void shouldRefuseNoKeys() {
         assertThrows(IllegalArgumentException.class, () -> KeyChooser.draw(KeyChooser.Distribution.UNIFORM, 0, 1));
-        assertThrows(IllegalArgumentException.class, () -> KeyChooser.Distribution.parse("gaussian"));
     }
 
     @Test

@@ -31,8 +31,8 @@ final class ClosedLoopTest {
         loop.start(MILLISECOND, Long.MAX_VALUE, SECOND);
         turn(loop, 1_000);
 
-        assertEquals(loop.tally().sent(), loop.tally().completed());
-        assertEquals(91, loop.tally().completed(), 10);
+        assertEquals(loop.tally.sent, loop.tally.completed());
+        assertEquals(91, loop.tally.completed(), 10);
         assertTrue(recorder.histogram(LoadOperation.GET).getMinValue() >= 10_000);
         for (int i = 1; i < target.sentAtNs.size(); i++) {
             assertTrue(target.sentAtNs.get(i) - target.sentAtNs.get(i - 1) >= 10_000);
@@ -45,9 +45,9 @@ final class ClosedLoopTest {
         loop.start(MILLISECOND, Long.MAX_VALUE, SECOND);
         loop.doWork();
 
-        assertEquals(8, loop.tally().sent());
+        assertEquals(8, loop.tally.sent);
         turn(loop, 1_000);
-        assertEquals(loop.tally().sent(), loop.tally().completed());
+        assertEquals(loop.tally.sent, loop.tally.completed());
     }
 
     @Test
@@ -56,7 +56,7 @@ final class ClosedLoopTest {
         loop.start(SECOND, 10, SECOND);
         turn(loop, 1_000);
 
-        assertEquals(10, loop.tally().completed());
+        assertEquals(10, loop.tally.completed());
         assertEquals(10, recorder.histogram(LoadOperation.GET).getTotalCount());
     }
 
@@ -67,8 +67,8 @@ final class ClosedLoopTest {
         loop.start(SECOND, 1, SECOND);
         turn(loop, 1_000);
 
-        assertEquals(1, loop.tally().backPressured());
-        assertEquals(3, loop.tally().backPressureRetries());
+        assertEquals(1, loop.tally.backPressured);
+        assertEquals(3, loop.tally.backPressureRetries);
         assertEquals(13_000, recorder.histogram(LoadOperation.GET).getMaxValue(), 20);
     }
 
@@ -78,7 +78,7 @@ final class ClosedLoopTest {
         loop.start(SECOND, 100, SECOND);
         turn(loop, 5_000);
 
-        assertEquals(66_666, loop.tally().achievedRate(), 1_000);
+        assertEquals(66_666, loop.tally.completed() * 1e9 / loop.tally.elapsedNs(), 1_000);
     }
 
     @Test
@@ -88,7 +88,7 @@ final class ClosedLoopTest {
         target.advance(2 * SECOND);
         turn(loop, 1_000);
 
-        assertEquals(1, loop.tally().completed());
+        assertEquals(1, loop.tally.completed());
     }
 
     @Test
@@ -99,7 +99,7 @@ final class ClosedLoopTest {
         target.advance(2 * SECOND);
         turn(loop, 1_000);
 
-        assertEquals(0, loop.tally().sent());
+        assertEquals(0, loop.tally.sent);
     }
 
     @Test
@@ -110,6 +110,6 @@ final class ClosedLoopTest {
         loop.start(SECOND, 5, SECOND);
         turn(loop, 1_000);
 
-        assertEquals(5, loop.tally().completed());
+        assertEquals(5, loop.tally.completed());
     }
 }

@@ -49,7 +49,7 @@ final class LoadSessionTest {
 
         assertEquals(2_000, outcome.histogram(LoadOperation.GET).getTotalCount());
         assertEquals(2_000, outcome.tally().completed());
-        assertEquals(0, outcome.tally().unanswered());
-        assertTrue(outcome.tally().achievedRate() <= 21_000);
+        assertEquals(0, outcome.tally().unanswered);
+        assertTrue(outcome.tally().completed() * 1e9 / outcome.tally().elapsedNs() <= 21_000);
     }
 }

@@ -32,15 +32,15 @@ final class OpenLoopTest {
         loop.start(1_000_000 / 3, 3 * MILLISECOND, SECOND);
         turn(10);
 
-        assertEquals(999, loop.tally().sent());
-        assertEquals(999, loop.tally().completed());
+        assertEquals(999, loop.tally.sent);
+        assertEquals(999, loop.tally.completed());
         for (int i = 0; i < 999; i++) {
             final long intendedNs = i * SECOND / 333_333;
             final long delayNs = target.sentAtNs.get(i) - intendedNs;
             assertTrue(delayNs >= 0 && delayNs < 10, "operation " + i + " was sent " + delayNs + " ns late");
         }
         assertTrue(recorder.histogram(LoadOperation.PUT).getMaxValue() <= 1_020);
-        assertEquals(0, loop.tally().backPressured());
+        assertEquals(0, loop.tally.backPressured);
     }
 
     @Test
@@ -54,7 +54,7 @@ final class OpenLoopTest {
         loop.stopWithWhatIsDue();
         turn(1_000);
 
-        assertEquals(201, loop.tally().completed());
+        assertEquals(201, loop.tally.completed());
         assertTrue(recorder.histogram(LoadOperation.PUT).getMinValue() >= 29 * MILLISECOND);
     }
 
@@ -82,8 +82,8 @@ final class OpenLoopTest {
         target.advance(10 * MILLISECOND);
         turn(100);
 
-        assertEquals(20, loop.tally().completed());
-        assertEquals(9 * MILLISECOND, loop.tally().sendDelayNsMax());
+        assertEquals(20, loop.tally.completed());
+        assertEquals(9 * MILLISECOND, loop.tally.sendDelayNsMax);
         assertTrue(recorder.histogram(LoadOperation.PUT).getMaxValue() >= 9 * MILLISECOND);
         assertEquals(10 * MILLISECOND, target.sentAtNs.get(5), "the tenth of a second's backlog is sent at once");
     }
@@ -96,9 +96,9 @@ final class OpenLoopTest {
 
         wide.doWork();
 
-        assertEquals(OpenLoop.BURST_MAX, wide.tally().sent());
+        assertEquals(OpenLoop.BURST_MAX, wide.tally.sent);
         wide.doWork();
-        assertEquals(2 * OpenLoop.BURST_MAX, wide.tally().sent());
+        assertEquals(2 * OpenLoop.BURST_MAX, wide.tally.sent);
     }
 
     @Test
@@ -108,9 +108,9 @@ final class OpenLoopTest {
         turn(100_000);
 
         assertEquals(List.of(0, 1, 2), target.keys);
-        assertEquals(1, loop.tally().backPressured());
-        assertEquals(5, loop.tally().backPressureRetries());
-        assertEquals(3, loop.tally().completed());
+        assertEquals(1, loop.tally.backPressured);
+        assertEquals(5, loop.tally.backPressureRetries);
+        assertEquals(3, loop.tally.completed());
         assertTrue(recorder.histogram(LoadOperation.PUT).getMaxValue() >= 500_000, "the wait is part of the latency");
     }
 
@@ -124,8 +124,8 @@ final class OpenLoopTest {
             target.advance(1_000);
         }
 
-        assertEquals(5, narrow.tally().completed());
-        assertEquals(4, narrow.tally().backPressured());
+        assertEquals(5, narrow.tally.completed());
+        assertEquals(4, narrow.tally.backPressured);
         assertTrue(recorder.histogram(LoadOperation.PUT).getMaxValue() >= 5 * MILLISECOND);
         assertTrue(recorder.histogram(LoadOperation.PUT).getMinValue() >= MILLISECOND);
     }
@@ -146,7 +146,7 @@ final class OpenLoopTest {
         loop.start(1_000, 10 * MILLISECOND, SECOND);
         turn(MILLISECOND);
 
-        assertEquals(10, loop.tally().unanswered());
+        assertEquals(10, loop.tally.unanswered);
         assertThrows(IllegalStateException.class, () -> loop.start(1, 1, 1));
     }
 
@@ -156,7 +156,7 @@ final class OpenLoopTest {
         loop.start(1_000, 10 * MILLISECOND, SECOND);
         turn(MILLISECOND);
 
-        assertEquals(1, loop.tally().unanswered());
+        assertEquals(1, loop.tally.unanswered);
         assertEquals(SECOND, target.nanoTime(), 3 * MILLISECOND);
     }
 
@@ -166,7 +166,7 @@ final class OpenLoopTest {
         loop.start(1_000, SECOND, SECOND);
         turn(MILLISECOND);
 
-        assertEquals(64 + 1, loop.tally().unanswered());
+        assertEquals(64 + 1, loop.tally.unanswered);
     }
 
     @Test

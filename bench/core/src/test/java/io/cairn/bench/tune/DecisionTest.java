@@ -1,5 +1,7 @@
 package io.cairn.bench.tune;
 
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Result;
 import io.cairn.engine.config.ConfigKeys;
 import org.junit.jupiter.api.Test;
 
@@ -20,9 +22,14 @@ final class DecisionTest {
     private static final Tunable IDLE = new Tunable(ConfigKeys.IDLE_SEQUENCER, List.of("backoff", "yield", "busy-spin"), 100, "");
     private static final Tunable HUGE = new Tunable(ConfigKeys.STATE_HUGE_PAGES, List.of("false", "true"), 100, "");
 
+    private static Sample sample(final long p50Ns, final long p99Ns, final long calls, final double cores) {
+        final Latency latency = new Latency(p50Ns, p50Ns, p99Ns, p99Ns, p99Ns, p99Ns, List.of());
+        return new Sample(new Result("put", "open", 1L, 1, calls, latency, null, Map.of()), cores);
+    }
+
     /** Turns with these medians, and ten times as much as the 99th percentile of each. */
     private static Measurements turns(final String value, final long... mediansNs) {
-        return new Measurements(value, LongStream.of(mediansNs).mapToObj(nanos -> new Sample(nanos, 10 * nanos, 1_000, 0.5)).toList());
+        return new Measurements(value, LongStream.of(mediansNs).mapToObj(nanos -> sample(nanos, 10 * nanos, 1_000, 0.5)).toList());
     }
 
     @Test
@@ -68,17 +75,17 @@ final class DecisionTest {
     @Test
     void shouldLookAtTheTailWhenTheMediansAreAlike() {
         final Measurements present = new Measurements("false",
-            List.of(new Sample(100, 900, 1_000, 1), new Sample(102, 910, 1_000, 1), new Sample(104, 920, 1_000, 1)));
+            List.of(sample(100, 900, 1_000, 1), sample(102, 910, 1_000, 1), sample(104, 920, 1_000, 1)));
         final Measurements calm = new Measurements("true",
-            List.of(new Sample(101, 300, 1_000, 1), new Sample(102, 310, 1_000, 1), new Sample(103, 320, 1_000, 1)));
+            List.of(sample(101, 300, 1_000, 1), sample(102, 310, 1_000, 1), sample(103, 320, 1_000, 1)));
 
         assertEquals("true", Decision.choose(HUGE, List.of(present, calm)).value());
     }
 
     @Test
     void shouldNotChooseByATailOfTooFewCalls() {
-        final Measurements present = new Measurements("false", List.of(new Sample(100, 900, 60, 1), new Sample(102, 910, 60, 1)));
-        final Measurements calm = new Measurements("true", List.of(new Sample(101, 300, 60, 1), new Sample(102, 310, 60, 1)));
+        final Measurements present = new Measurements("false", List.of(sample(100, 900, 60, 1), sample(102, 910, 60, 1)));
+        final Measurements calm = new Measurements("true", List.of(sample(101, 300, 60, 1), sample(102, 310, 60, 1)));
 
         assertEquals("false", Decision.choose(HUGE, List.of(present, calm)).value());
     }
@@ -86,9 +93,9 @@ final class DecisionTest {
     @Test
     void shouldKeepThePresentValueWhenAShorterMedianIsPaidForWithTheTail() {
         final Measurements present = new Measurements("false",
-            List.of(new Sample(100, 300, 1_000, 1), new Sample(102, 310, 1_000, 1), new Sample(104, 320, 1_000, 1)));
+            List.of(sample(100, 300, 1_000, 1), sample(102, 310, 1_000, 1), sample(104, 320, 1_000, 1)));
         final Measurements jumpy = new Measurements("true",
-            List.of(new Sample(50, 900, 1_000, 1), new Sample(51, 910, 1_000, 1), new Sample(52, 920, 1_000, 1)));
+            List.of(sample(50, 900, 1_000, 1), sample(51, 910, 1_000, 1), sample(52, 920, 1_000, 1)));
 
         assertEquals("false", Decision.choose(HUGE, List.of(present, jumpy)).value());
     }
@@ -96,7 +103,7 @@ final class DecisionTest {
     @Test
     void shouldGiveMedianLowestAndHighestOfEachValue() {
         assertEquals("p50 120 ns (100 ns to 130 ns), p99 1.20 µs (1.00 µs to 1.30 µs), 0.50 cores", turns("a", 130, 100, 120).formatMetrics());
-        assertEquals(110, turns("a", 130, 100, 120, 90).p50().median());
+        assertEquals(110, turns("a", 130, 100, 120, 90).spread("p50").median());
     }
 
     @Test
@@ -104,7 +111,7 @@ final class DecisionTest {
         final List<String> seen = new ArrayList<>();
         final TuneRun run = new TuneRun(2, (question, value, settings, turn) -> {
             seen.add(turn + ":" + settings.get("idle.sequencer") + '/' + settings.get("state.huge.pages"));
-            return turn == 0 ? null : new Sample("yield".equals(value) ? 10 : 100, 1_000, 1_000, 0);
+            return turn == 0 ? null : sample("yield".equals(value) ? 10 : 100, 1_000, 1_000, 0);
         });
 
         final List<Decision> decisions = run.decide(List.of(

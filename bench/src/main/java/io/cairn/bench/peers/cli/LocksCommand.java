@@ -3,34 +3,27 @@ package io.cairn.bench.peers.cli;
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Converters;
 import io.cairn.bench.cli.DataDirectory;
-import io.cairn.bench.cli.Progress;
+import io.cairn.bench.cli.DirectoryCommand;
+import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.peers.service.LockHandovers;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Spread;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /** {@code cairn-bench locks}: compares the hand-overs of a lock in Cairn and etcd. Both clusters stay up, and take turns. */
 @Command(name = "locks", description = "Measures the hand-overs per second of a contended lock, in turns with etcd, which must be on the PATH.")
-final class LocksCommand implements Callable<Integer> {
+final class LocksCommand extends DirectoryCommand {
     private static final int CONTENDERS_MAX = 256;
     private static final int RUNS_MAX = 100;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--contenders", paramLabel = "N", defaultValue = "8", description = "Threads that want the lock (default: ${DEFAULT-VALUE}).")
     private int contenders;
@@ -46,24 +39,20 @@ final class LocksCommand implements Callable<Integer> {
         description = "Unmeasured time of each product before the first turn (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory for the members' data; by default a temporary one.")
-    private Path dataDirectory;
-
     @Option(names = "--json", paramLabel = "FILE", description = "Write the result as JSON.")
     private Path json;
 
     @Override
     public Integer call() throws Exception {
-        if (contenders < 2 || contenders > CONTENDERS_MAX || runs < 1 || runs > RUNS_MAX) {
-            throw new ParameterException(spec.commandLine(), "--contenders takes 2 to " + CONTENDERS_MAX + ", and --runs 1 to " + RUNS_MAX);
-        }
+        require(contenders >= 2 && contenders <= CONTENDERS_MAX && runs >= 1 && runs <= RUNS_MAX,
+            "--contenders takes 2 to " + CONTENDERS_MAX + ", and --runs 1 to " + RUNS_MAX);
         if (!LockHandovers.hasEtcd()) {
             throw new BenchException("etcd is not on the PATH: install it");
         }
         final List<String> names = List.of("cairn", "etcd");
         final double[][] rates = new double[names.size()][runs];
         final List<String> configurations;
-        try (Progress progress = new Progress(); DataDirectory directory = DataDirectory.open(dataDirectory);
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory);
             LockHandovers cairn = new LockHandovers(); LockHandovers etcd = new LockHandovers()) {
             progress.show("starting both clusters");
             configurations = List.of(cairn.startCairn(directory.scratch("cairn"), contenders), etcd.startEtcd(directory.scratch("etcd"), contenders));
@@ -76,7 +65,7 @@ final class LocksCommand implements Callable<Integer> {
                 rates[1][run] = etcd.measure(durationNs);
             }
         }
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         final Map<String, Object> document = new LinkedHashMap<>(Map.of("command", "locks"));
         document.put("contenders", contenders);
         for (int i = 0; i < names.size(); i++) {
@@ -85,10 +74,7 @@ final class LocksCommand implements Callable<Integer> {
                 Figures.count(spread.max()) + "); " + configurations.get(i));
             document.put(names.get(i), Map.of("handoversPerSecond", spread.toJson(), "configuration", configurations.get(i)));
         }
-        out.flush();
-        if (json != null) {
-            Files.writeString(json, Json.write(document));
-        }
+        OutputOptions.write(out, json, () -> Json.write(document));
         return 0;
     }
 }

@@ -4,12 +4,13 @@ import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.Suite;
-import io.cairn.bench.peers.cluster.ClusterSuite;
+import io.cairn.bench.peers.cluster.ClusterPeer;
 import io.cairn.bench.peers.kv.KvSuite;
-import io.cairn.bench.peers.log.LogSuite;
+import io.cairn.bench.peers.log.LogPeer;
 import io.cairn.bench.peers.service.ServiceSuite;
-import io.cairn.bench.peers.streams.StreamsSuite;
-import io.cairn.bench.peers.streams.TopologySuite;
+import io.cairn.bench.peers.streams.StreamsPeer;
+import io.cairn.bench.peers.streams.TopologyPeer;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.workload.Workload;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
@@ -20,7 +21,6 @@ import picocli.CommandLine.Option;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -67,12 +67,21 @@ final class PeerSuites {
         final List<String> serviceOptions = SERVICE_OPTIONS.stream().filter(commandLine.getParseResult()::hasMatchedOption).toList();
         final String implied = isStreamsCommand ? PeersCommand.STREAMS : serviceOptions.isEmpty() ? "kv" : ServiceSuite.NAME;
         final String name = suiteName == null ? implied : suiteName;
+        // Lambdas, because a method reference would load the peers' classes, and with them their libraries.
         final List<Suite> suites = List.of(
-            new LogSuite(), new KvSuite(), new ClusterSuite(rows), new StreamsSuite(), new TopologySuite(), service(commandLine));
+            new Suite("log", "appending records of 64 bytes, one client thread", List.of(), plan -> LogPeer.all(plan)),
+            new Suite("kv", "embedded key-value stores, one client thread, 16-byte keys, 100-byte values", List.of(), plan -> KvSuite.peers(plan)),
+            new Suite("cluster", "a replicated key-value machine on three members over the loopback, each with its own threads, and one client that "
+                + "waits for answers", ClusterPeer.ROWS, plan -> ClusterPeer.all(rows)),
+            new Suite("streams", "state stores of Kafka Streams, one thread, a commit every 30 s, or 100 ms where they are transactional, 16-byte "
+                + "keys, 100-byte values", List.of(), plan -> StreamsPeer.all(plan)),
+            new Suite("topology", "an aggregation of Kafka Streams on a broker of its own, one partition, every key twice, 16-byte keys, 100-byte "
+                + "aggregates", List.of(), plan -> TopologyPeer.all()),
+            service(commandLine).suite());
         final List<String> names = suites.stream().map(Suite::name).toList();
         DataOptions.require(commandLine, names.contains(name), "--suite " + name + ": there are " + String.join(", ", names));
         final Suite suite = suites.get(names.indexOf(name));
-        if (suite instanceof ServiceSuite) {
+        if (ServiceSuite.NAME.equals(name)) {
             DataOptions.require(commandLine, durability == null, "--durability: each row of the service suite has its own; select them with --rows");
         } else {
             DataOptions.require(commandLine, serviceOptions.isEmpty(), String.join(", ", serviceOptions) + ": only for --suite service");
@@ -94,7 +103,7 @@ final class PeerSuites {
         }
         final Map<String, String> settings = new LinkedHashMap<>(overrides);
         if (threading != null) {
-            settings.put(ConfigKeys.THREADING_MODE.name(), threading.name().toLowerCase(Locale.ROOT));
+            settings.put(ConfigKeys.THREADING_MODE.name(), Figures.name(threading));
         }
         DataOptions.require(commandLine, !"invoker".equalsIgnoreCase(settings.get(ConfigKeys.THREADING_MODE.name())),
             "threading.mode=invoker serves a single thread: use callers");

@@ -4,10 +4,8 @@ import io.cairn.bench.cli.Baselines;
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Converters;
 import io.cairn.bench.cli.DataDirectory;
-import io.cairn.bench.cli.DataOptions;
-import io.cairn.bench.cli.Failures;
+import io.cairn.bench.cli.DirectoryCommand;
 import io.cairn.bench.cli.OutputOptions;
-import io.cairn.bench.cli.Progress;
 import io.cairn.bench.peers.BackgroundWork;
 import io.cairn.bench.peers.Comparison;
 import io.cairn.bench.peers.Footprint;
@@ -18,14 +16,13 @@ import io.cairn.bench.peers.SnapshotPause;
 import io.cairn.bench.peers.Suite;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +30,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /** {@code cairn-bench peers}: compares Cairn with alternative products, measuring them in alternating turns within one run. */
@@ -47,15 +43,12 @@ import java.util.concurrent.TimeUnit;
             + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
             + "topology (an application of Kafka Streams on a broker that is started for it); each takes minutes."
     })
-final class PeersCommand implements Callable<Integer> {
+final class PeersCommand extends DirectoryCommand {
     static final String STREAMS = "streams";
 
     private static final int IN_FLIGHT = 256;
     private static final long SNAPSHOT_BYTES_MAX = 1L << 30;
     private static final long COMPILE_NS = TimeUnit.SECONDS.toNanos(30);
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private PeerSuites selection;
@@ -65,9 +58,6 @@ final class PeersCommand implements Callable<Integer> {
 
     @Option(names = "--quick", description = "A rough result: fewer keys, fractions of a second for each phase.")
     private boolean isQuick;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
-    private Path dataDirectory;
 
     @Option(names = "--keys", paramLabel = "N", converter = Converters.Count.class,
         description = "Keys in the state of each key-value store (default: 1m; 100k with --quick).")
@@ -101,29 +91,25 @@ final class PeersCommand implements Callable<Integer> {
     @Mixin
     private OutputOptions output;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
         final PeersPlan plan = plan();
         requireLibrary();
         final Suite suite = selection.suite(spec.commandLine(), spec.root().commandLine().getParseResult().originalArgs().contains(STREAMS));
-        final List<Peer> peers = selection.pick(suite.peers(plan), spec.commandLine());
+        final List<Peer> peers = selection.pick(suite.peers().apply(plan), spec.commandLine());
         if (isList) {
-            peers.forEach(peer -> spec.commandLine().getOut().println(peer.name() + ": " + peer.configuration()));
-            spec.commandLine().getOut().flush();
+            peers.forEach(peer -> out().println(peer.name() + ": " + peer.configuration()));
+            out().flush();
             return 0;
         }
         output.check();
-        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
+        return inDirectory(directory -> {
             try {
                 return measure(directory, directory.scratch("peers-bench"), suite, peers, plan);
             } finally {
-                suite.close();
+                peers.forEach(Peer::release);
             }
-        } catch (final IOException ex) {
-            throw new BenchException("the peers cannot be measured: " + Failures.reason(ex), ex);
-        }
+        });
     }
 
     /** Throws a helpful error if RocksDB is not on the class path. Every suite includes a RocksDB-based peer and needs its classes. */
@@ -141,12 +127,12 @@ final class PeersCommand implements Callable<Integer> {
     private PeersPlan plan() {
         final long keyCount = keys != null ? keys : isQuick ? 100_000 : 1_000_000;
         final long phaseNs = durationNs != null ? durationNs : TimeUnit.MILLISECONDS.toNanos(isQuick ? 300 : 1_000);
-        DataOptions.require(spec.commandLine(), keyCount <= 100_000_000, "--keys " + keyCount + " is more than 100,000,000");
-        DataOptions.require(spec.commandLine(), runs <= 100, "--runs " + runs + " is more than 100");
-        DataOptions.require(spec.commandLine(), rate <= 10_000_000, "--rate " + rate + " is more than 10,000,000");
-        DataOptions.require(spec.commandLine(), syncedRate <= rate, "--forced-rate " + syncedRate + " is more than --rate " + rate);
+        requireAtMost("--keys", keyCount, 100_000_000);
+        requireAtMost("--runs", runs, 100);
+        requireAtMost("--rate", rate, 10_000_000);
+        require(syncedRate <= rate, "--forced-rate " + syncedRate + " is more than --rate " + rate);
         final long stateBytes = snapshotBytes != null ? snapshotBytes : (isQuick ? 16L : 256L) << 20;
-        DataOptions.require(spec.commandLine(), stateBytes <= SNAPSHOT_BYTES_MAX, "--snapshot-size " + stateBytes + " is more than 1g");
+        require(stateBytes <= SNAPSHOT_BYTES_MAX, "--snapshot-size " + stateBytes + " is more than 1g");
         return new PeersPlan((int) keyCount, 16, 100, 64, 64, rate, syncedRate, IN_FLIGHT, (int) runs, phaseNs, Math.max(1, phaseNs / 2),
             compileNs != null ? compileNs : isQuick ? COMPILE_NS / 10 : COMPILE_NS, isQuick ? 500_000 : 2_000_000, stateBytes, 1);
     }
@@ -175,15 +161,12 @@ final class PeersCommand implements Callable<Integer> {
         configuration.put("runs", runs);
         configuration.put("durationMs", TimeUnit.NANOSECONDS.toMillis(plan.durationNs()));
         peers.forEach(peer -> configuration.put(peer.name(), "= " + peer.configuration()));
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("findings", findings(run, results, directory));
-        more.put(SeriesComparison.FIELD, comparison.toJson());
-        more.put("sizes", run.metrics());
-        more.put("passedOver", run.skipped());
+        final Map<String, Object> more = Json.object(
+            "findings", findings(run, results, directory), SeriesComparison.FIELD, comparison.toJson(),
+            "sizes", run.metrics(), "passedOver", run.skipped());
         final Document document = new Document(
             "peers", null, null, configuration, MachineFacts.collect(directory.path()), results, floors, run.runs(), more);
-        progress.clear();
-        output.write(spec.commandLine().getOut(), document);
+        output.write(out(), document);
         for (final Peer peer : peers) {
             if (peer.isCairn() && run.skipped().containsKey(peer.name())) {
                 throw new BenchException(peer.name() + " failed: " + run.skipped().get(peer.name()));

@@ -4,10 +4,8 @@ import io.cairn.bench.cli.Baselines;
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Converters;
 import io.cairn.bench.cli.DataDirectory;
-import io.cairn.bench.cli.DataOptions;
-import io.cairn.bench.cli.Failures;
+import io.cairn.bench.cli.DirectoryCommand;
 import io.cairn.bench.cli.OutputOptions;
-import io.cairn.bench.cli.Progress;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.PeersRun;
@@ -21,10 +19,8 @@ import io.cairn.bench.workload.WorkloadFile;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +28,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -64,15 +59,12 @@ import java.util.stream.Stream;
         "  warmup = 10s",
         "  durability = group                   # or os, interval"
     })
-final class RunCommand implements Callable<Integer> {
+final class RunCommand extends DirectoryCommand {
     private static final int RUNS_MAX = 100;
     private static final int BASELINE_RECORD_BYTES_MAX = 4_096;
     private static final long SEED = 1;
     /** The workload keys that can be overridden by a command-line option of the same name. */
     private static final List<String> OVERRIDES = List.of("keys", "threads", "rate", "duration", "warmup", "durability");
-
-    @Spec
-    private CommandSpec spec;
 
     @Parameters(arity = "0..1", paramLabel = "WORKLOAD", description = "A workload file, or the name of a built-in one.")
     private String workloadName;
@@ -105,9 +97,6 @@ final class RunCommand implements Callable<Integer> {
         description = "Recorded turns of each store; the report gives median, lowest and highest (default: ${DEFAULT-VALUE}).")
     private long runs;
 
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Directory on the disk to measure; by default a temporary one.")
-    private Path dataDirectory;
-
     @Option(names = "--no-timeline", description = "Record no timeline and list no spikes: run without JFR and the pause detector.")
     private boolean isWithoutTimeline;
 
@@ -117,17 +106,14 @@ final class RunCommand implements Callable<Integer> {
     @Mixin
     private OutputOptions output;
 
-    private final Progress progress = new Progress();
-
     @Override
     public Integer call() {
-        final CommandLine commandLine = spec.commandLine();
         if (isList) {
             return print(WorkloadFile.BUILT_IN.stream().map(name -> String.format("%-15s%s", name, WorkloadFile.summary(name))));
         }
-        DataOptions.require(commandLine, workloadName != null, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
-        DataOptions.require(commandLine, runs <= RUNS_MAX, "--runs " + runs + " is more than " + RUNS_MAX);
-        selection.check(commandLine);
+        require(workloadName != null, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
+        requireAtMost("--runs", runs, RUNS_MAX);
+        selection.check(spec.commandLine());
         final Workload given = overridden(WorkloadFile.read(workloadName));
         selection.checkLimits(given);
         if (isPrint) {
@@ -136,16 +122,12 @@ final class RunCommand implements Callable<Integer> {
         final Workload workload = selection.withDurability(given);
         final Map<String, SharedStore> stores = selection.stores(workload);
         output.check();
-        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            return measure(workload, stores, directory);
-        } catch (final IOException ex) {
-            throw new BenchException("the workload cannot be run: " + Failures.reason(ex), ex);
-        }
+        return inDirectory(directory -> measure(workload, stores, directory));
     }
 
     private Integer print(final Stream<String> lines) {
-        lines.forEach(spec.commandLine().getOut()::println);
-        spec.commandLine().getOut().flush();
+        lines.forEach(out()::println);
+        out().flush();
         return 0;
     }
 
@@ -178,12 +160,11 @@ final class RunCommand implements Callable<Integer> {
                     .forEach(perSecond -> floors.groupCommits().measure(perSecond, workload.durationNs())));
             }
             run.run(peers, List.of(workload.isSynced()));
-            progress.clear();
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
                 final Document document = new RunReport(workload, peers, run, selection).document(directory, floors.results());
                 final List<String> findings =
                     Stream.concat(document.findings().stream(), turns.stream().flatMap(peer -> peer.findings().stream())).toList();
-                output.write(spec.commandLine().getOut(), timelines.addTo(document.withField("findings", findings)));
+                output.write(out(), timelines.addTo(document.withField("findings", findings)));
             }
             if (!run.skipped().isEmpty()) {
                 throw new BenchException(run.skipped().entrySet().stream().map(failed -> failed.getKey() + " failed: " + failed.getValue())

@@ -10,6 +10,7 @@ import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
@@ -65,10 +66,7 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         final Map<String, Object> engineSettings = new LinkedHashMap<>();
         stores.configurations().forEach((name, values) -> engineSettings.put(name, EngineSettings.valuesInEffect(values)));
 
-        final Map<String, Object> more = new LinkedHashMap<>();
-        more.put("findings", findings);
-        more.put(SeriesComparison.FIELD, comparison.toJson());
-        more.put("passedOver", skipped);
+        final Map<String, Object> more = Json.object("findings", findings, SeriesComparison.FIELD, comparison.toJson(), "passedOver", skipped);
         if (embedded != null) {
             more.put(Document.ENGINE_SETTINGS, engineSettings);
         }

@@ -14,7 +14,6 @@ import io.cairn.engine.cli.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
@@ -131,12 +130,7 @@ final class RunStores {
 
     /** Resolves the settings, which rejects invalid ones before the benchmark starts. */
     private static EffectiveConfiguration configuration(final EngineSettings settings) {
-        final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(settings.profile()).file(settings.file());
-        settings.overrides().forEach(builder::set);
-        if (settings.durability() != null) {
-            builder.set(ConfigKeys.DURABILITY, settings.durability());
-        }
-        final EffectiveConfiguration configuration = builder.conclude();
+        final EffectiveConfiguration configuration = settings.conclude();
         if (configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class) == ThreadingMode.INVOKER) {
             throw new BenchException("threading.mode=invoker serves a single thread: use callers");
         }

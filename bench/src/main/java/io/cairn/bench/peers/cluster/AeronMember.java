@@ -12,8 +12,9 @@ import io.cairn.engine.net.driver.DriverDirectory;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
-import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** One member of Aeron Cluster: media driver, archive, consensus module and service, each on its own thread as in Aeron's samples. */
 final class AeronMember implements AeronNode {
@@ -108,15 +109,8 @@ final class AeronMember implements AeronNode {
     }
 
     private static String members(final int basePort) {
-        final StringJoiner members = new StringJoiner("|");
-        for (int id = 0; id < MemberSettings.COUNT; id++) {
-            final StringJoiner member = new StringJoiner(",").add(Integer.toString(id));
-            for (int i = 0; i < PORTS; i++) {
-                member.add(endpoint(basePort, id, i));
-            }
-            members.add(member.toString());
-        }
-        return members.toString();
+        return IntStream.range(0, MemberSettings.COUNT).mapToObj(id -> IntStream.range(0, PORTS).mapToObj(port -> endpoint(basePort, id, port))
+            .collect(Collectors.joining(",", id + ",", ""))).collect(Collectors.joining("|"));
     }
 
     private static String endpoint(final int basePort, final int id, final int port) {
@@ -130,11 +124,7 @@ final class AeronMember implements AeronNode {
 
     /** Returns the members' ingress endpoints, in the format that an Aeron Cluster client expects. */
     static String ingressEndpoints(final int basePort) {
-        final StringJoiner endpoints = new StringJoiner(",");
-        for (int id = 0; id < MemberSettings.COUNT; id++) {
-            endpoints.add(id + "=" + endpoint(basePort, id, 0));
-        }
-        return endpoints.toString();
+        return IntStream.range(0, MemberSettings.COUNT).mapToObj(id -> id + "=" + endpoint(basePort, id, 0)).collect(Collectors.joining(","));
     }
 
     @Override

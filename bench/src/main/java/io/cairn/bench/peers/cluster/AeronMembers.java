@@ -72,16 +72,14 @@ final class AeronMembers implements Members {
             .useConductorAgentInvoker(true)
             .clientLock(NoOpLock.INSTANCE)
             .errorHandler(errors));
-        final AeronReplies answers = new AeronReplies();
-        client = AeronCluster.connect(new AeronCluster.Context()
+        target = new AeronTarget(driver.invoker(), aeron.conductorAgentInvoker(), errors, settings.bytes());
+        client = target.connect(new AeronCluster.Context()
             .aeron(aeron)
             .agentInvoker(driver.invoker())
             .ingressChannel("aeron:udp?mtu=" + AeronMember.MTU_BYTES)
             .ingressEndpoints(AeronMember.ingressEndpoints(basePort))
             .egressChannel("aeron:udp?endpoint=127.0.0.1:0")
-            .egressListener(answers)
             .messageTimeoutNs(TIMEOUT_NS));
-        target = new AeronTarget(driver.invoker(), aeron.conductorAgentInvoker(), client, answers, errors, settings.bytes());
     }
 
     @Override

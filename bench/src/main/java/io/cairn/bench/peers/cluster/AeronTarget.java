@@ -2,12 +2,16 @@ package io.cairn.bench.peers.cluster;
 
 import io.aeron.Publication;
 import io.aeron.cluster.client.AeronCluster;
+import io.aeron.cluster.client.EgressListener;
+import io.aeron.cluster.codecs.EventCode;
 import io.aeron.logbuffer.BufferClaim;
+import io.aeron.logbuffer.Header;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.Target;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.fsm.KeyValueCommands;
+import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.AgentInvoker;
@@ -18,32 +22,31 @@ import java.nio.ByteOrder;
  * A load target that sends to Aeron Cluster. It encodes commands directly into the publication's log buffer, and runs the client's media driver on
  * the calling thread. Owned by the generator thread.
  */
-final class AeronTarget implements Target {
+final class AeronTarget implements Target, EgressListener {
     private final AgentInvoker driver;
     private final AgentInvoker conductor;
-    private final AeronCluster client;
-    private final AeronReplies replies;
     private final AeronErrors errors;
     private final KeyBytes bytes;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final int commandLength;
     private final BufferClaim claim = new BufferClaim();
+    private AeronCluster client;
+    /** Receives the replies during a {@link #poll}. */
+    private Completions completions;
     private long valueVersion;
 
-    AeronTarget(
-        final AgentInvoker driver,
-        final AgentInvoker conductor,
-        final AeronCluster client,
-        final AeronReplies replies,
-        final AeronErrors errors,
-        final KeyBytes bytes) {
+    AeronTarget(final AgentInvoker driver, final AgentInvoker conductor, final AeronErrors errors, final KeyBytes bytes) {
         this.driver = driver;
         this.conductor = conductor;
-        this.client = client;
-        this.replies = replies;
         this.errors = errors;
         this.bytes = bytes;
         commandLength = encodePut(new ExpandableArrayBuffer(), 0, 0);
+    }
+
+    /** Connects the client that this target sends through, and returns it. */
+    AeronCluster connect(final AeronCluster.Context context) {
+        client = AeronCluster.connect(context.egressListener(this));
+        return client;
     }
 
     private int encodePut(final MutableDirectBuffer buffer, final int offset, final int key) {
@@ -72,9 +75,9 @@ final class AeronTarget implements Target {
     }
 
     @Override
-    public int poll(final Completions completions, final int limit) {
+    public int poll(final Completions handler, final int limit) {
         errors.check();
-        replies.forwardTo(completions);
+        completions = handler;
         conductor.invoke();
         driver.invoke();
         int polled = 0;
@@ -84,5 +87,29 @@ final class AeronTarget implements Target {
             polled += last;
         }
         return polled;
+    }
+
+    @Override
+    public void onMessage(
+        final long clusterSessionId,
+        final long timestamp,
+        final DirectBuffer buffer,
+        final int offset,
+        final int length,
+        final Header header) {
+        completions.onCompletion((int) buffer.getLong(offset, ByteOrder.LITTLE_ENDIAN), OK);
+    }
+
+    @Override
+    public void onSessionEvent(
+        final long correlationId,
+        final long clusterSessionId,
+        final long leadershipTermId,
+        final int leaderMemberId,
+        final EventCode code,
+        final String detail) {
+        if (code != EventCode.OK) {
+            throw new IllegalStateException("Aeron Cluster ended the client's session: " + code + " " + detail);
+        }
     }
 }

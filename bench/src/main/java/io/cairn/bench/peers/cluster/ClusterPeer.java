@@ -7,6 +7,7 @@ import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
+import io.cairn.bench.peers.service.ClusterServicePeer;
 import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.bench.report.Result;
 import org.agrona.IoUtil;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Benchmarks a three-member cluster of any product with the same phases: one put in flight, a fixed rate, a higher fixed rate, and many puts in
@@ -28,19 +30,20 @@ import java.util.function.Supplier;
  *
  * <p>In-process members are started for each turn. Member processes stay idle between turns, so that they warm up only once.
  */
-final class ClusterPeer implements Peer {
+public final class ClusterPeer extends Peer {
+    /** The parts of the cluster suite. */
+    public static final List<String> ROWS = List.of("put", "snapshot", "service");
+
     /** Maximum number of commands in flight in any phase. In an open loop, further commands wait, and the wait counts as latency. */
     static final int IN_FLIGHT_MAX = 1_024;
     /** Number of commands in flight when measuring throughput. */
     static final int THROUGHPUT_WINDOW = 1_000;
     private static final int BUSY_RATE_FACTOR = 5;
     private static final String PUT = "put";
+    private static final String SNAPSHOT = "snapshot";
     private static final long CLIENT_SLEEP_NS = 100_000;
     private static final long KEEP_ALIVE_MS = 20;
 
-    private final String name;
-    private final Supplier<String> configuration;
-    private final boolean isCairn;
     private final boolean isProcesses;
     private final List<String> rows;
     private final Function<MemberSettings, Members> launcher;
@@ -56,38 +59,33 @@ final class ClusterPeer implements Peer {
      *
      * @param configuration supplies the version and settings for the report.
      * @param isProcesses true if each member runs in its own JVM.
-     * @param rows the rows of {@link ClusterSuite} to measure.
+     * @param rows the {@link #ROWS} to measure.
      * @param launcher starts the members. The product's classes are not loaded before they are needed.
      */
     ClusterPeer(
-        final String name, final Supplier<String> configuration, final boolean isCairn, final boolean isProcesses, final List<String> rows,
+        final String name, final Supplier<String> configuration, final boolean isProcesses, final List<String> rows,
         final Function<MemberSettings, Members> launcher) {
-        this.name = name;
-        this.configuration = configuration;
-        this.isCairn = isCairn;
+        super(name, () -> (isProcesses ? PROCESSES : ONE_JVM) + "; " + configuration.get());
         this.isProcesses = isProcesses;
         this.rows = rows;
         this.launcher = launcher;
     }
 
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return deployment() + "; " + configuration.get();
-    }
-
-    @Override
-    public boolean isCairn() {
-        return isCairn;
+    /** Returns the peers for the given {@link #ROWS}, or for all of them if the list is empty. */
+    public static List<Peer> all(final List<String> selectedRows) {
+        final List<String> rows = selectedRows.isEmpty() ? ROWS : selectedRows;
+        final List<Peer> commands = !rows.contains(PUT) && !rows.contains(SNAPSHOT) ? List.of() : List.of(
+            new ClusterPeer("cairn", () -> CairnMembers.IN_PROCESS, false, rows, CairnMembers::launch),
+            new ClusterPeer("aeron-cluster", AeronMembers::configuration, false, rows, AeronMembers::launch),
+            new ClusterPeer("jraft", JRaftMembers::configuration, false, rows, JRaftMembers::launch),
+            new ClusterPeer("cairn-processes", () -> CairnMembers.AS_PROCESSES, true, rows, CairnMembers::launchProcesses),
+            new ClusterPeer("aeron-processes", AeronMembers::configuration, true, rows, AeronMembers::launchProcesses));
+        return Stream.concat(commands.stream(), rows.contains("service") ? ClusterServicePeer.all().stream() : Stream.empty()).toList();
     }
 
     @Override
     public String deployment() {
-        return isProcesses ? "three processes" : Peer.super.deployment();
+        return isProcesses ? PROCESSES : ONE_JVM;
     }
 
     /** Member processes skip the warm-up round, because they warm up during their first recorded turn. */
@@ -96,12 +94,12 @@ final class ClusterPeer implements Peer {
         if (isWarmUp && isProcesses) {
             return false;
         }
-        return !isSynced || rows.contains(ClusterSuite.PUT);
+        return !isSynced || rows.contains(PUT);
     }
 
     @Override
     public void open(final Turn turn) {
-        if (turn.isWarmUp() || rows.contains(ClusterSuite.PUT)) {
+        if (turn.isWarmUp() || rows.contains(PUT)) {
             members = launcher.apply(MemberSettings.forTurn(turn));
         }
     }
@@ -116,7 +114,7 @@ final class ClusterPeer implements Peer {
                 throw withLastFailure(ex, members);
             }
         }
-        if (!turn.isWarmUp() && !turn.isSynced() && rows.contains(ClusterSuite.SNAPSHOT)) {
+        if (!turn.isWarmUp() && !turn.isSynced() && rows.contains(SNAPSHOT)) {
             close();
             IoUtil.delete(turn.directory().toFile(), true);
             Files.createDirectories(turn.directory());

@@ -29,8 +29,8 @@ final class JRaftMembers implements Members {
     }
 
     static String configuration() {
-        return "SOFAJRaft " + LibraryVersion.fromJarName(
-            Node.class) + ", each member in this process with its default threads, default options without "
+        return "SOFAJRaft " + LibraryVersion.fromJarName(Node.class)
+            + ", each member in this process with its default threads, default options without "
             + "statistics, log in RocksDB, RPC over TCP; tasks are applied in the leader's process, without a client's way over the network; "
             + "copy-on-write snapshots; forced: sync=true, otherwise false";
     }

@@ -67,11 +67,6 @@ final class KeyValueState {
         return true;
     }
 
-    /** Returns the number of keys. */
-    int count() {
-        return count;
-    }
-
     /** Returns a snapshot of the current entries, which another thread can write while puts continue. Only one snapshot may be in use at a time. */
     FrozenEntries freeze() {
         frozen = new FrozenEntries(bytes(), entryBytes);

@@ -1,5 +1,6 @@
 package io.cairn.bench.peers.cluster;
 
+import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.peers.PeersPlan;
@@ -44,7 +45,7 @@ record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, 
     }
 
     Path memberDirectory(final int id) {
-        return directory.resolve("member-" + id);
+        return MemberProcess.dataDirectory(directory, id);
     }
 
     /** Creates an empty state for a SOFAJRaft member. */

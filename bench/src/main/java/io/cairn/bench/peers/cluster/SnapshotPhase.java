@@ -1,20 +1,21 @@
 package io.cairn.bench.peers.cluster;
 
-import io.cairn.bench.baseline.JitterMeter;
+import io.cairn.bench.load.JitterMeter;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.SnapshotPause;
 import io.cairn.bench.report.Figures;
-import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import org.agrona.concurrent.SystemNanoClock;
 import org.agrona.concurrent.YieldingIdleStrategy;
 
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -79,15 +80,13 @@ final class SnapshotPhase {
         if (!watch.isWritten()) {
             throw new IllegalStateException("not every member had written its snapshot of " + Figures.bytes(stateBytes) + " after " + timeoutText());
         }
-        return new Result(NAME, "open", rate, outcome.tally().achievedRate(), outcome.tally().completed(),
-            Latency.fromHistogram(outcome.histogram(LoadOperation.PUT)), null,
-            SnapshotPause.fields(stateBytes, watch.durationNs(), jitter.histogram().getMaxValue()));
+        final Map<String, Object> fields = SnapshotPause.fields(stateBytes, watch.durationNs(), jitter.histogram().getMaxValue());
+        return new Series(NAME, LoadOperation.PUT, rate, fields).add(outcome).withoutThreads();
     }
 
     /** Puts every key once. */
     private void fill(final LoadSession session) {
-        final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, settings.keys(), plan.seed());
-        final PhaseOutcome outcome = session.closedLoop(PUTS, keys, ClusterPeer.THROUGHPUT_WINDOW, timeoutNs, settings.keys());
+        final PhaseOutcome outcome = session.putAll(settings.keys(), ClusterPeer.THROUGHPUT_WINDOW, timeoutNs);
         outcome.requireSuccess("before the state had its size");
         final long completed = outcome.tally().completed();
         if (completed < settings.keys()) {

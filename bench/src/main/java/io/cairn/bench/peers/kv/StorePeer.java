@@ -17,11 +17,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Runs the key-value suite on another product. Loads the store once and validates every read. Not thread-safe. */
-final class StorePeer implements Peer {
+final class StorePeer extends Peer {
     private static final int LOAD_BATCH = 1_000;
     private static final int STRIDE = 7_919;
 
-    private final String name;
     private final PeersPlan plan;
     private final PeerStore store;
     private final KeyBytes bytes;
@@ -30,25 +29,16 @@ final class StorePeer implements Peer {
     private PeerStore.PeerClient client;
     private boolean isLoaded;
     private long valueVersion;
+    /** A sum over the scanned rows, which is kept so that the JIT cannot eliminate the scans. */
     private long mixed;
 
     StorePeer(final String name, final PeersPlan plan, final PeerStore store) {
-        this.name = name;
+        super(name, store::configuration);
         this.plan = plan;
         this.store = store;
         bytes = new KeyBytes(plan.keyBytes(), plan.valueBytes());
         rows = Stream.generate(() -> new Row(new byte[plan.keyBytes()], new byte[plan.valueBytes()])).limit(Math.max(LOAD_BATCH, plan.batch()))
             .toList();
-    }
-
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return store.configuration();
     }
 
     @Override
@@ -81,10 +71,10 @@ final class StorePeer implements Peer {
     @Override
     public List<Result> measure(final Turn turn) throws Exception {
         final LoadSession single = turn.session(new CallTarget(this::single), 1);
-        final List<Result> results = KvPhases.measure(turn, single, turn.session(new CallTarget(this::batch), 1));
+        final List<Result> results = KvSuite.measure(turn, single, turn.session(new CallTarget(this::batch), 1));
         if (!turn.isSynced()) {
             client.pin();
-            results.addAll(KvPhases.measureView(turn, single));
+            results.addAll(KvSuite.measureView(turn, single));
         }
         return results;
     }
@@ -97,7 +87,7 @@ final class StorePeer implements Peer {
             }
             case LoadOperation.GET -> client.firstLong(key(number), plan.valueBytes()) == number;
             case LoadOperation.SCAN -> {
-                final long read = client.sum(key(number), KvPhases.SCAN_ROWS, plan.valueBytes());
+                final long read = client.sum(key(number), KvSuite.SCAN_ROWS, plan.valueBytes());
                 mixed += read;
                 yield read != PeerStore.ABSENT;
             }
@@ -125,11 +115,6 @@ final class StorePeer implements Peer {
 
     private byte[] value(final int number) {
         return bytes.value(number, ++valueVersion).byteArray();
-    }
-
-    /** Returns a sum over the scanned rows, which is kept so that the JIT cannot eliminate the scans. */
-    long mixed() {
-        return mixed;
     }
 
     @Override

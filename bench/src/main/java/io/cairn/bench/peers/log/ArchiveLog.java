@@ -36,8 +36,8 @@ final class ArchiveLog implements RecordLog {
 
     @Override
     public String configuration() {
-        return "Aeron Archive " + LibraryVersion.fromJarName(
-            Archive.class) + ", recorded publication over ipc, driver, archive and client invoked by one "
+        return "Aeron Archive " + LibraryVersion.fromJarName(Archive.class)
+            + ", recorded publication over ipc, driver, archive and client invoked by one "
             + "thread, forced: fileSyncLevel=1";
     }
 

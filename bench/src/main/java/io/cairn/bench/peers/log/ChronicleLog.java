@@ -25,8 +25,8 @@ final class ChronicleLog implements RecordLog {
 
     @Override
     public String configuration() {
-        return "Chronicle Queue " + LibraryVersion.fromJarName(
-            ChronicleQueue.class) + ", FAST_DAILY, raw bytes, forced: syncMode SYNC and sync() after "
+        return "Chronicle Queue " + LibraryVersion.fromJarName(ChronicleQueue.class)
+            + ", FAST_DAILY, raw bytes, forced: syncMode SYNC and sync() after "
             + "each record; analytics off";
     }
 

@@ -2,7 +2,6 @@ package io.cairn.bench.peers.log;
 
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.embedded.EmbeddedTarget;
-import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
@@ -11,17 +10,16 @@ import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
-import io.cairn.engine.config.Durability;
+import org.agrona.CloseHelper;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Cairn's full engine in the log suite. Each append is a put of the same size, which passes through the client's ring and is logged, applied and
  * acknowledged. A few thousand keys are overwritten repeatedly, so the tree stays small and the log dominates the cost. Not thread-safe.
  */
-final class EnginePeer implements Peer {
+final class EnginePeer extends Peer {
     private static final int KEY_BYTES = 8;
     private static final int KEYS = 1 << 12;
 
@@ -29,28 +27,15 @@ final class EnginePeer implements Peer {
     private EmbeddedEngine engine;
 
     EnginePeer(final PeersPlan plan) {
+        super("cairn-engine", () -> "StorageEngine, default profile and threads; a put of " + KEY_BYTES + " + "
+            + (plan.recordBytes() - KEY_BYTES) + " bytes, logged, applied and answered; durability=os, forced: group; throughput with "
+            + plan.inFlight() + " in flight");
         this.plan = plan;
     }
 
     @Override
-    public String name() {
-        return "cairn-engine";
-    }
-
-    @Override
-    public String configuration() {
-        return "StorageEngine, default profile and threads; a put of " + KEY_BYTES + " + " + (plan.recordBytes() - KEY_BYTES)
-            + " bytes, logged, applied and answered; durability=os, forced: group; throughput with " + plan.inFlight() + " in flight";
-    }
-
-    @Override
-    public boolean isCairn() {
-        return true;
-    }
-
-    @Override
     public void open(final Turn turn) {
-        engine = EmbeddedEngine.open(turn.directory(), new EngineSettings(null, turn.isSynced() ? Durability.GROUP : Durability.OS, null, Map.of()));
+        engine = EmbeddedEngine.open(turn.directory(), turn.cairnSettings());
     }
 
     @Override
@@ -59,10 +44,10 @@ final class EnginePeer implements Peer {
             final Target few = new FewKeys(puts);
             final LoadSession session = turn.session(few, engine.inFlightMax());
             final List<Result> results = new ArrayList<>();
-            results.add(turn.closedLoop(session, LogSuite.APPEND, LoadOperation.PUT, 1));
-            results.add(turn.openLoop(session, LogSuite.APPEND, LoadOperation.PUT));
+            results.add(turn.closedLoop(session, LogPeer.APPEND, LoadOperation.PUT, 1));
+            results.add(turn.openLoop(session, LogPeer.APPEND, LoadOperation.PUT));
             if (!turn.isSynced()) {
-                results.add(turn.throughput(LogSuite.APPEND, new Stream(few, Math.min(plan.inFlight(), engine.inFlightMax()))));
+                results.add(turn.throughput(LogPeer.APPEND, new Stream(few, Math.min(plan.inFlight(), engine.inFlightMax()))));
             }
             return results;
         }
@@ -142,9 +127,7 @@ final class EnginePeer implements Peer {
 
     @Override
     public void close() {
-        if (engine != null) {
-            engine.close();
-            engine = null;
-        }
+        CloseHelper.close(engine);
+        engine = null;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.bench.peers.log;
 
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -83,9 +84,7 @@ final class FileLog implements RecordLog {
 
     @Override
     public void close() throws IOException {
-        if (channel != null) {
-            channel.close();
-            channel = null;
-        }
+        CloseHelper.close(channel);
+        channel = null;
     }
 }

@@ -14,35 +14,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Adapts a {@link RecordLog} to {@link Peer}. Not thread-safe. */
-final class LogPeer implements Peer {
-    private final String name;
-    private final boolean isCairn;
+public final class LogPeer extends Peer {
+    /** The operation name of every series in the suite. */
+    static final String APPEND = "append";
+
     private final PeersPlan plan;
     private final RecordLog log;
     private final UnsafeBuffer record;
     private long appended;
 
-    LogPeer(final String name, final boolean isCairn, final PeersPlan plan, final RecordLog log) {
-        this.name = name;
-        this.isCairn = isCairn;
+    LogPeer(final String name, final PeersPlan plan, final RecordLog log) {
+        super(name, log::configuration);
         this.plan = plan;
         this.log = log;
         record = new UnsafeBuffer(ByteBuffer.allocateDirect(plan.recordBytes()));
     }
 
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return log.configuration();
-    }
-
-    @Override
-    public boolean isCairn() {
-        return isCairn;
+    /** Returns the log suite: Cairn's write-ahead log and its full engine, a plain file, Chronicle Queue, Aeron Archive and RocksDB. */
+    public static List<Peer> all(final PeersPlan plan) {
+        return List.of(
+            new LogPeer("cairn-wal", plan, new CairnLog(plan)),
+            new EnginePeer(plan),
+            new LogPeer("file", plan, new FileLog(plan.recordBytes(), plan.batch())),
+            new LogPeer("chronicle", plan, new ChronicleLog(plan.recordBytes())),
+            new LogPeer("aeron-archive", plan, new ArchiveLog()),
+            new LogPeer("rocksdb", plan, new RocksLog()));
     }
 
     @Override
@@ -54,10 +50,10 @@ final class LogPeer implements Peer {
     public List<Result> measure(final Turn turn) throws Exception {
         final LoadSession session = turn.session(new CallTarget(this::append), 1);
         final List<Result> results = new ArrayList<>();
-        results.add(turn.closedLoop(session, LogSuite.APPEND, LoadOperation.PUT, 1));
-        results.add(turn.openLoop(session, LogSuite.APPEND, LoadOperation.PUT));
+        results.add(turn.closedLoop(session, APPEND, LoadOperation.PUT, 1));
+        results.add(turn.openLoop(session, APPEND, LoadOperation.PUT));
         if (!turn.isSynced()) {
-            results.add(turn.throughput(LogSuite.APPEND, new Groups()));
+            results.add(turn.throughput(APPEND, new Groups()));
         }
         return results;
     }

@@ -18,13 +18,12 @@ import java.util.SplittableRandom;
  * Runs the service workload with fsync against three member processes, through one client that all threads share. The first turn starts and loads the
  * cluster and warms it up with both read/write mixes. The cluster stays up, idle, between turns.
  */
-public final class ClusterServicePeer implements Peer {
-    private final String name;
+public final class ClusterServicePeer extends Peer {
     private final SharedStore store;
     private boolean isWarm;
 
     private ClusterServicePeer(final String name, final SharedStore store) {
-        this.name = name;
+        super(name, () -> PROCESSES + "; " + store.configuration());
         this.store = store;
     }
 
@@ -35,23 +34,8 @@ public final class ClusterServicePeer implements Peer {
     }
 
     @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return deployment() + "; " + store.configuration();
-    }
-
-    @Override
-    public boolean isCairn() {
-        return store instanceof SharedCairnCluster;
-    }
-
-    @Override
     public String deployment() {
-        return "three processes";
+        return PROCESSES;
     }
 
     @Override

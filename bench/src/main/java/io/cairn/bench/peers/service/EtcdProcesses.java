@@ -1,17 +1,17 @@
 package io.cairn.bench.peers.service;
 
 import io.cairn.bench.cluster.LoopbackPorts;
+import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.process.Programs;
 
-import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,22 +19,20 @@ import java.util.stream.Stream;
 /** Three etcd member processes on the loopback interface, with default settings. Not thread-safe. */
 final class EtcdProcesses implements AutoCloseable {
     private static final int MEMBERS = 3;
-    private static final long EXIT_TIMEOUT_SECONDS = 60;
 
-    private final List<Process> processes = new ArrayList<>();
+    private final List<MemberProcess> processes = new ArrayList<>();
     /** First each member's client URL, then each member's peer URL. */
     private final List<String> urls;
-    private final Path directory;
 
     /** Starts the members without waiting for them to become ready. */
-    EtcdProcesses(final Path program, final Path directory) throws IOException {
-        this.directory = directory;
+    EtcdProcesses(final Path program, final Path directory) {
         urls = LoopbackPorts.findFreeTcp(2 * MEMBERS).stream().map(port -> "http://127.0.0.1:" + port).toList();
         try {
             for (int id = 0; id < MEMBERS; id++) {
-                processes.add(start(program, id));
+                processes.add(member(program, directory, id));
+                processes.get(id).start();
             }
-        } catch (final IOException ex) {
+        } catch (final UncheckedIOException ex) {
             close();
             throw ex;
         }
@@ -51,51 +49,34 @@ final class EtcdProcesses implements AutoCloseable {
 
     /** Returns etcd's version, such as {@code 3.4.16}. */
     static String version(final Path program) {
-        try (BufferedReader lines = command(program, "--version").start().inputReader()) {
-            final String first = Objects.toString(lines.readLine(), "(unknown version)");
-            return first.substring(first.indexOf(':') + 1).strip();
+        try {
+            return Programs.require(program.toString(), "--version").replaceFirst("^[^:]*: (\\S+).*", "$1");
         } catch (final IOException ex) {
             return "(unknown version)";
         }
     }
 
-    /** Builds an etcd command without the {@code ETCD_*} environment variables, which would override the default settings. */
-    private static ProcessBuilder command(final Path program, final String... arguments) {
-        final ProcessBuilder builder = new ProcessBuilder(program.toString()).redirectErrorStream(true);
-        builder.command().addAll(List.of(arguments));
-        builder.environment().keySet().removeIf(name -> name.startsWith("ETCD_"));
-        return builder;
-    }
-
-    private Process start(final Path program, final int id) throws IOException {
+    /** Prepares a member without the {@code ETCD_*} environment variables, which would override the default settings. */
+    private MemberProcess member(final Path program, final Path directory, final int id) {
         final String cluster = IntStream.range(0, MEMBERS).mapToObj(i -> "m" + i + "=" + urls.get(MEMBERS + i)).collect(Collectors.joining(","));
-        return command(program, "--name", "m" + id, "--data-dir", directory.resolve("member-" + id).toString(),
+        final List<String> command = List.of(program.toString(), "--name", "m" + id, "--data-dir", directory.resolve("member-" + id).toString(),
             "--listen-client-urls", urls.get(id), "--advertise-client-urls", urls.get(id),
-            "--listen-peer-urls", urls.get(MEMBERS + id), "--initial-advertise-peer-urls", urls.get(MEMBERS + id), "--initial-cluster", cluster)
-            .redirectOutput(log(id).toFile()).start();
-    }
-
-    private Path log(final int id) {
-        return directory.resolve("member-" + id + ".log");
+            "--listen-peer-urls", urls.get(MEMBERS + id), "--initial-advertise-peer-urls", urls.get(MEMBERS + id), "--initial-cluster", cluster);
+        return new MemberProcess("etcd", id, command, directory)
+            .environment(variables -> variables.keySet().removeIf(name -> name.startsWith("ETCD_")));
     }
 
     List<String> clientUrls() {
         return urls.subList(0, MEMBERS);
     }
 
-    /** Throws if a member has exited, quoting the last line of its log. */
-    void requireAlive() throws IOException {
-        for (int id = 0; id < MEMBERS; id++) {
-            if (!processes.get(id).isAlive()) {
-                throw new IllegalStateException(
-                    "etcd member " + id + " ended: " + Files.readAllLines(log(id)).stream().reduce("no message", (first, second) -> second));
-            }
-        }
+    /** Throws if a member has exited, quoting the last lines of its log. */
+    void requireAlive() {
+        processes.forEach(MemberProcess::requireAlive);
     }
 
     @Override
     public void close() {
-        processes.forEach(Process::destroyForcibly);
-        processes.forEach(process -> process.onExit().orTimeout(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS).join());
+        processes.forEach(MemberProcess::close);
     }
 }

@@ -10,7 +10,6 @@ import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.workload.ServiceData;
-import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadLoader;
@@ -27,10 +26,9 @@ import java.util.SplittableRandom;
  * Runs the service workload on one product. Each turn loads a new store, so that runs are independent, and restart time, memory and disk are measured
  * after the same writes for every product. One turn covers both durabilities, so the store is loaded only once per turn.
  */
-final class ServicePeer implements Peer {
+final class ServicePeer extends Peer {
     private static final int WARM_UP_KEYS_MAX = 20_000;
 
-    private final String name;
     private final SharedStore store;
     private final ServiceSuite suite;
     private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
@@ -39,24 +37,9 @@ final class ServicePeer implements Peer {
     private Map<String, Long> afterLoad;
 
     ServicePeer(final String name, final SharedStore store, final ServiceSuite suite) {
-        this.name = name;
+        super(name, store::configuration);
         this.store = store;
         this.suite = suite;
-    }
-
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return store.configuration();
-    }
-
-    @Override
-    public boolean isCairn() {
-        return store instanceof SharedCairn;
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.cairn.bench.peers.Suite;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.peers.store.SharedLmdb;
 import io.cairn.bench.peers.store.SharedRocks;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.ServiceData;
@@ -17,7 +18,6 @@ import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
 import io.cairn.bench.workload.WorkloadRunner;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -26,43 +26,31 @@ import java.util.SplittableRandom;
  * The service suite: many threads share one embedded store through its blocking API, with text keys and values of mixed lengths. Each row is a
  * built-in workload file.
  *
- * @param selectedRows the {@link #rows} to run, or an empty list for all.
+ * @param selectedRows the rows to run, or an empty list for all.
  * @param threads the thread counts to use for every row, or an empty list for each row's own.
  * @param distribution the key access distribution.
  * @param cairnSettings overrides of Cairn's default configuration.
  */
 public record ServiceSuite(
-    List<String> selectedRows, List<Integer> threads, KeyChooser.Distribution distribution, Map<String, String> cairnSettings) implements Suite {
+    List<String> selectedRows, List<Integer> threads, KeyChooser.Distribution distribution, Map<String, String> cairnSettings) {
 
     /** The value of {@code --suite} that selects this suite. */
     public static final String NAME = "service";
 
-    @Override
-    public String name() {
-        return NAME;
-    }
-
-    @Override
-    public String description() {
-        return "threads share one embedded store, text keys of about 32 bytes, values of 20 to 2,500 bytes, " + distribution + " access";
-    }
-
-    @Override
-    public List<String> rows() {
-        return WorkloadFile.SERVICE;
+    public Suite suite() {
+        return new Suite(NAME, "threads share one embedded store, text keys of about 32 bytes, values of 20 to 2,500 bytes, " + distribution
+            + " access", WorkloadFile.SERVICE, this::peers);
     }
 
     List<Workload> workloads() {
-        return rows().stream().filter(row -> selectedRows.isEmpty() || selectedRows.contains(row))
+        return WorkloadFile.SERVICE.stream().filter(row -> selectedRows.isEmpty() || selectedRows.contains(row))
             .map(row -> WorkloadFile.builtIn(row).withSetting("distribution", distribution)).toList();
     }
 
     /** Runs one row of the suite and returns one result for each of its operation types. */
     static List<Result> measure(final SharedStore store, final Workload row, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
-        final Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("row", row.name());
-        fields.put(Comparison.DURABILITY, Turn.durability(row.isSynced()));
+        final Map<String, Object> fields = Json.object("row", row.name(), Comparison.DURABILITY, Turn.durability(row.isSynced()));
         return WorkloadRunner.run(store, row, threads, seeds).byOperation(describe(row, threads), fields);
     }
 
@@ -77,8 +65,7 @@ public record ServiceSuite(
         return putPercent == 0 ? callers : callers + (putPercent == 100 ? "" : ", " + putPercent + " % puts") + durability;
     }
 
-    @Override
-    public List<Peer> peers(final PeersPlan plan) {
+    private List<Peer> peers(final PeersPlan plan) {
         final long stateBytes = (long) plan.keys() * ServiceData.ENTRY_BYTES;
         return List.of(
             new ServicePeer("cairn", new SharedCairn(cairnSettings), this),

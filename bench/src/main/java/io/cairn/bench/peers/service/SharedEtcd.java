@@ -8,12 +8,9 @@ import io.etcd.jetcd.KV;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.op.Op;
-import io.etcd.jetcd.options.DeleteOption;
-import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import org.agrona.CloseHelper;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -45,7 +42,7 @@ final class SharedEtcd implements SharedStore {
     }
 
     @Override
-    public void open(final Path directory, final boolean isSynced) throws IOException, InterruptedException {
+    public void open(final Path directory, final boolean isSynced) throws InterruptedException {
         if (!isSynced) {
             throw new IllegalArgumentException("etcd is measured with fsync only");
         }
@@ -57,7 +54,7 @@ final class SharedEtcd implements SharedStore {
         return io.etcd.jetcd.Client.builder().endpoints(url).build();
     }
 
-    private String awaitLeader() throws IOException, InterruptedException {
+    private String awaitLeader() throws InterruptedException {
         final long startNs = System.nanoTime();
         do {
             processes.requireAlive();
@@ -116,22 +113,6 @@ final class SharedEtcd implements SharedStore {
                     .map(row -> Op.put(ByteSequence.from(row.key()), ByteSequence.from(row.value()), PutOption.DEFAULT)).toArray(Op[]::new))
                     .commit().get();
             }
-        }
-
-        /** Deletes the keys in transactions of at most {@code --max-txn-ops} each, so a larger batch is not atomic. */
-        @Override
-        public void deleteAll(final List<byte[]> keys) throws Exception {
-            for (int first = 0; first < keys.size(); first += BATCH_ROWS_MAX) {
-                kv.txn().Then(keys.subList(first, Math.min(keys.size(), first + BATCH_ROWS_MAX)).stream()
-                    .map(key -> Op.delete(ByteSequence.from(key), DeleteOption.DEFAULT)).toArray(Op[]::new)).commit().get();
-            }
-        }
-
-        @Override
-        public List<Row> scan(final byte[] from, final int rowsMax) throws Exception {
-            final GetOption toTheEnd = GetOption.builder().withRange(ByteSequence.from(new byte[1])).withLimit(rowsMax).build();
-            return kv.get(ByteSequence.from(from), toTheEnd).get().getKvs().stream()
-                .map(row -> new Row(row.getKey().getBytes(), row.getValue().getBytes())).toList();
         }
     }
 }

@@ -9,7 +9,6 @@ import io.cairn.bench.peers.store.SharedRocks;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.timeline.Drift;
 import io.cairn.bench.workload.RemoteCairn;
-import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadLoader;
@@ -27,7 +26,7 @@ import java.util.function.BiConsumer;
 /**
  * Runs a workload file on one store. An embedded store is reloaded for each turn, so that runs are independent. A remote cluster is loaded only once.
  */
-public final class WorkloadPeer implements Peer {
+public final class WorkloadPeer extends Peer {
     /** The name of the bare loop. */
     public static final String BARE = "bare";
     /** The stores other than Cairn that can run a workload file: two products and a baseline. */
@@ -35,7 +34,6 @@ public final class WorkloadPeer implements Peer {
 
     private static final long WARM_UP_ROUND_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-    private final String name;
     private final SharedStore store;
     private final Workload workload;
     private final boolean isRemote;
@@ -50,7 +48,7 @@ public final class WorkloadPeer implements Peer {
      * @param onOutcome receives each recorded outcome, with a label that names the store and the run.
      */
     public WorkloadPeer(final String name, final SharedStore store, final Workload workload, final BiConsumer<String, WorkloadOutcome> onOutcome) {
-        this.name = name;
+        super(name, store::configuration);
         this.store = store;
         this.workload = workload;
         this.onOutcome = onOutcome;
@@ -67,23 +65,8 @@ public final class WorkloadPeer implements Peer {
     }
 
     @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return store.configuration();
-    }
-
-    @Override
-    public boolean isCairn() {
-        return isRemote || store instanceof SharedCairn;
-    }
-
-    @Override
     public String deployment() {
-        return isRemote ? "remote" : store.isBaseline() ? "baseline" : Peer.super.deployment();
+        return isRemote ? "remote" : store.isBaseline() ? "baseline" : ONE_JVM;
     }
 
     private Workload workload(final Turn turn) {
@@ -117,7 +100,7 @@ public final class WorkloadPeer implements Peer {
             final String callers = threads + (threads == 1 ? " thread" : " threads");
             // With a single thread count, omit it from the series name, so that reports with different counts can be compared.
             final String mode = workload.threads().size() > 1 ? callers : workload.rate() > 0 ? "open" : "closed";
-            final String label = name + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs;
+            final String label = name() + (workload.threads().size() > 1 ? ", " + callers : "") + ", run " + runs;
             if (runs == 1 && workload.warmUpNs() > 0) {
                 // Only now has every store been called, which makes the JVM compile the shared code again.
                 final Workload round = workload.withDurations(0, Math.min(workload.warmUpNs(), WARM_UP_ROUND_NS_MAX));

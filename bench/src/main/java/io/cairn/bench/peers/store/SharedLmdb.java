@@ -1,6 +1,6 @@
 package io.cairn.bench.peers.store;
 
-import io.cairn.bench.peers.LmdbEnvironment;
+import io.cairn.bench.peers.LibraryVersion;
 import io.cairn.bench.workload.Workload;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.BitUtil;
@@ -10,7 +10,10 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
+import org.lmdbjava.DbiFlags;
+import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
+import org.lmdbjava.EnvFlags;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
@@ -26,6 +29,12 @@ import java.util.Optional;
  */
 public final class SharedLmdb implements PeerStore {
     private static final int KEY_BYTES_MAX = 511;
+    private static final long MAP_BYTES_MIN = 16L << 30;
+    /**
+     * Ratio of map size to data size. Pages are half full after random inserts, and a descheduled reader pins old versions. The file is sparse, so
+     * the surplus uses no disk.
+     */
+    private static final int MAP_PER_STATE = 16;
 
     private final long stateBytes;
     private Env<DirectBuffer> environment;
@@ -37,7 +46,8 @@ public final class SharedLmdb implements PeerStore {
 
     @Override
     public String configuration() {
-        return LmdbEnvironment.configuration();
+        return "LMDB with lmdbjava " + LibraryVersion.fromJarName(Env.class) + " (argument checks off, Agrona buffers), MDB_NOTLS, MDB_NORDAHEAD; "
+            + "without fsync: MDB_WRITEMAP, MDB_NOSYNC; one transaction for each put or batch, one renewed read transaction per thread";
     }
 
     @Override
@@ -50,8 +60,16 @@ public final class SharedLmdb implements PeerStore {
 
     @Override
     public void open(final Path directory, final boolean isSynced) {
-        environment = LmdbEnvironment.open(directory, isSynced, stateBytes, 2 * Workload.THREADS_MAX);
-        database = LmdbEnvironment.database(environment);
+        System.setProperty(Env.DISABLE_CHECKS_PROP, "true");
+        final List<EnvFlags> flags = new ArrayList<>(List.of(EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD));
+        // With fsync the map is read-only, because syncing a writable map takes longer.
+        if (!isSynced) {
+            flags.addAll(List.of(EnvFlags.MDB_WRITEMAP, EnvFlags.MDB_NOSYNC));
+        }
+        environment = Env.create(DirectBufferProxy.PROXY_DB).setMapSize(Math.max(MAP_BYTES_MIN, MAP_PER_STATE * stateBytes))
+            .setMaxReaders(2 * Workload.THREADS_MAX).open(directory.toFile(), flags.toArray(new EnvFlags[0]));
+        // The unnamed database. A named one would be looked up again in every transaction and add a page write to each commit.
+        database = environment.openDbi((byte[]) null, DbiFlags.MDB_CREATE);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.cairn.bench.peers.store;
 
 import io.cairn.bench.peers.LibraryVersion;
 import io.cairn.engine.client.KeyValueTable.Row;
+import org.agrona.CloseHelper;
 import org.h2.mvstore.Cursor;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
@@ -10,7 +11,6 @@ import org.h2.mvstore.type.ByteArrayDataType;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -26,8 +26,8 @@ public final class SharedMvStore implements PeerStore {
 
     @Override
     public String configuration() {
-        return "H2 MVStore " + LibraryVersion.fromJarName(
-            MVStore.class) + ", commit() after each put or batch, forced: and sync(); cache " + CACHE_MIB
+        return "H2 MVStore " + LibraryVersion.fromJarName(MVStore.class)
+            + ", commit() after each put or batch, forced: and sync(); cache " + CACHE_MIB
             + " MiB, single writer, byte arrays";
     }
 
@@ -46,10 +46,8 @@ public final class SharedMvStore implements PeerStore {
 
     @Override
     public void close() {
-        if (store != null) {
-            store.close();
-            store = null;
-        }
+        CloseHelper.close(store);
+        store = null;
     }
 
     private final class MvCalls implements PeerClient {
@@ -73,26 +71,11 @@ public final class SharedMvStore implements PeerStore {
             commit();
         }
 
-        @Override
-        public void deleteAll(final List<byte[]> keys) {
-            keys.forEach(map::remove);
-            commit();
-        }
-
         private void commit() {
             store.commit();
             if (isSynced) {
                 store.sync();
             }
-        }
-
-        @Override
-        public List<Row> scan(final byte[] from, final int rowsMax) {
-            final List<Row> rows = new ArrayList<>();
-            for (final Cursor<byte[], byte[]> cursor = readable.cursor(from); rows.size() < rowsMax && cursor.hasNext();) {
-                rows.add(new Row(cursor.next(), cursor.getValue()));
-            }
-            return rows;
         }
 
         @Override

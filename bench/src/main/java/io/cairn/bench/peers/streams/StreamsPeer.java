@@ -11,6 +11,7 @@ import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.SustainedLoad;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
+import io.cairn.streams.CairnStores;
 import org.agrona.DirectBuffer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Bytes;
@@ -19,6 +20,7 @@ import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.Stores;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -33,7 +35,7 @@ import java.util.function.Function;
  * Drives a state store as a Kafka Streams task does: from one thread, with periodic commits of the changelog offset, and with restores from changelog
  * batches.
  */
-final class StreamsPeer implements Peer {
+public final class StreamsPeer extends Peer {
     private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
     /** Kafka Streams' default commit interval. The next constant is its default under exactly-once processing. */
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
@@ -47,10 +49,8 @@ final class StreamsPeer implements Peer {
     /** Number of puts between checks of the commit timer, because a real task checks it only between batches of records. */
     private static final int PUTS_PER_TIMER_CHECK = 64;
 
-    private final String name;
     private final PeersPlan plan;
     private final Function<String, KeyValueBytesStoreSupplier> suppliers;
-    private final String configuration;
     private final KeyBytes bytes;
     private StoreTask task;
     private KeyValueStore<Bytes, byte[]> store;
@@ -62,26 +62,17 @@ final class StreamsPeer implements Peer {
 
     StreamsPeer(
         final String name, final PeersPlan plan, final Function<String, KeyValueBytesStoreSupplier> suppliers, final String configuration) {
-        this.name = name;
+        super(name, () -> configuration + ", Kafka Streams " + LibraryVersion.fromJarName(KafkaStreams.class));
         this.plan = plan;
         this.suppliers = suppliers;
-        this.configuration = configuration;
         bytes = new KeyBytes(plan.keyBytes(), plan.valueBytes());
     }
 
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return configuration + ", Kafka Streams " + LibraryVersion.fromJarName(KafkaStreams.class);
-    }
-
-    @Override
-    public boolean isCairn() {
-        return "cairn".equals(name);
+    /** Returns Cairn's state store and the built-in RocksDB store. */
+    public static List<Peer> all(final PeersPlan plan) {
+        return List.of(
+            new StreamsPeer("cairn", plan, CairnStores::keyValueStore, "CairnStores.keyValueStore with its defaults"),
+            new StreamsPeer("rocksdb", plan, Stores::persistentKeyValueStore, "Stores.persistentKeyValueStore with the defaults of Kafka Streams"));
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.SustainedLoad;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
+import io.cairn.streams.CairnDslStoreSuppliers;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -20,6 +21,7 @@ import org.apache.kafka.streams.kstream.Aggregator;
 import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.processor.StateRestoreListener;
+import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
 import org.apache.kafka.streams.state.DslStoreSuppliers;
 
 import java.time.Duration;
@@ -33,39 +35,31 @@ import java.util.concurrent.TimeUnit;
  * Runs a Kafka Streams application that counts records per key. It first processes a prefilled topic. A second instance without local state then
  * restores the store from the changelog. All settings except the store type are Kafka Streams' defaults.
  */
-final class TopologyPeer implements Peer {
+public final class TopologyPeer extends Peer {
     private static final int PASSES = 2;
     private static final int WARM_UP_KEYS = 300_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     /** Time added to the timeout for each key. */
     private static final Duration TIMEOUT_PER_KEY = Duration.ofNanos(400_000);
 
-    private final String name;
     private final Class<? extends DslStoreSuppliers> suppliers;
     private final BrokerProcess broker;
     private int turnCount;
     private int keys;
 
     TopologyPeer(final String name, final Class<? extends DslStoreSuppliers> suppliers, final BrokerProcess broker) {
-        this.name = name;
+        super(name, () -> StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG + "=" + suppliers.getSimpleName()
+            + ", else the defaults of Kafka Streams " + LibraryVersion.fromJarName(KafkaStreams.class));
         this.suppliers = suppliers;
         this.broker = broker;
     }
 
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String configuration() {
-        return StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG + "=" + suppliers.getSimpleName() + ", else the defaults of Kafka Streams "
-            + LibraryVersion.fromJarName(KafkaStreams.class);
-    }
-
-    @Override
-    public boolean isCairn() {
-        return "cairn".equals(name);
+    /** Returns Cairn and RocksDB, which share one broker. Only the store supplier setting differs. */
+    public static List<Peer> all() {
+        final BrokerProcess broker = new BrokerProcess();
+        return List.of(
+            new TopologyPeer("cairn", CairnDslStoreSuppliers.class, broker),
+            new TopologyPeer("rocksdb", BuiltInDslStoreSuppliers.RocksDBDslStoreSuppliers.class, broker));
     }
 
     @Override
@@ -108,7 +102,7 @@ final class TopologyPeer implements Peer {
         final KafkaStreams blank = application(turn, count, "second");
         blank.setGlobalStateRestoreListener(restore);
         final Result restored = run(blank, restore.result);
-        broker.deleteTopics(name);
+        broker.deleteTopics(name());
         return List.of(aggregated, restored);
     }
 
@@ -118,7 +112,7 @@ final class TopologyPeer implements Peer {
             .groupByKey()
             .aggregate(() -> new byte[turn.plan().valueBytes()], count, Materialized.with(Serdes.ByteArray(), Serdes.ByteArray()));
         return new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
-            StreamsConfig.APPLICATION_ID_CONFIG, name + "-" + turnCount,
+            StreamsConfig.APPLICATION_ID_CONFIG, name() + "-" + turnCount,
             StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, broker.address(),
             StreamsConfig.STATE_DIR_CONFIG, turn.directory().resolve(directory).toString(),
             StreamsConfig.DSL_STORE_SUPPLIERS_CLASS_CONFIG, suppliers,
@@ -141,7 +135,12 @@ final class TopologyPeer implements Peer {
 
     @Override
     public void close() {
-        // Nothing to close: each application has already been closed, and the suite stops the broker.
+        // Nothing to close: each application has already been closed, and the broker serves all turns.
+    }
+
+    @Override
+    public void release() {
+        broker.stop();
     }
 
     /**

@@ -35,7 +35,6 @@ class KeyValueStateTest {
             }
         }
 
-        assertEquals(KEYS, state.count());
         final ByteBuffer bytes = state.bytes().order(ByteOrder.LITTLE_ENDIAN);
         assertEquals(KEYS * (KEY_BYTES + VALUE_BYTES), bytes.remaining());
         for (int key = 0; key < KEYS; key++) {

@@ -1,7 +1,5 @@
-package io.cairn.bench.cli;
+package io.cairn.bench.load;
 
-import io.cairn.bench.load.LatencyRecorder;
-import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import org.HdrHistogram.Histogram;
@@ -10,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Accumulates the results of one series (an operation under one load pattern) over all runs. */
-final class Series {
+public final class Series {
     /** JSON field that holds the generator's jitter during a phase. */
     static final String JITTER = "jitterMeanwhileNs";
 
@@ -31,22 +29,23 @@ final class Series {
     private long allCompleted;
     private long compilerNs;
 
-    Series(final String operation, final int operationId, final String mode, final Long rate, final Map<String, Object> extraFields) {
+    /** Creates a series of an open loop at the given rate, or of a closed loop if that is null. */
+    public Series(final String operation, final int operationId, final Long rate, final Map<String, Object> extraFields) {
         this.operation = operation;
         this.operationId = operationId;
-        this.mode = mode;
+        mode = rate == null ? "closed" : "open";
         this.rate = rate;
         this.extraFields = extraFields;
     }
 
     /** Adds one run's outcome to the total and returns the result of that run alone. */
-    Result add(final PhaseOutcome outcome) {
+    public Result add(final PhaseOutcome outcome) {
         return add(outcome, null);
     }
 
     /** Like {@link #add(PhaseOutcome)}, and also records the generator's jitter during the phase unless {@code meanwhile} is null. */
-    Result add(final PhaseOutcome outcome, final Histogram meanwhile) {
-        final Series single = new Series(operation, operationId, mode, rate, extraFields);
+    public Result add(final PhaseOutcome outcome, final Histogram meanwhile) {
+        final Series single = new Series(operation, operationId, rate, extraFields);
         single.accumulate(outcome, meanwhile);
         accumulate(outcome, meanwhile);
         return single.result();
@@ -63,15 +62,15 @@ final class Series {
         allCompleted += outcome.tally().completed();
         failed += outcome.failed();
         compilerNs += outcome.compilerNs();
-        unanswered += outcome.tally().unanswered();
-        backPressured += outcome.tally().backPressured();
-        sendDelayNsMax = Math.max(sendDelayNsMax, outcome.tally().sendDelayNsMax());
+        unanswered += outcome.tally().unanswered;
+        backPressured += outcome.tally().backPressured;
+        sendDelayNsMax = Math.max(sendDelayNsMax, outcome.tally().sendDelayNsMax);
         elapsedNs += outcome.tally().elapsedNs();
         outcome.allocatedBytes().forEach((thread, bytes) -> allocatedBytes.merge(thread, bytes, Long::sum));
     }
 
     /** Returns the result aggregated over all runs. */
-    Result result() {
+    public Result result() {
         final Map<String, Object> fields = new LinkedHashMap<>(extraFields);
         fields.put("backPressured", backPressured);
         fields.put("failed", failed);
@@ -84,7 +83,7 @@ final class Series {
             bytes += entry.getValue();
             byThread.put(entry.getKey(), perOperation(entry.getValue()));
         }
-        fields.put("allocatedBytesPerOperationByThread", byThread);
+        fields.put(Result.BY_THREAD, byThread);
         if (jitter != null) {
             fields.put(JITTER, Latency.fromHistogram(jitter).toJson());
         }
@@ -96,12 +95,12 @@ final class Series {
         return allCompleted == 0 ? 0 : (double) bytes / allCompleted;
     }
 
-    String name() {
+    public String name() {
         return result().label();
     }
 
     /** Returns a one-line description of failed or unanswered operations, or null if there were none. */
-    String failure() {
+    public String failure() {
         if (failed == 0 && unanswered == 0) {
             return null;
         }

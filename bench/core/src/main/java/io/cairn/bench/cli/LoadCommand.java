@@ -4,13 +4,13 @@ import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import io.cairn.bench.load.Series;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.timeline.TimelineRecorder;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 import java.util.ArrayList;
@@ -19,11 +19,8 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/**
- * Runs a benchmark of an embedded engine: opens the engine, loads the keys, repeats the command's phases and writes the report. Also a picocli mixin
- * with the options that these commands share. Not thread-safe.
- */
-final class LoadRunner {
+/** A benchmark of an embedded engine: opens the engine, loads the keys, repeats the command's phases and writes the report. Not thread-safe. */
+abstract class LoadCommand extends DirectoryCommand {
     /** One period of load, and the series in which its operations are recorded. */
     record Phase(String name, List<Series> series, Function<KeyChooser, PhaseOutcome> load) {
     }
@@ -61,15 +58,14 @@ final class LoadRunner {
         description = "Number of runs; the report gives median, lowest and highest (default: ${DEFAULT-VALUE}).")
     long runs;
 
-    final Progress progress = new Progress();
     /** True if the report includes a timeline of each phase. */
     boolean hasTimelines;
 
     private TimelineRecorder timelines = TimelineRecorder.off();
     private GroupCommits groupCommits;
 
-    void check(final CommandSpec command) {
-        data.check(command.commandLine());
+    void check() {
+        data.check(spec.commandLine());
         engineOptions.check();
         output.check();
     }
@@ -80,9 +76,9 @@ final class LoadRunner {
     }
 
     /** Opens and loads the engine, runs the measurement, writes the report, and returns the exit code. */
-    int run(final CommandSpec command, final long inFlightMax, final int batch, final Function<Setup, Measured> measurement) {
-        check(command);
-        try (progress; DataDirectory directory = DataDirectory.open(engineOptions.dataDirectory);
+    int run(final long inFlightMax, final int batch, final Function<Setup, Measured> measurement) {
+        check();
+        try (progress; DataDirectory directory = DataDirectory.open(dataDirectory);
             TimelineRecorder recorder = hasTimelines ? TimelineRecorder.start() : TimelineRecorder.off()) {
             timelines = recorder;
             progress.show("opening the engine");
@@ -97,9 +93,8 @@ final class LoadRunner {
                     final List<Series> series = series(measured.phases());
                     final List<Baseline> baselines = Stream.concat(measured.baselines().stream(), baseline.results().stream()).toList();
                     final Document document = timelines.addTo(bench.document(
-                        command.name(), directory, measured.configuration(), series, baselines, measured.byRun(), measured.findings()));
-                    progress.clear();
-                    output.write(command.commandLine().getOut(), document);
+                        spec.name(), directory, measured.configuration(), series, baselines, measured.byRun(), measured.findings()));
+                    output.write(out(), document);
                     return Bench.exitCode(series, bench.target());
                 }
             }

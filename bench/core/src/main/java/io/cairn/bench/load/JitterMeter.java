@@ -1,7 +1,5 @@
-package io.cairn.bench.baseline;
+package io.cairn.bench.load;
 
-import io.cairn.bench.load.DutyCycleObserver;
-import io.cairn.bench.load.LatencyRecorder;
 import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.NanoClock;
 
@@ -11,9 +9,9 @@ import org.agrona.concurrent.NanoClock;
  *
  * <p>The thread reads the clock continuously. For each microsecond between two readings, it records the time from that microsecond to the second
  * reading. This is the method of jHiccup (Gil Tene), with a spinning thread instead of a sleeping one. A load generator can also measure during its
- * idle duty cycles, through {@link DutyCycleObserver}.
+ * idle duty cycles, through {@link #onWork} and {@link #onIdle}.
  */
-public final class JitterMeter implements DutyCycleObserver {
+public final class JitterMeter {
     static final long SAMPLE_INTERVAL_NS = 1_000;
     private static final long HICCUP_NS = 100_000;
 
@@ -39,14 +37,12 @@ public final class JitterMeter implements DutyCycleObserver {
     }
 
     /** Excludes the time since the last clock reading, because the thread spent it on real work. */
-    @Override
     public void onWork() {
         previousNs = clock.nanoTime();
         nextSampleNs = previousNs + SAMPLE_INTERVAL_NS;
     }
 
     /** Records the time since the last call or {@link #onWork} as a stall. The thread must have been idle during that time. */
-    @Override
     public void onIdle() {
         final long nowNs = clock.nanoTime();
         if (nowNs - previousNs > HICCUP_NS) {
