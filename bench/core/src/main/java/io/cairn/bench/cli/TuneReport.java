@@ -4,6 +4,7 @@ import io.cairn.bench.report.Caveats;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.tune.Decision;
 import io.cairn.bench.tune.Sample;
@@ -110,6 +111,9 @@ final class TuneReport {
         final List<String> caveats = new ArrayList<>();
         if (plan.runs() < Caveats.RUNS_MIN) {
             caveats.add(Caveats.FEW_RUNS);
+        }
+        if (MetricComparison.fewestCalls(runs.stream().flatMap(List::stream)) < MetricComparison.callsNeeded("p99")) {
+            caveats.add("a turn had too few calls to judge p99, so only p50 decided: lengthen --duration");
         }
         if (isQuick) {
             caveats.add("only a first look (--quick): run it without before you rely on the outcome");

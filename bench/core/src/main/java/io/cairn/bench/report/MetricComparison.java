@@ -44,7 +44,7 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
     }
 
     public Verdict verdict() {
-        if (calls < callsNeeded()) {
+        if (calls < callsNeeded(metric)) {
             return Verdict.TOO_FEW_CALLS;
         }
         if (!hasRanges()) {
@@ -59,7 +59,8 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         return advantage() > 1 ? Verdict.BETTER : Verdict.WORSE;
     }
 
-    private long callsNeeded() {
+    /** Returns how many calls each run needs for a verdict on the metric. */
+    public static long callsNeeded(final String metric) {
         return (long) CALLS_ABOVE_MIN * CALLS_PER_CALL_ABOVE.getOrDefault(metric, 0);
     }
 
@@ -111,7 +112,8 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
 
     /** Says how many calls the percentile lacks, or returns an empty string if it has enough. */
     String shortfall() {
-        return calls >= callsNeeded() ? "" : "a run had " + Figures.count(calls) + " calls, and " + metric + " needs " + Figures.count(callsNeeded());
+        return calls >= callsNeeded(metric) ? "" : "a run had " + Figures.count(calls) + " calls, and " + metric
+            + " needs " + Figures.count(callsNeeded(metric));
     }
 
     /** Returns both ranges, and says if they leave the comparison undecided. */
@@ -161,9 +163,9 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         return json;
     }
 
-    static MetricComparison fromJson(final String metric, final Map<?, ?> json, final int runs, final long calls) {
+    static MetricComparison fromJson(final String metric, final Map<?, ?> json, final int runs, final long callsOtherwise) {
         return new MetricComparison(metric, Spread.fromJson(json.get("cairn"), runs), Spread.fromJson(json.get("peer"), runs),
             json.containsKey(Baseline.GROUP_COMMIT) ? Spread.fromJson(json.get(Baseline.GROUP_COMMIT), runs) : null, TOLERANCE_IN_TURNS_PERCENT,
-            calls);
+            json.get("calls") instanceof final Number calls ? calls.longValue() : callsOtherwise);
     }
 }

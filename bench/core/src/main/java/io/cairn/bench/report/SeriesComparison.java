@@ -45,7 +45,7 @@ public record SeriesComparison(String series, String ownName, String otherName, 
             || !figures.values().stream().allMatch(Map.class::isInstance)) {
             throw new IllegalArgumentException(FIELD + ": each needs runs and figures");
         }
-        // The calls are counted in the runs, because files of earlier releases do not have them here.
+        // Files of earlier releases have the number of calls only in the runs.
         final long calls = MetricComparison.fewestCalls(document.runs().stream().flatMap(List::stream).filter(run ->
             Stream.of("cairn", "peer").anyMatch(side -> run.label().equals(json.get("series") + ", " + json.get(side)))));
         final List<MetricComparison> metrics = new ArrayList<>();

@@ -64,6 +64,7 @@ final class TuneCommandTest {
         final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
         assertEquals(2, document.results().size());
         assertEquals(2, document.runs().size());
+        assertTrue(text.contains("# a turn had too few calls to judge p99"), text);
         assertTrue(out.toString().contains("\nwarning: too few runs") && text.contains("\n# too few runs"), out + text);
         assertTrue(out.toString().contains("threading.mode stays auto, nothing else was tried"), out.toString());
         try (var left = Files.list(directory.resolve("data"))) {

@@ -86,8 +86,10 @@ final class VerdictTest {
     void shouldJudgeAPercentileOnlyFromEnoughCalls(final String metric, final long calls, final Verdict expected) {
         final Document document = report(metric, calls, List.of(100, 100, 100), List.of(400, 400, 400));
         final MetricComparison read = SeriesComparison.readAll(document).get(0).metrics().get(0);
+        final String released = Json.write(document.toJson()).replace("\"calls\"", "\"unknown\"");
 
         assertEquals(expected, read.verdict());
+        assertEquals(expected, SeriesComparison.readAll(Document.fromJson(Json.read(released))).get(0).metrics().get(0).verdict());
         assertEquals(expected == Verdict.BETTER ? "win" : "tie", read.toJson().get("verdict"));
         assertEquals(expected != Verdict.BETTER, TextReport.render(document).contains("a run had " + Figures.count(calls) + " calls"));
         assertEquals(expected == Verdict.BETTER, page(document).contains("×"));
