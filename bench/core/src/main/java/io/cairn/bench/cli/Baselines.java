@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 public final class Baselines implements AutoCloseable {
     private static final int RING_MESSAGE_BYTES = 64;
     private static final int FSYNCS_PER_SLICE = 300;
+    private static final long SLICE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long RING_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long RATE_SLICE_NS = TimeUnit.SECONDS.toNanos(1);
     /** Highest rate per second for the fixed-rate baselines. At higher rates the ring's two threads are never idle between messages. */
@@ -36,14 +37,12 @@ public final class Baselines implements AutoCloseable {
     private final FsyncBaseline fsync;
     private final ConcurrentFsync concurrentFsync;
     private final GroupCommits groupCommits;
+    private final long sliceMaxNs;
     private long rate;
 
-    public Baselines(final Path directory, final int recordBytes) {
-        this(directory, recordBytes, 1);
-    }
-
-    /** With two or more members, also measures the baseline for concurrent fsyncs by all members. */
-    Baselines(final Path directory, final int recordBytes, final int members) {
+    /** No slice is longer than a run, which takes {@code runNs}. With two or more members, concurrent fsyncs by all of them are measured too. */
+    public Baselines(final Path directory, final int recordBytes, final int members, final long runNs) {
+        sliceMaxNs = Math.max(runNs, SLICE_MIN_NS);
         groupCommits = new GroupCommits(directory, recordBytes);
         try {
             fsync = new FsyncBaseline(directory, recordBytes);
@@ -57,7 +56,7 @@ public final class Baselines implements AutoCloseable {
     void measureRate(final long ratePerSecond) {
         if (ratePerSecond <= RATE_MAX) {
             rate = ratePerSecond;
-            ring.measureAtRate(ratePerSecond, RATE_SLICE_NS);
+            ring.measureAtRate(ratePerSecond, Math.min(RATE_SLICE_NS, sliceMaxNs));
         }
     }
 
@@ -67,8 +66,8 @@ public final class Baselines implements AutoCloseable {
 
     /** Measures one slice of the ring, jitter and fsync baselines. The engine must be idle. */
     public void measureSlice() {
-        ring.measure(RING_SLICE_NS);
-        jitter.measure(JITTER_SLICE_NS);
+        ring.measure(Math.min(RING_SLICE_NS, sliceMaxNs));
+        jitter.measure(Math.min(JITTER_SLICE_NS, sliceMaxNs));
         try {
             fsync.measure(FSYNCS_PER_SLICE);
             if (concurrentFsync != null) {

@@ -124,7 +124,7 @@ final class ClusterCommand extends DirectoryCommand {
     /** Runs the {@code --join} and {@code --away} benchmarks. Baselines are measured before the members start and after they stop. */
     private Integer join(final DataDirectory directory) {
         final JoinMeasurement measurement;
-        try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()))) {
+        try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()), 1, durationNs)) {
             progress.show("baselines");
             meter.measureSlice();
             progress.show("starting " + cluster.members + " members");
@@ -150,7 +150,7 @@ final class ClusterCommand extends DirectoryCommand {
         final EmbeddedTarget target = newTarget(rig);
         final Histogram aeronRoundTrips = LatencyRecorder.newHistogram();
         try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()),
-            cluster.durability == Durability.GROUP ? (int) cluster.members : 1)) {
+            cluster.durability == Durability.GROUP ? (int) cluster.members : 1, durationNs)) {
             final LoadSession session = load(rig, target);
             WarmUp.untilCompiled(warmUpNs, () -> warmUp(session));
             for (int run = 1; run <= runs; run++) {
@@ -189,7 +189,7 @@ final class ClusterCommand extends DirectoryCommand {
             AeronBaseline aeron = new AeronBaseline(
                 driver.invoker(), driver.directory(), isIpc ? "aeron:ipc" : "aeron:udp?endpoint=127.0.0.1:" + port,
                 isIpc ? "aeron:ipc" : "aeron:udp?endpoint=127.0.0.1:" + (port + 1), MESSAGE_BYTES, roundTrips)) {
-            aeron.measure(AERON_SLICE_NS);
+            aeron.measure(Math.min(AERON_SLICE_NS, durationNs));
         }
     }
 
@@ -252,8 +252,8 @@ final class ClusterCommand extends DirectoryCommand {
         configuration.put("operationsMax", operationsMax);
         final Map<String, Object> more =
             Json.object("durabilityMeaning", cluster.durabilityMeaning(), "findings", cluster.withSpinningWarning(findings));
-        return new Document("cluster", cluster.profileName(), Figures.name(cluster.durability), configuration, MachineFacts.collect(directory.path()),
-            results, baselines, byRun, more);
+        return new Document("cluster", cluster.configuration.profileName(), Figures.name(cluster.durability), configuration,
+            MachineFacts.collect(directory.path()), results, baselines, byRun, more);
     }
 
     private List<String> findings(final List<Series> series, final List<Baseline> baselines) {

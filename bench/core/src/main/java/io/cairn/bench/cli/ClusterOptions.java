@@ -90,7 +90,8 @@ final class ClusterOptions {
     @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Random seed (default: ${DEFAULT-VALUE}).")
     long seed;
 
-    private EffectiveConfiguration configuration;
+    /** The members' configuration, set by {@link #check}. */
+    EffectiveConfiguration configuration;
 
     void check(final CommandLine commandLine, final long inFlight) {
         DataOptions.require(commandLine, members <= MEMBERS_MAX, "--members " + members + " is more than " + MEMBERS_MAX);
@@ -152,10 +153,6 @@ final class ClusterOptions {
                 + "), so commands can wait for milliseconds: set the idle.* keys to backoff, or use more cores");
         }
         return all;
-    }
-
-    String profileName() {
-        return configuration.profileName();
     }
 
     String durabilityMeaning() {

@@ -99,7 +99,7 @@ final class JoinMeasurement {
         final Result before = load.endPhase("before");
         progress.show("member " + joining + " joins");
         final long addedNs = System.nanoTime();
-        members.await(members.add(leader, joining, address));
+        members.add(leader, joining, address);
         awaitStatus(leader, status -> status.configuration().membership().isVoter(joining), "member " + joining + " to be promoted");
         join.put("seconds", (System.nanoTime() - addedNs) / 1e9);
         final Result meanwhile = load.endPhase("while a member joins");
@@ -107,7 +107,7 @@ final class JoinMeasurement {
         runWhilePolling(leader, durationNs);
         final Result after = load.endPhase("after it joined");
         load.stop();
-        join.putAll(JoinMembers.difference(sentBefore, members.transferCounters()));
+        join.putAll(members.transferredSince(sentBefore));
         join.put("p999Ratio", ratio(before, meanwhile));
         join.put("p999RatioAfter", ratio(before, after));
     }
@@ -162,7 +162,7 @@ final class JoinMeasurement {
         members.process(member).start();
         awaitStatus(member, status -> status.appliedIndex() >= atReturn.commitIndex(), "member " + member + " to come back");
         facts.put("seconds", (System.nanoTime() - startedNs) / 1e9);
-        facts.putAll(JoinMembers.difference(sentBefore, members.transferCounters()));
+        facts.putAll(members.transferredSince(sentBefore));
     }
 
     /**

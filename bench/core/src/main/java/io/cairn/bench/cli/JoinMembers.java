@@ -22,8 +22,10 @@ import java.util.stream.IntStream;
  */
 final class JoinMembers {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
-    private static final List<EngineCounter> TRANSFER_COUNTERS = List.of(EngineCounter.SNAPSHOTS_SENT, EngineCounter.SNAPSHOT_SENT_BYTES,
-        EngineCounter.INCREMENTS_SENT, EngineCounter.INCREMENT_SENT_BYTES);
+    /** The counters of snapshot transfers, by their names in the report. */
+    private static final List<Map.Entry<String, EngineCounter>> TRANSFER_COUNTERS = List.of(
+        Map.entry("snapshotsSent", EngineCounter.SNAPSHOTS_SENT), Map.entry("snapshotBytesSent", EngineCounter.SNAPSHOT_SENT_BYTES),
+        Map.entry("incrementsSent", EngineCounter.INCREMENTS_SENT), Map.entry("incrementBytesSent", EngineCounter.INCREMENT_SENT_BYTES));
 
     private final ProcessCluster rig;
     private final Runnable runLoad;
@@ -45,7 +47,7 @@ final class JoinMembers {
         return rig.client().administer(rig.processes().addresses().get(member), request, REQUEST_TIMEOUT);
     }
 
-    AdminReply await(final CompletableFuture<AdminReply> answer) {
+    private AdminReply await(final CompletableFuture<AdminReply> answer) {
         while (!answer.isDone()) {
             runLoad.run();
         }
@@ -57,12 +59,8 @@ final class JoinMembers {
     }
 
     int leader() {
-        for (int member = 0; member < count(); member++) {
-            if (process(member).isAlive() && status(member).role() == Role.LEADER) {
-                return member;
-            }
-        }
-        throw new BenchException("there is no leader");
+        return IntStream.range(0, count()).filter(member -> process(member).isAlive() && status(member).role() == Role.LEADER).findFirst()
+            .orElseThrow(() -> new BenchException("there is no leader"));
     }
 
     /** Takes a snapshot on each running member, one at a time because they share a disk. */
@@ -74,32 +72,24 @@ final class JoinMembers {
         }
     }
 
-    CompletableFuture<AdminReply> add(final int leader, final int member, final String address) {
-        return sendRequest(leader, AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, member, address)), false));
+    /** Asks the leader to add a member, and waits for its answer. */
+    void add(final int leader, final int member, final String address) {
+        await(sendRequest(leader, AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, member, address)), false)));
     }
 
     /** Returns the number and size of the full and incremental snapshots sent, summed over all members. */
     Map<String, Long> transferCounters() {
         final Map<String, Long> sent = new LinkedHashMap<>();
-        for (final EngineCounter counter : TRANSFER_COUNTERS) {
-            sent.put(name(counter), IntStream.range(0, count()).mapToLong(member -> rig.processes().counter(member, counter)).sum());
-        }
+        TRANSFER_COUNTERS.forEach(counter ->
+            sent.put(counter.getKey(), IntStream.range(0, count()).mapToLong(member -> rig.processes().counter(member, counter.getValue())).sum()));
         return sent;
     }
 
-    static Map<String, Object> difference(final Map<String, Long> before, final Map<String, Long> after) {
-        final Map<String, Object> difference = new LinkedHashMap<>();
-        after.forEach((name, value) -> difference.put(name, value - before.get(name)));
-        return difference;
-    }
-
-    private static String name(final EngineCounter counter) {
-        return switch (counter) {
-            case SNAPSHOTS_SENT -> "snapshotsSent";
-            case SNAPSHOT_SENT_BYTES -> "snapshotBytesSent";
-            case INCREMENTS_SENT -> "incrementsSent";
-            default -> "incrementBytesSent";
-        };
+    /** Returns how much each of the {@link #transferCounters} has grown. */
+    Map<String, Long> transferredSince(final Map<String, Long> before) {
+        final Map<String, Long> sent = transferCounters();
+        sent.replaceAll((name, value) -> value - before.get(name));
+        return sent;
     }
 
     /** Returns the last lines of each member's standard error. */

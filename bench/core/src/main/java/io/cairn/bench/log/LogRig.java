@@ -53,16 +53,15 @@ public final class LogRig implements AutoCloseable {
         this.payloadBytes = payloadBytes;
         recordBytes = BitUtil.align(RecordDescriptor.HEADER_LENGTH + payloadBytes, Long.BYTES);
         payload = new UnsafeBuffer(ByteBuffer.allocateDirect(Math.max(Long.BYTES, payloadBytes)));
-        log = new WriteAheadLog(new WalContext()
-            .dir(directory)
-            .storageIo(new MappedStorageIo())
-            .segmentBytes(SEGMENT_BYTES)
-            .forceMethod(SYNC_METHOD)
-            .segmentsAhead(segmentsAhead)
-            .recycledMax(segmentsAhead)
-            .conclude());
+        log = new WriteAheadLog(context(directory, segmentsAhead).forceMethod(SYNC_METHOD).conclude());
         allocator = new BackgroundLoop("log-allocator", PARK_NS, log.allocator()::doWork);
         index = log.lastIndex();
+    }
+
+    /** Returns the settings of a benchmark's log, which preallocates and keeps {@code segmentsAhead} segments. */
+    public static WalContext context(final Path directory, final int segmentsAhead) {
+        return new WalContext().dir(directory).storageIo(new MappedStorageIo()).segmentBytes(SEGMENT_BYTES).segmentsAhead(segmentsAhead)
+            .recycledMax(segmentsAhead);
     }
 
     /** Preallocates segments on the calling thread. The background threads must be stopped. */

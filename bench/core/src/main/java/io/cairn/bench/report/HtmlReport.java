@@ -113,15 +113,11 @@ public final class HtmlReport {
         for (final Result result : measured) {
             final Latency median = document.medianLatency(result);
             out.append("<div class=\"card\"><h2>").append(escape(result.label())).append("</h2><p class=\"big\">")
-                .append(figure(median.p50())).append(" <span>median</span></p><p class=\"small\">p99 ").append(Figures.nanos(median.p99()))
+                .append(Figures.nanos(median.p50()).replace(" ", "<small>")).append("</small> <span>median</span></p><p class=\"small\">p99 ")
+                .append(Figures.nanos(median.p99()))
                 .append(" · slowest of all runs ").append(Figures.nanos(result.latency().max())).append("</p></div>\n");
         }
         out.append("</section>\n");
-    }
-
-    private static String figure(final long nanos) {
-        final String[] parts = Figures.nanos(nanos).split(" ");
-        return parts[0] + "<small>" + escape(parts[1]) + "</small>";
     }
 
     private void settings() {

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Injects faults into a cluster of real processes under load, and then verifies the outcome. Every acknowledged write must be applied exactly once,
@@ -237,7 +238,8 @@ public final class Torture {
         String seen = "no status";
         do {
             try {
-                seen = status(cluster);
+                seen = MemberProcess.runCli(
+                    Stream.concat(Stream.of("cluster", "status", "--digest", "--json"), cluster.toolArguments().stream()).toList());
                 final String digest = commonDigest(seen, cluster.members().size());
                 if (digest != null) {
                     return digest;
@@ -264,12 +266,6 @@ public final class Torture {
             leaders += "LEADER".equals(member.get("role")) ? 1 : 0;
         }
         return memberCount == members.size() && digests.size() == 1 && leaders == 1 ? digests.iterator().next().toString() : null;
-    }
-
-    private static String status(final TortureCluster cluster) throws IOException {
-        final List<String> arguments = new ArrayList<>(List.of("cluster", "status", "--digest", "--json"));
-        arguments.addAll(cluster.toolArguments());
-        return MemberProcess.runCli(arguments);
     }
 
     /** Stops each member with SIGTERM, and reports any that had already exited or does not exit cleanly. */

@@ -122,7 +122,7 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
 
     private Outcome operate(final KeyValueStore store) {
         final int drawn = random.nextInt(100);
-        final String register = register(random.nextInt(REGISTERS));
+        final String register = "register-" + random.nextInt(REGISTERS);
         if (drawn < 25 || type == Type.READER) {
             return record(store, Kind.GET, register, null, null);
         }
@@ -136,10 +136,10 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
             return record(store, Kind.DELETE, register, null, null);
         }
         if (drawn < 75) {
-            return record(store, Kind.INCR, counter(random.nextInt(COUNTERS)), null, null);
+            return record(store, Kind.INCR, "counter-" + random.nextInt(COUNTERS), null, null);
         }
         if (drawn < 80) {
-            return record(store, Kind.GET, counter(random.nextInt(COUNTERS)), null, null);
+            return record(store, Kind.GET, "counter-" + random.nextInt(COUNTERS), null, null);
         }
         return record(store, Kind.INCR, "once-" + number + "-" + uniqueKeyCount++, null, null);
     }
@@ -184,14 +184,6 @@ final class TortureClient implements Runnable, ProgressCheck.Survivor {
             case ReplyStatus.UNAVAILABLE, ReplyStatus.BACK_PRESSURED, ReplyStatus.NOT_LEADER -> Outcome.REFUSED;
             default -> Outcome.UNKNOWN;
         };
-    }
-
-    static String register(final int at) {
-        return "register-" + at;
-    }
-
-    static String counter(final int at) {
-        return "counter-" + at;
     }
 
     static byte[] bytes(final String text) {

@@ -141,7 +141,7 @@ final class PeersCommand extends DirectoryCommand {
         final DataDirectory directory, final Path place, final Suite suite, final List<Peer> peers, final PeersPlan plan) throws IOException {
         final PeersRun run;
         final List<Baseline> floors;
-        try (Baselines meter = new Baselines(directory.path(), plan.recordBytes())) {
+        try (Baselines meter = new Baselines(directory.path(), plan.recordBytes(), 1, plan.durationNs())) {
             run = new PeersRun(plan, place, progress::show, meter::measureSlice);
             run.afterRound(results -> meter.groupCommits().measureAtRatesOf(results, null, plan.durationNs()));
             run.run(peers, selection.durabilities());

@@ -146,7 +146,8 @@ final class RunCommand extends DirectoryCommand {
 
     private Integer measure(final Workload workload, final Map<String, SharedStore> stores, final DataDirectory directory) throws IOException {
         final Path place = directory.scratch("run-bench");
-        try (Baselines floors = new Baselines(directory.path(), Math.min(workload.valueSizes().meanBytes(), BASELINE_RECORD_BYTES_MAX));
+        final int recordBytes = Math.min(workload.valueSizes().meanBytes(), BASELINE_RECORD_BYTES_MAX);
+        try (Baselines floors = new Baselines(directory.path(), recordBytes, 1, workload.durationNs());
             TimelineRecorder timelines = isWithoutTimeline ? TimelineRecorder.off() : TimelineRecorder.start()) {
             final List<WorkloadPeer> turns = new ArrayList<>();
             stores.forEach((name, store) -> turns.add(

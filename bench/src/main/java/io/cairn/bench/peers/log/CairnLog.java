@@ -3,9 +3,7 @@ package io.cairn.bench.peers.log;
 import io.cairn.bench.log.LogRig;
 import io.cairn.bench.peers.PeersPlan;
 import io.cairn.wal.ForceMethod;
-import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.BitUtil;
@@ -19,7 +17,6 @@ import java.nio.file.Path;
  * write and sync methods as the engine does for {@code os} and {@code group} durability.
  */
 final class CairnLog implements RecordLog {
-    private static final int SEGMENT_BYTES = 64 << 20;
     private static final int TERM = 1;
 
     private final int segments;
@@ -31,28 +28,20 @@ final class CairnLog implements RecordLog {
         // Size the log for the warm-ups and measurements of all three phases: closed loop, open loop and throughput.
         final long records = 4 * plan.operationsMax();
         final long recordBytes = BitUtil.align(RecordDescriptor.HEADER_LENGTH + plan.recordBytes(), Long.BYTES);
-        segments = (int) (records * recordBytes / SEGMENT_BYTES) + 2;
+        segments = (int) (records * recordBytes / LogRig.SEGMENT_BYTES) + 2;
     }
 
     @Override
     public String configuration() {
-        return "WriteAheadLog, segments of " + (SEGMENT_BYTES >> 20) + " MiB prepared ahead, CRC32C of each record, one publish() for each record "
-            + "or group, forced: pwrite and fdatasync";
+        return "WriteAheadLog, segments of " + (LogRig.SEGMENT_BYTES >> 20) + " MiB prepared ahead, CRC32C of each record, one publish() "
+            + "for each record or group, forced: pwrite and fdatasync";
     }
 
     @Override
     public void open(final Path directory, final boolean shouldSync) {
         isSynced = shouldSync;
-        final int ahead = isSynced ? 1 : segments;
-        log = new WriteAheadLog(new WalContext()
-            .dir(directory)
-            .storageIo(new MappedStorageIo())
-            .segmentBytes(SEGMENT_BYTES)
-            .forceMethod(isSynced ? ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE)
-            .segmentsAhead(ahead)
-            .recycledMax(ahead)
-            .prepareInline(true)
-            .conclude());
+        log = new WriteAheadLog(LogRig.context(directory, isSynced ? 1 : segments)
+            .forceMethod(isSynced ? ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE).prepareInline(true).conclude());
         index = log.lastIndex();
         LogRig.prepare(log);
     }

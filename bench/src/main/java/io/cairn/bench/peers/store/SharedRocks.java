@@ -101,7 +101,7 @@ public final class SharedRocks implements PeerStore {
 
     @Override
     public void finishLoad() throws RocksDBException {
-        rocks.db().compactRange();
+        compact();
     }
 
     @Override

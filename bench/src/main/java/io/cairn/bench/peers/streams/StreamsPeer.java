@@ -12,7 +12,6 @@ import io.cairn.bench.peers.SustainedLoad;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
 import io.cairn.streams.CairnStores;
-import org.agrona.DirectBuffer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KafkaStreams;
@@ -174,7 +173,7 @@ public final class StreamsPeer extends Peer {
 
     private void put(final int number) {
         task.input(++valueVersion);
-        store.put(key(number), copy(bytes.value(number, valueVersion)));
+        store.put(key(number), bytes.value(number, valueVersion).byteArray().clone());
         if (valueVersion % PUTS_PER_TIMER_CHECK == 0 && System.nanoTime() - committedNs >= intervalNs) {
             store.commit(Map.of(CHANGELOG, valueVersion));
             committedNs = System.nanoTime();
@@ -185,19 +184,14 @@ public final class StreamsPeer extends Peer {
         final List<KeyValue<byte[], byte[]>> batch = new ArrayList<>(records);
         for (int i = 0; i < records; i++) {
             final int number = (int) (KeyBytes.mix(++valueVersion) >>> 1) % plan.keys();
-            batch.add(KeyValue.pair(copy(bytes.key(Math.abs(number))), copy(bytes.value(Math.abs(number), valueVersion))));
+            batch.add(KeyValue.pair(
+                bytes.key(Math.abs(number)).byteArray().clone(), bytes.value(Math.abs(number), valueVersion).byteArray().clone()));
         }
         task.restore(batch, valueVersion);
     }
 
     private Bytes key(final int number) {
-        return Bytes.wrap(copy(bytes.key(number)));
-    }
-
-    private static byte[] copy(final DirectBuffer from) {
-        final byte[] copy = new byte[from.capacity()];
-        from.getBytes(0, copy);
-        return copy;
+        return Bytes.wrap(bytes.key(number).byteArray().clone());
     }
 
     @Override
