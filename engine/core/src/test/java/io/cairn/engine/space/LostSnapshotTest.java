@@ -1,9 +1,12 @@
 package io.cairn.engine.space;
 
 import io.cairn.engine.EngineAccess;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -50,6 +53,31 @@ final class LostSnapshotTest {
 
             rig.stop(leader);
             rig.overwrite(10, KEYS);
+            rig.verify();
+        }
+    }
+
+    @Test
+    void shouldKeepItsLogIfTheSnapshotWouldNotFitEvenWithoutIt() {
+        try (VolumeRig rig = new VolumeRig(3, VOLUME_BYTES).set("snapshot.fallback", "false").set("log.trailing.bytes", "256k")
+            .set("error.log.size", "256k").launch()) {
+            rig.load(4 * KEYS);
+            final int follower = (rig.leader() + 1) % 3;
+            rig.verify();
+            rig.await(rig.members[follower].takeSnapshot());
+            rig.driveFor(200);
+            rig.stop(follower);
+            loseSnapshotsAndRoom(rig.disks[follower]);
+
+            rig.launch(follower);
+            final WriteAheadLog log = EngineAccess.log(rig.members[follower]);
+            final long firstIndex = log.firstIndex();
+            assertTrue(log.sizeBytesBefore(log.lastIndex()) > 0, rig::describe);
+            rig.driveUntil("it asks for space", () -> EngineInternals.errors(rig.members[follower]).toString().contains("add space if this repeats"));
+            rig.driveFor(1_000);
+            assertEquals(firstIndex, log.firstIndex());
+
+            rig.disks[follower].capacityBytes(VOLUME_BYTES);
             rig.verify();
         }
     }

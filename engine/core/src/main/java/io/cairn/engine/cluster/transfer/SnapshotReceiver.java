@@ -56,8 +56,12 @@ public final class SnapshotReceiver implements AutoCloseable {
             return false;
         }
 
-        /** Called with the last snapshot of that chain. The transfer is then refused, and the sender begins another. */
-        default void makeRoom(final SnapshotManifest offered) {
+        /**
+         * Called with the last snapshot of that chain, and the bytes of the chain that this node lacks. The transfer is then refused, and the sender
+         * begins another. Returns true if the host discards its log.
+         */
+        default boolean makeRoom(final SnapshotManifest offered, final long missingBytes) {
+            return false;
         }
     }
 
@@ -83,6 +87,8 @@ public final class SnapshotReceiver implements AutoCloseable {
     private State state = State.IDLE;
     private byte[] manifestText;
     private TransferSink sink;
+    /** The size of the chain's snapshots that were offered so far, without those that the store has. */
+    private long missingBytes;
     private long received;
     private long ackedPosition;
     private long ackedNs;
@@ -280,14 +286,15 @@ public final class SnapshotReceiver implements AutoCloseable {
         if (manifest.lengthBytes() != offer.limit - offer.manifestLength || isLastItem() && manifest.index() != offer.index) {
             throw new SnapshotException("the received manifest does not match what was announced");
         }
+        missingBytes = (offer.item == 0 ? 0 : missingBytes) + (store.contains(manifest) ? 0 : manifest.lengthBytes());
         if (!isLastItem() && (store.contains(manifest) || host.needsRoom())) {
             isDoneDue = true;
             return;
         }
         if (host.needsRoom()) {
-            host.makeRoom(manifest);
-            throw new SnapshotException("the snapshot " + manifest.name() + " does not fit beside this member's log, which cannot be applied "
-                + "without it: the log up to entry " + manifest.index() + " is discarded, and the snapshot is received again");
+            final boolean discardsLog = host.makeRoom(manifest, missingBytes);
+            throw new SnapshotException("the snapshot " + manifest.name() + " found no room for " + missingBytes + " bytes, and is received again; " +
+                (discardsLog ? "log segments that it replaces are deleted first" : "add space if this repeats"));
         }
         sink = new SnapshotTransferSink(manifest, store.install(manifest, offer.index, isLastItem()));
     }

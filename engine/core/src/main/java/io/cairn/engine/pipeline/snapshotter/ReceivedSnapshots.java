@@ -216,10 +216,14 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         return noSpaceCount >= REFUSALS_BEFORE_DISCARD && owner.hasLogGap() && mayPublish() && log.sizeBytesBefore(positions.appended.get() + 1) > 0;
     }
 
+    /** The log is one of the cluster's copies of its entries, so it is discarded only if that is both necessary and enough. */
     @Override
-    public void makeRoom(final SnapshotManifest offered) {
+    public boolean makeRoom(final SnapshotManifest offered, final long missingBytes) {
         noSpaceCount = 0;
-        installs.discardUpTo = offered;
+        final long lackingBytes = missingBytes + store.upkeep().overheadBytes() - positions.space.freeBytes;
+        final boolean helps = lackingBytes > 0 && lackingBytes <= storage.log().diskBytes();
+        installs.discardUpTo = helps ? offered : null;
+        return helps;
     }
 
     private int awaitInstallation(final long nowNs) {
