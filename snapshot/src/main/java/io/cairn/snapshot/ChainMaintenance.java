@@ -51,26 +51,16 @@ final class ChainMaintenance {
         final long[] needed = new long[chain.size()];
         needed[0] = unchangedBytes;
         final CleaningPace pace = measure(chain, index, needed, changedPages);
-        final boolean isCheap = (pace.changedBytes + (isInMemory ? pace.logAndMachineBytes : 0)) * 100 >
-            (pace.changedBytes + unchangedBytes) * context.incrementPercentMax();
+        final boolean isCheap = (pace.changedBytes() + (isInMemory ? pace.logAndMachineBytes() : 0)) * 100 >
+            (pace.changedBytes() + unchangedBytes) * context.incrementPercentMax();
         final boolean hasCleaning = formatVersion >= SnapshotLayout.RECORDS_VERSION;
-        final long spaceBytes = hasCleaning ? pace.copyBytesMax : freeBytes(base, changedPages);
+        final long spaceBytes = hasCleaning ? pace.copyBytesMax() : freeBytes(base, changedPages);
         final boolean isAffordable = unchangedBytes <= spaceBytes && (!isClosing || unchangedBytes <= stepBytes());
         if (hasCleaning) {
             return context.chainMax() == 0 || isCheap && isAffordable;
         }
-        if (chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX)) {
-            return true;
-        }
-        if (!isAffordable) {
-            return false;
-        }
-        return isCheap || pace.compactedCount > 0 || pace.isWasteful(context.smallStateBytes());
-    }
-
-    /** Chooses how much a snapshot copies from older files in addition to its changed pages. */
-    CleaningPace.Choice chooseCleaning(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
-        return measure(chain, index, neededBytes, changedPages).choose();
+        final boolean isTooLong = chain.size() > Math.min(context.chainMax(), SnapshotCatalog.CHAIN_LENGTH_MAX);
+        return isTooLong || isAffordable && (isCheap || pace.compactedCount() > 0 || pace.isWasteful(context.smallStateBytes()));
     }
 
     /**
@@ -83,31 +73,27 @@ final class ChainMaintenance {
         final CleaningPace pace = measure(chain, top.index(), neededBytes, 0);
         final long allBytes = Arrays.stream(neededBytes).sum();
         final boolean hasRecords = top.layout().header().hasRecords();
-        final long roomBytes = hasRecords ? CleaningPace.peakSpaceBytes(pace.storedBytes, neededBytes) : allBytes;
-        final long freeBytes = pace.copyBytesMax == 0 ? 0 : freeBytes(top, 0);
+        final long roomBytes = hasRecords ? CleaningPace.peakSpaceBytes(pace.storedBytes(), neededBytes) : allBytes;
+        final long freeBytes = pace.copyBytesMax() == 0 ? 0 : freeBytes(top, 0);
         if (roomBytes > freeBytes || allBytes > 0 && freeBytes == 0) {
             throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(),
                 "cleaning needs " + roomBytes + " free bytes beside the reserve of the volume: delete data or make room");
         }
         // A small state is rewritten as one full snapshot instead of in several steps.
-        return !hasRecords || allBytes <= Math.min(stepBytes(), pace.copyBytesMax) ? new CleaningPace.Choice(allBytes, 0) : pace.choose();
+        return !hasRecords || allBytes <= Math.min(stepBytes(), pace.copyBytesMax()) ? new CleaningPace.Choice(allBytes, 0) : pace.choose();
     }
 
-    private CleaningPace measure(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
+    /** Measures the chain for a snapshot that still needs {@code neededBytes} of each of its elements, oldest first. */
+    CleaningPace measure(final List<SnapshotManifest> chain, final long index, final long[] neededBytes, final int changedPages) {
         final SnapshotManifest base = chain.get(0);
-        final CleaningPace pace = new CleaningPace();
-        pace.storedBytes = storedBytes(chain);
-        pace.liveBytes = neededBytes;
-        pace.changedBytes = estimatedBytes(base, changedPages);
-        final double stateBytes = Arrays.stream(neededBytes).sum() + pace.changedBytes;
-        pace.pageBytes = (long)(stateBytes * base.liveBytes() / Math.max(1, base.liveStoredBytes()));
-        pace.logBytes = logBytes(index);
-        pace.logAndMachineBytes = Math.max(0, pace.logBytes - logBytes(base.index())) / 2 + base.machineBytes();
-        pace.copyBytesMax = Math.min(copyBytesMax, freeBytes(base, changedPages));
-        pace.stepBytes = isClosing ? 0 : stepBytes();
-        pace.compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
-        pace.lengthMax = (int)Math.max(context.chainMax(), Math.min(longChainMax, stateBytes * FILES_PER_STEP / stepBytes()));
-        return pace;
+        final long changedBytes = estimatedBytes(base, changedPages);
+        final double stateBytes = Arrays.stream(neededBytes).sum() + changedBytes;
+        final long pageBytes = (long)(stateBytes * base.liveBytes() / Math.max(1, base.liveStoredBytes()));
+        final long logAndMachineBytes = Math.max(0, logBytes(index) - logBytes(base.index())) / 2 + base.machineBytes();
+        final int compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
+        final int lengthMax = (int)Math.max(context.chainMax(), Math.min(longChainMax, stateBytes * FILES_PER_STEP / stepBytes()));
+        return new CleaningPace(storedBytes(chain), neededBytes, changedBytes, pageBytes, logAndMachineBytes, logBytes(index),
+            Math.min(copyBytesMax, freeBytes(base, changedPages)), isClosing ? 0 : stepBytes(), compactedCount, lengthMax);
     }
 
     /** Returns the free space that remains on the volume after writing the changed pages and the state machine's files. */
@@ -120,7 +106,7 @@ final class ChainMaintenance {
         return Math.max(1, STEP_FACTOR * Math.min(context.smallStateBytes(), Long.MAX_VALUE / 16));
     }
 
-    private static long[] storedBytes(final List<SnapshotManifest> chain) {
+    static long[] storedBytes(final List<SnapshotManifest> chain) {
         return Cleaning.oldestFirst(chain.stream().mapToLong(SnapshotManifest::contentBytes).toArray());
     }
 
@@ -164,23 +150,11 @@ final class ChainMaintenance {
     }
 
     /**
-     * Returns the free space needed to clean a whole chain.
-     *
-     * @throws RuntimeException if a page index cannot be read.
-     */
-    long cleaningSpaceBytes(final List<SnapshotManifest> chain) {
-        Cleaning.updateUsage(usage, chain);
-        return CleaningPace.peakSpaceBytes(storedBytes(chain), Cleaning.oldestFirst(usage.liveBytes()));
-    }
-
-    /**
      * Returns the peak free space that a compaction needs while it keeps a fallback, up to the point where it has freed more than it wrote. Each
      * cleaned snapshot becomes the fallback, which frees only the files older than its own chain. The result depends on the files alone, so it
      * includes the progress of an interrupted compaction.
      */
-    long spaceWithFallbackBytes(final List<SnapshotManifest> chain, final boolean countsLog) {
-        Cleaning.updateUsage(usage, chain);
-        final long[] liveBytes = Cleaning.oldestFirst(usage.liveBytes());
+    long spaceWithFallbackBytes(final List<SnapshotManifest> chain, final long[] liveBytes, final boolean countsLog) {
         final List<SnapshotManifest> all = catalog.withParts();
         long neededBytes = 0;
         long copiedBytes = 0;

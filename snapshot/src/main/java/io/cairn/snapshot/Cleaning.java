@@ -24,6 +24,10 @@ import java.util.stream.IntStream;
  * on the Snapshotter.
  */
 final class Cleaning implements PageProvider, AutoCloseable {
+    /** The pages that {@link #open} has chosen, and their stored size. */
+    final PageBitmap copied = new PageBitmap();
+    long copiedBytes;
+
     private final SnapshotContext context;
     private final ChainUsage usage;
     /** The base chain, newest snapshot first. The arrays of this class use the same order. */
@@ -31,9 +35,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
     private final PageBitmap live;
     private final PageBitmap stored;
     private final long[] keptBytes;
-    private final PageBitmap copied = new PageBitmap();
     private final Span traceSpan = new Span(Operation.CLEANING);
-    private long copiedBytes;
     private SnapshotChain sources;
     private ChainPages pages;
 
@@ -120,18 +122,6 @@ final class Cleaning implements PageProvider, AutoCloseable {
         manifest.base = needed.length == 0 ? null : ManifestText.reference(chain.get(needed[0]));
         manifest.oldest = needed.length == 0 ? null : chain.get(needed[needed.length - 1]).name();
         manifest.liveRecordBytes = Arrays.stream(keptBytes).sum();
-    }
-
-    long copiedBytes() {
-        return copiedBytes;
-    }
-
-    PageBitmap copiedPages() {
-        return copied;
-    }
-
-    boolean contains(final int pageId) {
-        return copied.contains(pageId);
     }
 
     /** @throws DamagedChainException if the page is damaged. */

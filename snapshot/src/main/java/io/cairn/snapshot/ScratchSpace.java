@@ -4,17 +4,7 @@ import io.cairn.snapshot.cache.RemovedFiles;
 import io.cairn.wal.io.StorageFile;
 
 /** Gives {@link RemovedFiles} access to the store's catalog and disk space. Runs on the store's thread. */
-final class ScratchSpace implements RemovedFiles.Store {
-    private final SnapshotContext context;
-    private final SnapshotInventory inventory;
-    private final SnapshotUpkeep maintenance;
-
-    ScratchSpace(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance) {
-        this.context = context;
-        this.inventory = inventory;
-        this.maintenance = maintenance;
-    }
-
+record ScratchSpace(SnapshotContext context, SnapshotInventory inventory, SnapshotUpkeep maintenance) implements RemovedFiles.Store {
     @Override
     public boolean isRemoved(final String snapshot) {
         return maintenance.isRemoved(snapshot);
@@ -24,7 +14,7 @@ final class ScratchSpace implements RemovedFiles.Store {
     @Override
     public long availableBytes() {
         final long freeBytes = context.usableBytes() - context.spaceReserveBytes() - maintenance.unwrittenBytes();
-        return Math.min(maintenance.scratchBytesMax(), freeBytes / 2);
+        return Math.min(maintenance.scratchBytesMax, freeBytes / 2);
     }
 
     @Override
@@ -40,7 +30,7 @@ final class ScratchSpace implements RemovedFiles.Store {
 
     @Override
     public void onWritten(final long bytes) {
-        maintenance.onWritten(bytes);
+        maintenance.writtenBytes += bytes;
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.PlanLimits;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.snapshot.plan.Reason;
-import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.snapshot.plan.WriteLimit;
 
 /**
  * Decides when the next snapshot is due. The triggers are entry count, log bytes, log bytes relative to the last snapshot's size, elapsed time, and
@@ -43,10 +43,8 @@ public final class SnapshotPolicy {
         REPLAY
     }
 
-    private final PlanLimits limits;
-    private final SnapshotHistory history;
     private final Planner planner;
-    private final Measurements now;
+    private final Measurements input;
 
     /**
      * Validates the settings and creates a policy.
@@ -55,16 +53,17 @@ public final class SnapshotPolicy {
      * @throws IllegalArgumentException if a setting is invalid.
      */
     public SnapshotPolicy(final Settings settings, final long nowNs) {
-        limits = new PlanLimits(
+        final PlanLimits limits = new PlanLimits(
             notNegative("entries", settings.entries), notNegative("bytes", settings.bytes), (int)notNegative("ratioPercent", settings.ratioPercent),
-            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, false, false, false);
+            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, false, false, false,
+            settings.backOffMinNs, settings.backOffMaxNs);
         if (settings.backOffMaxNs < notNegative("backOffMinNs", settings.backOffMinNs)) {
             throw new IllegalArgumentException(
                 "backOffMaxNs=" + settings.backOffMaxNs + " is below backOffMinNs=" + settings.backOffMinNs + ": give at least the same value");
         }
-        planner = new Planner(limits);
-        now = planner.now;
-        history = new SnapshotHistory(settings.backOffMinNs, settings.backOffMaxNs, nowNs);
+        planner = new Planner(limits, new WriteLimit());
+        input = planner.input;
+        planner.onRestored(0, 0, 0, nowNs);
     }
 
     /**
@@ -75,8 +74,8 @@ public final class SnapshotPolicy {
      * @param snapshotBytes the size of the snapshot and its chain, or 0 if there is none.
      */
     public void restored(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        history.onRestored(index, logBytes, snapshotBytes, nowNs);
-        now.isFailing = false;
+        planner.onRestored(index, logBytes, snapshotBytes, nowNs);
+        input.isFailing = false;
     }
 
     /**
@@ -89,7 +88,7 @@ public final class SnapshotPolicy {
      * @param nowNs the current monotonic time.
      */
     public void countsSince(final long sinceMs, final long epochMs, final long nowNs) {
-        history.backdate(sinceMs, epochMs, limits.intervalNs(), nowNs);
+        planner.backdate(sinceMs, epochMs, nowNs);
     }
 
     /**
@@ -97,7 +96,7 @@ public final class SnapshotPolicy {
      * triggers again.
      */
     public void newest(final long index) {
-        history.lowerNewestIndex(index);
+        planner.lowerNewestIndex(index);
     }
 
     /** Sets whether the log is out of space, which makes a snapshot due so that the log can be compacted. */
@@ -107,7 +106,7 @@ public final class SnapshotPolicy {
 
     /** Sets whether dirty pages have filled their share of the page cache, which makes a snapshot due. */
     public void dirty(final boolean value) {
-        now.isCacheDirty = value;
+        input.isCacheDirty = value;
     }
 
     /**
@@ -115,17 +114,17 @@ public final class SnapshotPolicy {
      * progress.
      */
     public void shortenReplay() {
-        now.isFailing = true;
+        input.isFailing = true;
     }
 
     /** Returns the value last passed to {@link #dirty(boolean)}. */
     public boolean isDirty() {
-        return now.isCacheDirty;
+        return input.isCacheDirty;
     }
 
     /** Requests a snapshot as soon as none is in progress. The request is dropped if nothing was applied since the last snapshot. */
     public void demand() {
-        history.request();
+        planner.requestSnapshot();
     }
 
     /**
@@ -134,8 +133,7 @@ public final class SnapshotPolicy {
      * @param logBytes the total bytes ever appended to the log.
      */
     public Trigger evaluate(final long appliedIndex, final long logBytes, final long nowNs) {
-        history.measure(appliedIndex, logBytes, nowNs, now.isCacheDirty, now);
-        planner.plan();
+        planner.plan(appliedIndex, logBytes, nowNs);
         final Plan plan = planner.plan;
         if (plan.action != Plan.Action.SNAPSHOT) {
             return Trigger.NONE;
@@ -145,7 +143,7 @@ public final class SnapshotPolicy {
 
     /** Records that a snapshot has started, which satisfies all requests so far. No trigger fires until it is published, fails or is cancelled. */
     public void begun() {
-        history.onStarted();
+        planner.onStarted();
     }
 
     /**
@@ -156,23 +154,23 @@ public final class SnapshotPolicy {
      * @param snapshotBytes the size of its files and those of its chain.
      */
     public void published(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        history.onPublished(index, logBytes, snapshotBytes, nowNs);
-        now.isFailing = false;
+        planner.onPublished(index, logBytes, snapshotBytes, nowNs);
+        input.isFailing = false;
     }
 
     /** Records that a snapshot failed, and starts the backoff. */
     public void failed(final long nowNs) {
-        history.onFailed(nowNs);
+        planner.onFailed(nowNs);
     }
 
     /** Records that a snapshot was cancelled, which causes no backoff. */
     public void cancelled() {
-        history.onCancelled();
+        planner.onCancelled();
     }
 
     /** Returns the number of consecutive failed snapshots. */
     public int failures() {
-        return history.failures();
+        return planner.failures();
     }
 
     private static long notNegative(final String name, final long value) {

@@ -55,7 +55,7 @@ final class SnapshotRewrite {
         final SnapshotManifest.Builder manifest = describeSameState(top, buffers.stored().cardinality());
         manifest.createdMs = inventory.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
         cleaning.setChainBounds(manifest);
-        build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes() + top.machineBytes());
+        build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes + top.machineBytes());
         build.open();
     }
 
@@ -97,7 +97,7 @@ final class SnapshotRewrite {
     }
 
     long bytesExpected() {
-        return cleaning.copiedBytes() + top.machineBytes();
+        return cleaning.copiedBytes + top.machineBytes();
     }
 
     /**

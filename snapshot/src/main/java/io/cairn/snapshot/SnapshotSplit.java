@@ -94,7 +94,7 @@ final class SnapshotSplit {
         }
 
         void write(final Cleaning cleaning) {
-            buffers.stored().copyFrom(cleaning.copiedPages());
+            buffers.stored().copyFrom(cleaning.copied);
             final SnapshotManifest.Builder manifest = SnapshotRewrite.describeSameState(top, buffers.stored().cardinality());
             manifest.createdMs = previous.createdMs() + 1;
             cleaning.setChainBounds(manifest);
@@ -102,7 +102,7 @@ final class SnapshotSplit {
             manifest.oldest = isLast && first != null ? first.name() : manifest.oldest;
             manifest.base = isLast && first == null ? null : ManifestText.reference(previous);
             manifest.liveRecordBytes += copiedBytes;
-            final SnapshotBuild build = new SnapshotBuild(target, buffers, manifest, cleaning.copiedBytes());
+            final SnapshotBuild build = new SnapshotBuild(target, buffers, manifest, cleaning.copiedBytes);
             try {
                 build.open();
                 for (int written = build.pagesSlice(cleaning); written >= 0; written = build.pagesSlice(cleaning)) {
@@ -114,7 +114,7 @@ final class SnapshotSplit {
                 throw failure;
             }
             first = first == null ? previous : first;
-            copiedBytes += cleaning.copiedBytes();
+            copiedBytes += cleaning.copiedBytes;
             progress.onCopied(top.name(), isLast ? top.liveStoredBytes() : Math.min(copiedBytes, top.liveStoredBytes()), top.liveStoredBytes());
         }
     }

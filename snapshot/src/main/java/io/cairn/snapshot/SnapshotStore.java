@@ -410,12 +410,12 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Returns how many snapshots retention has deleted since the store was opened. Thread-safe. */
     public long removedCount() {
-        return maintenance.removedCount();
+        return maintenance.removedCount;
     }
 
     /** Returns how many compaction steps have completed since the store was opened. Thread-safe. */
     public long mergedCount() {
-        return maintenance.mergedCount();
+        return maintenance.rewriteCount;
     }
 
     /** Returns the number of background failures and damage reports since the store was opened; see also {@link #lastError()}. Thread-safe. */

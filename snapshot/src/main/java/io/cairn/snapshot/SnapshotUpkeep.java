@@ -6,8 +6,8 @@ import io.cairn.snapshot.cache.PinnedSpace;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.plan.CleaningPace;
 import io.cairn.snapshot.plan.DiskBudget;
-import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 
@@ -34,6 +34,13 @@ public final class SnapshotUpkeep {
     private static final int READ_FAILURES_MAX = 3;
 
     final ChainMaintenance chain;
+    /** The writer of the snapshot in progress, or null. {@link StoreWrites} sets it. */
+    SnapshotWriter writer;
+    long scratchBytesMax = Long.MAX_VALUE;
+    /** Includes the copies of pinned pages to scratch files. */
+    volatile long writtenBytes;
+    volatile long removedCount;
+    volatile long rewriteCount;
 
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
@@ -42,7 +49,6 @@ public final class SnapshotUpkeep {
     private final Set<String> undeletable = new HashSet<>();
     private final PinnedSpace pinnedSpace = new PinnedSpace(this::isRemoved);
 
-    private SnapshotWriter writer;
     private SnapshotRewrite rewrite;
     private String failedRewriteName;
     /** Damage that has been detected but not yet handled. It is quarantined once no snapshot is being written. */
@@ -54,12 +60,8 @@ public final class SnapshotUpkeep {
     private long checkedChangeCount = NOT_CHECKED;
     private long measuredChangeCount = -1;
     private boolean isLogOnOtherVolume;
-    private long scratchBytesMax = Long.MAX_VALUE;
     private long cleaningSpaceBytes;
     private long roomBesideFallbackBytes;
-    private volatile long removedCount;
-    private volatile long rewriteCount;
-    private volatile long writtenBytes;
     private volatile long copiedBytes;
 
     SnapshotUpkeep(final SnapshotContext context, final SnapshotInventory inventory) {
@@ -97,20 +99,6 @@ public final class SnapshotUpkeep {
         while (rewrite == null && removeOne()) {
             continue;
         }
-    }
-
-    /** @param value the writer of the snapshot in progress, or null once it has ended. */
-    void setWriter(final SnapshotWriter value) {
-        writer = value;
-    }
-
-    boolean isWriting(final String name) {
-        return writer != null && name.equals(writer.name());
-    }
-
-    /** Counts bytes written by a snapshot, or by a copy of pinned pages to a scratch file. */
-    void onWritten(final long bytes) {
-        writtenBytes += bytes;
     }
 
     void onPublished() {
@@ -189,19 +177,19 @@ public final class SnapshotUpkeep {
 
     /** Returns the size of the newest chain's snapshots that have hard links elsewhere, as a checkpoint makes them. */
     public long linkedBytes() {
-        final SnapshotManifest newest = inventory.catalog.newest();
-        return newest == null ? 0 : inventory.catalog.chain(newest).stream()
+        return newestChain().stream()
             .filter(each -> context.storageIo().hasOtherLinks(context.dir().resolve(each.name()).resolve(PageFile.FILE_NAME)))
             .mapToLong(SnapshotManifest::storedBytes).sum();
+    }
+
+    /** Returns the newest snapshot and then its bases, or an empty list. */
+    private List<SnapshotManifest> newestChain() {
+        return inventory.catalog.newest() == null ? List.of() : inventory.catalog.chain(inventory.catalog.newest());
     }
 
     /** Returns the number of published snapshots, parts included. */
     public int snapshotCount() {
         return inventory.catalog.size();
-    }
-
-    long scratchBytesMax() {
-        return scratchBytesMax;
     }
 
     /**
@@ -258,7 +246,7 @@ public final class SnapshotUpkeep {
     }
 
     /** Sets whether the log is on a separate volume, in which case compacting the log frees no space for snapshots. */
-    public void logApart(final boolean value) {
+    public void logOnOtherVolume(final boolean value) {
         isLogOnOtherVolume = value;
     }
 
@@ -270,8 +258,10 @@ public final class SnapshotUpkeep {
             roomBesideFallbackBytes = 2 * cleaningSpaceBytes;
             try {
                 if (newest != null && newest.layout().header().hasRecords()) {
-                    cleaningSpaceBytes = chain.cleaningSpaceBytes(inventory.catalog.chain(newest));
-                    roomBesideFallbackBytes = chain.spaceWithFallbackBytes(inventory.catalog.chain(newest), !isLogOnOtherVolume);
+                    Cleaning.updateUsage(chain.usage, newestChain());
+                    final long[] liveBytes = Cleaning.oldestFirst(chain.usage.liveBytes());
+                    cleaningSpaceBytes = CleaningPace.peakSpaceBytes(ChainMaintenance.storedBytes(newestChain()), liveBytes);
+                    roomBesideFallbackBytes = chain.spaceWithFallbackBytes(newestChain(), liveBytes, !isLogOnOtherVolume);
                 }
             } catch (final DamagedChainException e) {
                 damage = e;
@@ -297,12 +287,8 @@ public final class SnapshotUpkeep {
 
     /** Like {@link #deadBytes}, without the headers and indexes of as many files as a compaction leaves on a volume that is short of space. */
     public long cleanableBytes() {
-        final SnapshotManifest newest = inventory.catalog.newest();
-        if (newest == null) {
-            return 0;
-        }
-        final long files = Math.min(DiskBudget.FILES_PER_CHAIN, inventory.catalog.chain(newest).size());
-        return Math.max(0, deadBytes() - (files - 1) * SnapshotBuild.fixedBytes(newest.pages().pageCount()));
+        final long files = Math.min(DiskBudget.FILES_PER_CHAIN, newestChain().size());
+        return files == 0 ? 0 : Math.max(0, deadBytes() - (files - 1) * SnapshotBuild.fixedBytes(inventory.catalog.newest().pages().pageCount()));
     }
 
     /** Returns the total bytes that a compaction would free: dead pages in the newest chain and the fallback, and the log between the two. */
@@ -332,10 +318,8 @@ public final class SnapshotUpkeep {
 
     /** Measures the disk space that the arena's views keep in use, and returns the stored size of their dead pages. */
     public long measureHeldBytes(final PageArena arena, final boolean hasViews, final long nowNs) {
-        if (arena.memory() instanceof CachedPages pages) {
-            pinnedSpace.measure(pages, hasViews, inventory.newest() == null ? 0 : inventory.newest().liveStoredBytes(), nowNs);
-        }
-        return pinnedSpace.pinnedBytes();
+        final long liveStoredBytes = inventory.newest() == null ? 0 : inventory.newest().liveStoredBytes();
+        return arena.memory() instanceof CachedPages pages ? pinnedSpace.measure(pages, hasViews, liveStoredBytes, nowNs) : 0;
     }
 
     /** Returns true if the last {@link #measureHeldBytes} found space that is about to be freed. */
@@ -345,15 +329,13 @@ public final class SnapshotUpkeep {
 
     /** Returns true if a lease keeps a snapshot that the newest one does not need. */
     public boolean hasOutdatedLease() {
-        if (inventory.leased.isEmpty() || inventory.catalog.newest() == null) {
-            return false;
-        }
-        return !inventory.catalog.chain(inventory.catalog.newest()).stream().map(SnapshotManifest::name).toList().containsAll(inventory.leased);
+        return !inventory.leased.isEmpty() && !newestChain().isEmpty() &&
+            !newestChain().stream().map(SnapshotManifest::name).toList().containsAll(inventory.leased);
     }
 
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
     public boolean isRemoved(final String name) {
-        return inventory.catalog.get(name) == null && !isWriting(name) && !inventory.isKnownDamaged(name);
+        return inventory.catalog.get(name) == null && (writer == null || !name.equals(writer.name())) && !inventory.isKnownDamaged(name);
     }
 
     /** Keeps a compaction from starting its next step while {@code value} is true. */
@@ -373,16 +355,11 @@ public final class SnapshotUpkeep {
         return writer != null ? writer.copiedBytes() : rewrite != null ? rewrite.bytesExpected() : 0;
     }
 
-    /**
-     * With true, requests a compaction if it frees at least the size of the state. With false, withdraws the request.
-     *
-     * @deprecated use {@link #compact}.
-     */
+    /** @deprecated use {@link #compact}. With true, this requests a compaction if that frees the size of the state; false withdraws it. */
     @Deprecated
     public void idle(final boolean value) {
         final SnapshotManifest newest = value ? inventory.catalog.newest() : null;
-        final boolean isDue = newest != null && Planner.isWorthCompacting(wasteBytes(), newest.liveStoredBytes(), context.smallStateBytes() / 4);
-        compact(isDue ? newest.index() : 0);
+        compact(newest != null && wasteBytes() >= Math.max(newest.liveStoredBytes(), context.smallStateBytes() / 4) ? newest.index() : 0);
     }
 
     /**
@@ -397,15 +374,13 @@ public final class SnapshotUpkeep {
 
     /** Estimates the bytes that the compaction requested by {@link #compact} still has to write. */
     public long compactionBytesLeft() {
-        final SnapshotManifest newest = inventory.catalog.newest();
-        final long bytes = newest == null ? 0 : chain.compactionBytesLeft(inventory.catalog.chain(newest));
+        final long bytes = newestChain().isEmpty() ? 0 : chain.compactionBytesLeft(newestChain());
         return Math.max(0, bytes - (rewrite == null ? 0 : rewrite.bytesWritten()));
     }
 
     /** Returns true if the compaction requested by {@link #compact} is complete. */
     public boolean isCompacted() {
-        final SnapshotManifest newest = inventory.catalog.newest();
-        return newest != null && chain.compactedCount(inventory.catalog.chain(newest)) == 0;
+        return !newestChain().isEmpty() && chain.compactedCount(newestChain()) == 0;
     }
 
     /** Returns true if all work has completed or failed, so that there is nothing to do until the snapshots change. */
@@ -433,14 +408,6 @@ public final class SnapshotUpkeep {
         }
     }
 
-    long removedCount() {
-        return removedCount;
-    }
-
-    long mergedCount() {
-        return rewriteCount;
-    }
-
     /** Returns the bytes written by snapshots and compactions since the store was opened. Thread-safe. */
     public long writtenBytes() {
         return writtenBytes;
@@ -451,41 +418,30 @@ public final class SnapshotUpkeep {
         return copiedBytes;
     }
 
-    /**
-     * Suspends the rate limit while {@code value} is true.
-     *
-     * @deprecated use {@link #unthrottle}.
-     */
+    /** @deprecated use {@link #logOnOtherVolume}. */
+    @Deprecated
+    public void logApart(final boolean value) {
+        logOnOtherVolume(value);
+    }
+
+    /** @deprecated use {@link #unthrottle}. */
     @Deprecated
     public void hurry(final boolean value) {
         unthrottle(value);
     }
 
-    /**
-     * Has no effect.
-     *
-     * @deprecated the fallback is always the snapshot of the previous cleaning cycle.
-     */
+    /** @deprecated has no effect: the fallback is always the snapshot of the previous cleaning cycle. */
     @Deprecated
     public void logStart(final LongSupplier value) {
-        // The choice of the fallback does not depend on where the log starts.
     }
 
-    /**
-     * Returns true if a compaction step is in progress.
-     *
-     * @deprecated use {@link #isRewriting()}.
-     */
+    /** @deprecated use {@link #isRewriting()}. */
     @Deprecated
     public boolean isMerging() {
         return isRewriting();
     }
 
-    /**
-     * Cancels the running compaction step.
-     *
-     * @deprecated starting a snapshot cancels the step automatically, and {@code compact(0)} ends a compaction.
-     */
+    /** @deprecated starting a snapshot cancels the running compaction step, and {@code compact(0)} ends a compaction. */
     @Deprecated
     public void cancelMerge() {
         cancelRewrite();
@@ -520,17 +476,13 @@ public final class SnapshotUpkeep {
      * Quarantined snapshots up to {@code topIndex} are deleted too, because the peer's snapshot replaces them.
      */
     void freeSpaceForIncoming(final SnapshotManifest base, final long topIndex) {
-        for (final String name : List.copyOf(inventory.damaged)) {
-            if (indexOfDamaged(name) <= topIndex && !undeletable.contains(name)) {
-                remove(name);
-            }
-        }
+        removeAll(inventory.damaged.stream().filter(name -> indexOfDamaged(name) <= topIndex));
         final List<String> held = Stream.concat(inventory.leased.stream(), inventory.catalog.namesWithBases(base).stream()).toList();
-        for (final SnapshotManifest expendable : inventory.catalog.deletable(1, false, held)) {
-            if (inventory.unrestored.contains(expendable.name()) && !undeletable.contains(expendable.name())) {
-                remove(expendable.name());
-            }
-        }
+        removeAll(inventory.catalog.deletable(1, false, held).stream().map(SnapshotManifest::name).filter(inventory.unrestored::contains));
+    }
+
+    private void removeAll(final Stream<String> names) {
+        names.toList().stream().filter(name -> !undeletable.contains(name)).forEach(this::remove);
     }
 
     private int retain() {
@@ -602,7 +554,7 @@ public final class SnapshotUpkeep {
             return false;
         }
         try {
-            rewrite = new SnapshotRewrite(context, inventory, chain, inventory.catalog.chain(newest));
+            rewrite = new SnapshotRewrite(context, inventory, chain, newestChain());
         } catch (final RuntimeException e) {
             rewriteFailed(newest, e);
         }

@@ -221,7 +221,7 @@ public final class SnapshotWriter {
 
     /** Returns how many bytes this snapshot copies from older files. */
     long copiedBytes() {
-        return cleaning == null ? 0 : cleaning.copiedBytes();
+        return cleaning == null ? 0 : cleaning.copiedBytes;
     }
 
     private int step() {
@@ -341,9 +341,9 @@ public final class SnapshotWriter {
         } else if (!isFull) {
             isCleaning = true;
             cleaning = new Cleaning(context, maintenance.usage, chain, live, stored);
-            cleaning.open(maintenance.chooseCleaning(chain, request.index, cleaning.neededBytes(), changedPagesLeft), encoder);
+            cleaning.open(maintenance.measure(chain, request.index, cleaning.neededBytes(), changedPagesLeft).choose(), encoder);
             cleaning.setChainBounds(manifest);
-            copiedBytesLeft = cleaning.copiedBytes();
+            copiedBytesLeft = cleaning.copiedBytes;
         }
         storedPages = stored.cardinality();
         manifest.pages = new PageImage(root.epoch(), root.catalogRoot(), arena.pageSize(), root.pageCount(), live.cardinality(), storedPages);
@@ -369,7 +369,7 @@ public final class SnapshotWriter {
     }
 
     private int copyPage(final int pageId, final long target) {
-        if (cleaning != null && cleaning.contains(pageId)) {
+        if (cleaning != null && cleaning.copied.contains(pageId)) {
             final int entry = cleaning.copy(pageId, target);
             copiedBytesLeft -= PageRecord.length(entry);
             return entry;

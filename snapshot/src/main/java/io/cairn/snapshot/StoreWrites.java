@@ -12,7 +12,6 @@ final class StoreWrites {
     private final SnapshotUpkeep maintenance;
     private final CachedArenas cached;
     private SnapshotBuffers buffers;
-    private SnapshotWriter writer;
 
     StoreWrites(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance, final CachedArenas cached) {
         this.context = context;
@@ -23,7 +22,7 @@ final class StoreWrites {
 
     /** Returns the writer in progress, or null. */
     SnapshotWriter writer() {
-        return writer;
+        return maintenance.writer;
     }
 
     SnapshotWriter begin(final SnapshotRequest request, final SnapshotManifest base, final boolean isInUse) {
@@ -31,7 +30,7 @@ final class StoreWrites {
         String refusal = null;
         if (request.pin == null || request.tables == null || request.pin.root() == null) {
             refusal = "a snapshot was requested without a pinned root: call pages(tables, pin) with a pin that is held";
-        } else if (writer != null) {
+        } else if (maintenance.writer != null) {
             refusal = "a snapshot is being written: wait until it is done, or cancel it";
         } else if (request.index <= inventory.newestIndex()) {
             refusal = "there is a snapshot of index " + inventory.newestIndex() + " already, index " + request.index + " would add nothing";
@@ -51,9 +50,8 @@ final class StoreWrites {
             request.createdMs = inventory.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
             final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
             buffers = buffers == null ? new SnapshotBuffers(context.sliceBytes()) : buffers;
-            writer = new SnapshotWriter(context, buffers, request, chain, maintenance.chain, listener);
-            maintenance.setWriter(writer);
-            return writer;
+            maintenance.writer = new SnapshotWriter(context, buffers, request, chain, maintenance.chain, listener);
+            return maintenance.writer;
         } catch (final RuntimeException e) {
             request.pin.release();
             request.machineSnapshot.close();
@@ -62,7 +60,7 @@ final class StoreWrites {
     }
 
     void releaseBuffers() {
-        if (writer == null && buffers != null) {
+        if (maintenance.writer == null && buffers != null) {
             buffers.close();
             buffers = null;
         }
@@ -77,7 +75,7 @@ final class StoreWrites {
 
             @Override
             public void onWritten(final long bytes) {
-                maintenance.onWritten(bytes);
+                maintenance.writtenBytes += bytes;
             }
 
             @Override
@@ -91,8 +89,7 @@ final class StoreWrites {
 
             @Override
             public void onDone() {
-                writer = null;
-                maintenance.setWriter(null);
+                maintenance.writer = null;
                 inventory.leftovers.requestScan();
             }
         };

@@ -172,7 +172,7 @@ public final class EngineAccess {
         final SpaceLedger ledger = engine.pipeline().positions().space;
         return ledger.freeBytes + " bytes free, " + ledger.reservedBytes + " reserved, " + snapshots(engine).allBytes() + " in snapshots of which " +
             snapshots(engine).liveStoredBytes() + " live, " + log(engine).diskBytes() + " in the log, " + engine.storage().cache().dirtyBytes() +
-            " dirty, " + ledger.commandRequest.bytes() + " and " + ledger.entryRequest.bytes() + " awaited";
+            " dirty, " + ledger.openRequest().bytes() + " and " + ledger.awaitedEntryBytes + " awaited";
     }
 
     /** Returns the most bytes that the snapshot in progress and the next one have yet to write. Call between duty cycles. */

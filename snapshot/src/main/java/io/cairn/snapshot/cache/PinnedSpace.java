@@ -21,8 +21,12 @@ public final class PinnedSpace {
         this.isRemoved = isRemoved;
     }
 
-    /** @param hasViews false if no view is open, so that every deleted file is about to be closed. */
-    public void measure(final CachedPages pages, final boolean hasViews, final long liveStoredBytes, final long nowNs) {
+    /**
+     * Returns the stored size of the dead pages that views need. Cleaning their files frees nothing.
+     *
+     * @param hasViews false if no view is open, so that every deleted file is about to be closed.
+     */
+    public long measure(final CachedPages pages, final boolean hasViews, final long liveStoredBytes, final long nowNs) {
         // A snapshot renews the page locations. Between snapshots they can only overstate what is held.
         if (pinnedBytes > 0 && pages.changeCount() != scannedChanges && Math.abs(nowNs - scannedNs) >= RemovedFiles.intervalNs(pages)) {
             scannedChanges = pages.changeCount();
@@ -41,6 +45,7 @@ public final class PinnedSpace {
         }
         pinnedBytes = hasViews ? Math.max(0, locatedBytes - liveStoredBytes) : 0;
         isFreeing |= pinnedBytes > 0 && pages.changeCount() != scannedChanges;
+        return pinnedBytes;
     }
 
     /** Returns the size of the deleted files that the arena keeps open. */
@@ -58,12 +63,7 @@ public final class PinnedSpace {
         return file.kind == OpenFile.Kind.SCRATCH || isRemoved.test(file.snapshot);
     }
 
-    /** Returns the stored size of the dead pages that views need. Cleaning their files frees nothing. */
-    public long pinnedBytes() {
-        return pinnedBytes;
-    }
-
-    /** Returns true if a file is about to be closed or copied, or if {@link #pinnedBytes} may be about to fall. */
+    /** Returns true if a file is about to be closed or copied, or if the result of {@link #measure} may be about to fall. */
     public boolean isFreeing() {
         return isFreeing;
     }

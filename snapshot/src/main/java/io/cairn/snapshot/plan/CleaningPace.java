@@ -10,8 +10,21 @@ import java.util.Arrays;
  * twice, in the chain and in the fallback. The <i>allowance</i> is four fifths of the live bytes, plus a fifth of what compression saves. Nothing is
  * copied while the waste is below the allowance. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about
  * twice its live bytes.
+ *
+ * @param storedBytes the stored bytes of each snapshot in the chain, oldest first.
+ * @param liveBytes the bytes that the new snapshot still needs from each snapshot in the chain, oldest first.
+ * @param changedBytes the estimated stored size of the changed pages.
+ * @param pageBytes the uncompressed size of the state.
+ * @param logAndMachineBytes the other bytes written since the base snapshot: half of the log, as in the waste, plus the state machine's files.
+ * @param logBytes the bytes of log that are retained only for the fallback.
+ * @param copyBytesMax the maximum number of bytes that the snapshot may copy.
+ * @param stepBytes the most that one snapshot copies independently of the write volume, or 0 for nothing. The limit is raised for a large state.
+ * @param compactedCount how many of the oldest snapshots a running compaction needs to have cleaned.
+ * @param lengthMax the maximum number of older snapshots that the new one may depend on.
  */
-public final class CleaningPace {
+public record CleaningPace(
+    long[] storedBytes, long[] liveBytes, long changedBytes, long pageBytes, long logAndMachineBytes, long logBytes, long copyBytesMax,
+    long stepBytes, int compactedCount, int lengthMax) {
     /**
      * Up to this point, the bytes copied per byte written equal the excess waste as a fraction of the live bytes. A steeper slope would oscillate
      * under uniform writes, which stay below this point. Cold data needs more copying, so the slope rises beyond it.
@@ -28,27 +41,6 @@ public final class CleaningPace {
     private static final int STEPS_PER_CYCLE = 16;
     /** Keeps chains below the 1,000 snapshots that a reader will follow. */
     private static final int LENGTH_MAX = 990;
-
-    /** The stored bytes of each snapshot in the chain, oldest first. */
-    public long[] storedBytes;
-    /** The bytes that the new snapshot still needs from each snapshot in the chain, oldest first. */
-    public long[] liveBytes;
-    /** The estimated stored size of the changed pages. */
-    public long changedBytes;
-    /** The uncompressed size of the state. */
-    public long pageBytes;
-    /** The other bytes written since the base snapshot: half of the log, as in the waste, plus the state machine's files. */
-    public long logAndMachineBytes;
-    /** The bytes of log that are retained only for the fallback. */
-    public long logBytes;
-    /** The maximum number of bytes that the snapshot may copy. */
-    public long copyBytesMax;
-    /** The most that one snapshot copies independently of the write volume, or 0 for nothing. The limit is raised for a large state. */
-    public long stepBytes;
-    /** How many of the oldest snapshots a running compaction needs to have cleaned. */
-    public int compactedCount;
-    /** The maximum number of older snapshots that the new one may depend on. */
-    public int lengthMax;
 
     /**
      * The pages that a snapshot should copy.

@@ -53,12 +53,12 @@ public final class DiskBudget {
     private static final long FULL_INTERVAL_NS = 500_000_000L;
 
     public final DiskUse use = new DiskUse();
-    public final Grants grants = new Grants();
+    /** With a mandatory fallback, nothing is freed until a whole cleaning cycle ends, so each written byte needs {@link #weight} = 2 free ones. */
+    public final boolean mustKeepFallback;
 
     private final PlanLimits limits;
-    private final Measurements now;
-    /** With a mandatory fallback, nothing is freed until a whole cleaning cycle ends, so each written byte needs {@link #weight} = 2 free ones. */
-    private final boolean mustKeepFallback;
+    private final Measurements input;
+    private final Plan plan;
     private final int weight;
     /** Set by {@link #settle}. Until then it is the outcome of the previous plan. */
     private State state = State.AMPLE;
@@ -77,19 +77,16 @@ public final class DiskBudget {
     private boolean neverFits;
     private boolean isAwaited;
 
-    public DiskBudget(final PlanLimits limits, final Measurements now) {
+    DiskBudget(final PlanLimits limits, final Measurements input, final Plan plan) {
         this.limits = limits;
-        this.now = now;
+        this.input = input;
+        this.plan = plan;
         mustKeepFallback = limits.hasFallback() && !limits.mayDropFallback();
         weight = mustKeepFallback ? 2 : 1;
     }
 
     public State state() {
         return state;
-    }
-
-    public boolean mustKeepFallback() {
-        return mustKeepFallback;
     }
 
     public boolean keepsFallback() {
@@ -102,9 +99,9 @@ public final class DiskBudget {
         ungrantedBytes = margin / 8;
         final long neededBytes = neededBytes();
         takenBytes = neededBytes + ungrantedBytes + divide(use.freeBytes - neededBytes - ungrantedBytes);
-        grants.temporaryBytes = Math.max(0, use.freeBytes - takenBytes - margin / 4);
-        grants.scratchBytes = use.freeBytes - takenBytes + neededBytes - use.snapshotBytes();
-        grants.deleteReserveBytes = use.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
+        plan.temporaryBytes = Math.max(0, use.freeBytes - takenBytes - margin / 4);
+        plan.scratchBytes = use.freeBytes - takenBytes + neededBytes - use.snapshotBytes();
+        plan.deleteReserveBytes = use.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
 
         // The state must leave room for the largest batch of deletes, and slack, because cleaning a full volume copies far more than it frees.
         final long potentialBytes = spareAfterReclaimBytes();
@@ -116,27 +113,27 @@ public final class DiskBudget {
             tighterMargin = logMargin;
             headroom = use.logFreeBytes - logMargin;
         }
-        grants.headroomBytes = use.isLogFull ? Math.min(0, headroom) : headroom;
-        grants.growthHeadroomBytes = Math.min(headroom, capacityLeft);
+        plan.headroomBytes = use.isLogFull ? Math.min(0, headroom) : headroom;
+        plan.growthHeadroomBytes = Math.min(headroom, capacityLeft);
 
         // The stored size of new pages is known only after a snapshot. Until then, their uncompressed size counts against the capacity.
         final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && use.grownBytes <= capacityLeft + margin / 8;
-        grants.growthBytes = mayGrow ? grants.growthBytes : 0;
-        final boolean isReservedDelete = !use.isCommandGrowth && use.commandBytes <= grants.deleteReserveBytes;
+        plan.growthBytes = mayGrow ? plan.growthBytes : 0;
+        final boolean isReservedDelete = !use.isCommandGrowth && use.commandBytes <= plan.deleteReserveBytes;
         neverFits = !isReservedDelete && commandSpaceBytes() > potentialBytes - ungrantedBytes;
-        isAwaited = !neverFits && !fitsGrant() || use.entryBytes > grants.applyBytes;
-        grants.isPinnedByViews = isShort() && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
-        grants.isPinnedByLinks = isShort() && Math.min(use.linkedBytes, use.liveStoredBytes) > Math.max(0, headroom);
-        grants.cleaningBytes = isPinned() || isLow() && use.hasUnfreedFiles ? 0 : grants.cleaningBytes;
+        isAwaited = !neverFits && !fitsGrant() || use.entryBytes > plan.applyBytes;
+        plan.isPinnedByViews = isShort() && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
+        plan.isPinnedByLinks = isShort() && Math.min(use.linkedBytes, use.liveStoredBytes) > Math.max(0, headroom);
+        plan.cleaningBytes = isPinned() || isLow() && use.hasUnfreedFiles ? 0 : plan.cleaningBytes;
     }
 
     /** The second half of a plan: sets the state, and decides who may use the reserve. */
     void settle(final boolean hasAction) {
         // The trailing log and spare segments are deleted when a volume becomes short.
         final boolean hasBecomeShort = isShort() && !state.isShort();
-        final boolean isCleaning = use.writingBytes > 0 || now.isCompacting && grants.cleaningBytes > 0;
-        final boolean isReclaiming = !now.isFailing && (now.isWriting || use.isFreeing || isCleaning || hasBecomeShort || hasAction);
-        final boolean isSettled = !now.isWriting && use.writingBytes == 0 && !use.isFreeing && !use.isLargestDeleteGuessed;
+        final boolean isCleaning = use.writingBytes > 0 || input.isCompacting && plan.cleaningBytes > 0;
+        final boolean isReclaiming = !input.isFailing && (input.isWriting || use.isFreeing || isCleaning || hasBecomeShort || hasAction);
+        final boolean isSettled = !input.isWriting && use.writingBytes == 0 && !use.isFreeing && !use.isLargestDeleteGuessed;
         final boolean wasFull = state.refusesGrowth();
         final boolean isFull = capacityLeft < 0 && (wasFull || isSettled) || isLow() && (wasFull || !isReclaiming);
         if (isLow() || use.isLogFull || isAwaited && !isReclaiming) {
@@ -148,20 +145,20 @@ public final class DiskBudget {
             grantFromReserve();
         }
         final boolean mustWait = use.commandBytes > 0 && (use.isLogFull || !fitsGrant());
-        grants.refusesCommand = mustWait && (!isReclaiming || neverFits && isSettled);
-        grants.logMustLeaveBytes = logMustLeaveBytes(isReclaiming);
+        plan.refusesCommand = mustWait && (!isReclaiming || neverFits && isSettled);
+        plan.logMustLeaveBytes = logMustLeaveBytes(isReclaiming);
     }
 
     boolean isShort() {
-        return isAwaited || capacityLeft < 0 || grants.headroomBytes < SHORT_MARGINS * tighterMargin;
+        return isAwaited || capacityLeft < 0 || plan.headroomBytes < SHORT_MARGINS * tighterMargin;
     }
 
     boolean isPinned() {
-        return grants.isPinnedByViews || grants.isPinnedByLinks;
+        return plan.isPinnedByViews || plan.isPinnedByLinks;
     }
 
     private boolean isTight() {
-        return isAwaited || grants.headroomBytes < SHORT_MARGINS * tighterMargin / 2;
+        return isAwaited || plan.headroomBytes < SHORT_MARGINS * tighterMargin / 2;
     }
 
     private boolean isLow() {
@@ -169,7 +166,7 @@ public final class DiskBudget {
     }
 
     private boolean fitsGrant() {
-        return use.commandBytes <= (use.isCommandGrowth ? grants.growthBytes : grants.deleteBytes);
+        return use.commandBytes <= (use.isCommandGrowth ? plan.growthBytes : plan.deleteBytes);
     }
 
     private long marginBytes(final long capacityBytes) {
@@ -183,7 +180,7 @@ public final class DiskBudget {
      */
     private long neededBytes() {
         final long creditBytes = copiesFreeNothing() || use.linkedBytes > 0 ? 0 : use.copyingBytes;
-        final long grownBytes = Math.min(now.dirtyBytes, Math.max(use.grownBytes, STORED_PER_LOG_BYTE_MAX * now.logBytes));
+        final long grownBytes = Math.min(input.dirtyBytes, Math.max(use.grownBytes, STORED_PER_LOG_BYTE_MAX * input.logBytes));
         final long cleaningBytes = mustKeepFallback ?
             use.cycleSpaceBytes + Math.max(use.writingBytes - use.copyingBytes, use.capturedDirtyBytes + use.nextDirtyBytes) :
             Math.max(Math.max(use.cleaningSpaceBytes, stepBytesMin()), grownBytes + stepBytesMin() / 2);
@@ -192,7 +189,7 @@ public final class DiskBudget {
 
     /** Returns true if a mandatory fallback keeps cleaned files alive. Only a compaction is certain to continue until they are deleted. */
     boolean copiesFreeNothing() {
-        return mustKeepFallback && !now.isCompacting;
+        return mustKeepFallback && !input.isCompacting;
     }
 
     /** Returns the minimum size of a cleaning step. Smaller files would make the chain too long. */
@@ -228,14 +225,14 @@ public final class DiskBudget {
         final long awaitedBytes = Math.max(commandBytes, weight * use.entryBytes <= spareBytes ? weight * use.entryBytes : 0);
         final long writersBytes = Math.max(0, (spareBytes + awaitedBytes + 1) / 2);
         final long extraCleaningBytes = Math.max(0, headroomBytes - awaitedBytes) / 4;
-        grants.applyBytes = writersBytes / weight;
-        grants.deleteBytes = grants.applyBytes;
-        grants.growthBytes = Math.max(0, (headroomBytes + (use.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight;
-        grants.cleaningBytes = now.isWriting && copiesFreeNothing() ? extraCleaningBytes : canCompact() ? cleaningBytes(extraCleaningBytes) : 0;
+        plan.applyBytes = writersBytes / weight;
+        plan.deleteBytes = plan.applyBytes;
+        plan.growthBytes = Math.max(0, (headroomBytes + (use.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight;
+        plan.cleaningBytes = input.isWriting && copiesFreeNothing() ? extraCleaningBytes : canCompact() ? cleaningBytes(extraCleaningBytes) : 0;
         // Cleaning a linked file frees nothing, so it must not borrow the reserve.
-        grants.cleaningBytes = use.linkedBytes > 0 ? Math.min(grants.cleaningBytes, extraCleaningBytes) : grants.cleaningBytes;
-        grants.spillBytes = extraCleaningBytes / 2;
-        return writersBytes + extraCleaningBytes + (use.isSpilling ? grants.spillBytes : 0);
+        plan.cleaningBytes = use.linkedBytes > 0 ? Math.min(plan.cleaningBytes, extraCleaningBytes) : plan.cleaningBytes;
+        plan.spillBytes = extraCleaningBytes / 2;
+        return writersBytes + extraCleaningBytes + (use.isSpilling ? plan.spillBytes : 0);
     }
 
     /** Returns how much a snapshot may copy, out of the reserve and {@code extraBytes}. Less headroom gives smaller files, and a smaller reserve. */
@@ -250,7 +247,7 @@ public final class DiskBudget {
     boolean canCompact() {
         // A cleaning cycle that has started, possibly before a restart, continues as long as each step leaves the margin free for deletes.
         final long stepBytes = Math.max(use.cleaningSpaceBytes, stepBytesMin()) + margin;
-        final long cycleBytes = state.refusesGrowth() || now.isCompacting ? Math.min(use.cycleSpaceBytes, stepBytes) : use.cycleSpaceBytes;
+        final long cycleBytes = state.refusesGrowth() || input.isCompacting ? Math.min(use.cycleSpaceBytes, stepBytes) : use.cycleSpaceBytes;
         return use.copySpaceBytes() > (mustKeepFallback ? Math.min(cycleBytes, use.cycleSpaceBytesMin) : use.cleaningSpaceBytes);
     }
 
@@ -263,13 +260,13 @@ public final class DiskBudget {
      * applying. Any other node keeps applying, because it cannot wait that long.
      */
     private void grantFromReserve() {
-        final boolean mayPass = isPinned() || now.isFailing && use.freeBytes >= use.snapshotBytes();
+        final boolean mayPass = isPinned() || input.isFailing && use.freeBytes >= use.snapshotBytes();
         if (!mayPass) {
-            final long commandBytes = use.isCommandGrowth || use.commandBytes > grants.deleteReserveBytes ? 0 : use.commandBytes;
-            grants.deleteBytes = Math.max(grants.deleteBytes, Math.max(commandBytes, ungrantedBytes));
+            final long commandBytes = use.isCommandGrowth || use.commandBytes > plan.deleteReserveBytes ? 0 : use.commandBytes;
+            plan.deleteBytes = Math.max(plan.deleteBytes, Math.max(commandBytes, ungrantedBytes));
         }
-        if (!mayPass || !now.isFollowing) {
-            grants.applyBytes = Math.max(grants.deleteBytes, Math.max(use.entryBytes, ungrantedBytes));
+        if (!mayPass || !input.isFollowing) {
+            plan.applyBytes = Math.max(plan.deleteBytes, Math.max(use.entryBytes, ungrantedBytes));
         }
     }
 
@@ -282,14 +279,14 @@ public final class DiskBudget {
      * margin for the entries that it has yet to apply.
      */
     private long logMustLeaveBytes(final boolean isReclaiming) {
-        final boolean needsDeletesFirst = !now.isFollowing && now.isFailing && use.freeBytes < use.snapshotBytes();
+        final boolean needsDeletesFirst = !input.isFollowing && input.isFailing && use.freeBytes < use.snapshotBytes();
         if (use.isLogOnOtherVolume || needsDeletesFirst) {
             return 0;
         }
-        if (now.isFollowing) {
+        if (input.isFollowing) {
             return use.hasUnapplied && use.logUsedBytes >= use.logBytesMin ? takenBytes + margin / 2 : takenBytes;
         }
-        final boolean isStuck = use.isLogFull && !isReclaiming && !now.isFailing && !use.hasUnapplied && !isPinned();
+        final boolean isStuck = use.isLogFull && !isReclaiming && !input.isFailing && !use.hasUnapplied && !isPinned();
         return isStuck ? use.snapshotBytes() : takenBytes;
     }
 
@@ -308,28 +305,28 @@ public final class DiskBudget {
 
     /** Returns true if a snapshot is not worth its fixed overhead, because there is no headroom and more entries are about to be applied. */
     boolean isSnapshotTooSmall() {
-        return grants.headroomBytes < 0 && use.hasUnapplied && snapshotContentBytes() < tighterMargin / 8;
+        return plan.headroomBytes < 0 && use.hasUnapplied && snapshotContentBytes() < tighterMargin / 8;
     }
 
     boolean wantsSnapshot() {
-        final boolean isUrgent = isAwaited || state.refusesGrowth() && now.ageNs >= FULL_INTERVAL_NS;
-        final long dueBytes = isUrgent ? 0 : (grants.headroomBytes + (state.refusesGrowth() ? tighterMargin : 0)) / 2;
+        final boolean isUrgent = isAwaited || state.refusesGrowth() && input.ageNs >= FULL_INTERVAL_NS;
+        final long dueBytes = isUrgent ? 0 : (plan.headroomBytes + (state.refusesGrowth() ? tighterMargin : 0)) / 2;
         return isShort() && snapshotContentBytes() >= Math.max(tighterMargin / 8, dueBytes);
     }
 
     private long snapshotContentBytes() {
-        return use.nextDirtyBytes + now.logBytes + (grants.isPinnedByViews ? 0 : use.shrunkBytes);
+        return use.nextDirtyBytes + input.logBytes + (plan.isPinnedByViews ? 0 : use.shrunkBytes);
     }
 
     /** The more headroom is left, the more a compaction must free. An optional fallback is dropped first, because it doubles the cycles needed. */
     boolean wantsCompaction() {
-        final boolean isLastResort = isAwaited || state.refusesGrowth() && now.isIdle || grants.headroomBytes < tighterMargin / 4;
-        final long worthBytes = Math.max(use.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(grants.headroomBytes, use.liveStoredBytes / 2));
+        final boolean isLastResort = isAwaited || state.refusesGrowth() && input.isIdle || plan.headroomBytes < tighterMargin / 4;
+        final long worthBytes = Math.max(use.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(plan.headroomBytes, use.liveStoredBytes / 2));
         final long wantedBytes = Math.max(tighterMargin / 8 + use.overheadBytes, isLastResort ? 0 : worthBytes);
         // Replacing a large file with smaller ones also lowers the reserve for cleaning.
         final long gainBytes = keepsFallback() ? use.wasteBytes : use.deadBytes + Math.max(0, use.cleaningSpaceBytes - fileBytesMax());
         final boolean dropsFallbackFirst = keepsFallback() && limits.mayDropFallback();
-        return isShort() && !dropsFallbackFirst && (now.isCompacting || gainBytes - use.pinnedBytes >= wantedBytes);
+        return isShort() && !dropsFallbackFirst && (input.isCompacting || gainBytes - use.pinnedBytes >= wantedBytes);
     }
 
     /** Returns true if a running compaction must continue. With a mandatory fallback, a half-finished cycle has used space and freed none. */

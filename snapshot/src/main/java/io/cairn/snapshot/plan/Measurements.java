@@ -2,26 +2,27 @@ package io.cairn.snapshot.plan;
 
 /** The input of the {@link Planner}, apart from the {@link DiskUse}. It is mutable so that planning allocates nothing. Owned by the Snapshotter. */
 public final class Measurements {
-    /** The entries and bytes of log applied since the newest snapshot was captured. */
-    public long entries;
-    public long logBytes;
+    /** The bytes of log applied since the start, and the entries and bytes since the newest snapshot was captured. */
+    long logPosition;
+    long entries;
+    long logBytes;
     /** The time since the newest snapshot was published. */
-    public long ageNs;
+    long ageNs;
     /** The estimated time to replay the log after a crash. */
     public long replayNs;
     /** The uncompressed size of the pages that are in no snapshot yet. */
     public long dirtyBytes;
     /** The size of the newest snapshot's chain. */
-    public long chainBytes;
+    long chainBytes;
     /** How long the last snapshot took to write. */
     public long durationNs;
 
-    public boolean isRequested;
+    boolean isRequested;
     /** True if the log since the newest snapshot has a sealed segment that is nearly empty, and that its bytes therefore do not show. */
     public boolean hasNearlyEmptySegment;
     /** Whether the last snapshot failed, and whether the backoff after that failure is still running. */
     public boolean isFailing;
-    public boolean isBackingOff;
+    boolean isBackingOff;
     /** True if dirty pages have filled their share of the page cache. */
     public boolean isCacheDirty;
     public boolean isIdle;

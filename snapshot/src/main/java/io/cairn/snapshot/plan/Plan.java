@@ -1,6 +1,6 @@
 package io.cairn.snapshot.plan;
 
-/** The output of the {@link Planner}. It is mutable so that planning allocates nothing. Owned by the Snapshotter. */
+/** What to do, and what the {@link DiskBudget} grants until the next plan. It is mutable so that planning allocates nothing. Owner: Snapshotter. */
 public final class Plan {
     /** The work that the Snapshotter should start or continue. */
     public enum Action {
@@ -23,13 +23,29 @@ public final class Plan {
     /** True if a compaction that the planner started should continue. */
     public boolean continuesCompaction;
 
-    /**
-     * To bound the replay time, write throttling starts after {@code throttleAfterBytes} more bytes of log. The bytes remaining up to
-     * {@code throttleUntilBytes} are then spread over {@code horizonNs}.
-     */
-    public long throttleAfterBytes;
-    public long throttleUntilBytes;
-    /** The minimum bytes of log allowed per {@code horizonNs}, so that writers never stall completely. */
-    public long allowanceBytesMin;
-    public long horizonNs;
+    /** The cost that may be added from now on: by commands that may add data, by other commands, and by applying committed entries. */
+    public long growthBytes;
+    public long deleteBytes;
+    public long applyBytes;
+    /** A delete of up to this cost is accepted on a full volume. */
+    public long deleteReserveBytes;
+    /** True if the waiting command does not fit, and waiting would not help. */
+    public boolean refusesCommand;
+
+    /** The most that one snapshot may copy from older files, and whether that is nothing because of open views, or of hard links. */
+    public long cleaningBytes;
+    public boolean isPinnedByViews;
+    public boolean isPinnedByLinks;
+    /** The space that the log must leave free on its volume. */
+    public long logMustLeaveBytes;
+    /** The space for scratch files with the pages of views, which free deleted snapshots. It includes the cleaning reserve. */
+    public long scratchBytes;
+    /** The space for the temporary file of a transfer. */
+    public long temporaryBytes;
+    /** The bytes that may be added to spill files. */
+    public long spillBytes;
+
+    /** The free space beyond all reserves, and the part of it that commands which add data may take. Both are negative on a full volume. */
+    public long headroomBytes;
+    public long growthHeadroomBytes;
 }

@@ -111,18 +111,12 @@ final class CleaningTraceTest {
     }
 
     private CleaningPace.Choice choose(final long newBytes, final int puts) {
-        final CleaningPace pace = new CleaningPace();
-        pace.storedBytes = chain.stream().mapToLong(element -> element.storedBytes).toArray();
-        pace.liveBytes = chain.stream().mapToLong(element -> element.liveBytes).toArray();
-        pace.changedBytes = newBytes;
-        pace.pageBytes = (Arrays.stream(pace.liveBytes).sum() + newBytes) * 4096 / PAGE_BYTES;
-        pace.logAndMachineBytes = puts * LOG_BYTES_PER_PUT / 2;
-        pace.logBytes = logBytes();
-        pace.copyBytesMax = Long.MAX_VALUE / 4;
-        // The state counts as a large one, whose step is a share of its size.
-        pace.stepBytes = 1;
-        pace.lengthMax = LENGTH_MAX;
-        return pace.choose();
+        final long[] storedBytes = chain.stream().mapToLong(element -> element.storedBytes).toArray();
+        final long[] liveBytes = chain.stream().mapToLong(element -> element.liveBytes).toArray();
+        final long pageBytes = (Arrays.stream(liveBytes).sum() + newBytes) * 4096 / PAGE_BYTES;
+        // With a step of one byte, the state counts as a large one, whose step is a share of its size.
+        return new CleaningPace(storedBytes, liveBytes, newBytes, pageBytes, puts * LOG_BYTES_PER_PUT / 2, logBytes(), Long.MAX_VALUE / 4, 1, 0,
+            LENGTH_MAX).choose();
     }
 
     private void copy(final CleaningPace.Choice choice, final int[] unchanged, final Element top) {

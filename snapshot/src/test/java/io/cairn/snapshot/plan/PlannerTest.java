@@ -30,36 +30,35 @@ final class PlannerTest {
     private static final PlanLimits EXPLICIT_FALLBACK = limits(false, true);
     private static final PlanLimits NO_FALLBACK = limits(false, false);
 
+    private final WriteLimit writeLimit = new WriteLimit();
     private Planner planner;
-    private Measurements now;
+    private Measurements input;
     private DiskUse use;
     private Plan plan;
-    private Grants grants;
 
     PlannerTest() {
         start(DEFAULT);
     }
 
     private void start(final PlanLimits limits) {
-        planner = new Planner(limits);
-        now = planner.now;
+        planner = new Planner(limits, writeLimit);
+        input = planner.input;
         use = planner.budget.use;
         plan = planner.plan;
-        grants = planner.budget.grants;
-        now.entries = 1;
-        now.ageNs = SECOND;
+        input.entries = 1;
+        input.ageNs = SECOND;
         use.liveBytes = 600 * MIB;
         use.liveStoredBytes = 300 * MIB;
-        now.chainBytes = 300 * MIB;
+        input.chainBytes = 300 * MIB;
         use.cleaningSpaceBytes = 100 * MIB;
         use.cycleSpaceBytes = 300 * MIB;
         use.usedBytes = 600 * MIB;
         use.freeBytes = VOLUME - use.usedBytes;
-        now.isLeading = true;
+        input.isLeading = true;
     }
 
     private static PlanLimits limits(final boolean mayDropFallback, final boolean hasFallback) {
-        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, mayDropFallback, hasFallback, false);
+        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, mayDropFallback, hasFallback, false, 0, 0);
     }
 
     private static Arguments row(final String name, final Reason reason, final Consumer<Measurements> change) {
@@ -100,19 +99,19 @@ final class PlannerTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("triggers")
     void shouldSnapshotForAReason(final String name, final Reason reason, final Consumer<Measurements> change) {
-        change.accept(now);
+        change.accept(input);
         assertPlan(reason == Reason.NONE ? Action.NONE : Action.SNAPSHOT, reason);
 
-        now.isWriting = true;
+        input.isWriting = true;
         assertPlan(Action.NONE, Reason.NONE);
-        now.isWriting = false;
-        now.entries = 0;
+        input.isWriting = false;
+        input.entries = 0;
         assertPlan(Action.NONE, Reason.NONE);
     }
 
     @Test
     void shouldSnapshotAnIdleNodeAfterARangeDelete() {
-        now.isIdle = true;
+        input.isIdle = true;
         use.shrunkBytes = 150 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.IDLE);
     }
@@ -121,13 +120,13 @@ final class PlannerTest {
     void shouldWriteASmallStateWholeWhenWritesHaveEndedAndChangedMuchOfIt() {
         use.liveBytes = 256 * MIB;
         use.liveStoredBytes = 128 * MIB;
-        now.dirtyBytes = 32 * MIB;
+        input.dirtyBytes = 32 * MIB;
         assertFalse(plan().plan.isFull);
-        now.isClosing = true;
+        input.isClosing = true;
         assertTrue(plan().plan.isFull);
-        now.dirtyBytes--;
+        input.dirtyBytes--;
         assertFalse(plan().plan.isFull, "too little has changed");
-        now.dirtyBytes = use.liveBytes++;
+        input.dirtyBytes = use.liveBytes++;
         assertFalse(plan().plan.isFull, "too large");
         use.liveBytes--;
         assertFalse(planWithHeadroom(4 * MARGIN).plan.isFull, "too little space");
@@ -136,22 +135,22 @@ final class PlannerTest {
     @Test
     void shouldPassThroughTheStatesAsTheHeadroomFalls() {
         start(NO_FALLBACK);
-        now.isWriting = true;
+        input.isWriting = true;
         assertEquals(State.AMPLE, planWithHeadroom(4 * MARGIN).budget.state());
         assertEquals(State.SHORT, planWithHeadroom(4 * MARGIN - 1).budget.state());
         assertEquals(State.TIGHT, planWithHeadroom(2 * MARGIN - 1).budget.state());
         assertEquals(State.EXHAUSTED, planWithHeadroom(MARGIN / 4 - 1).budget.state());
-        now.isWriting = false;
+        input.isWriting = false;
         assertEquals(State.FULL, plan().budget.state());
         assertEquals(State.AT_CAPACITY, planWithoutWaste(MARGIN).budget.state());
     }
 
     @Test
     void shouldSnapshotOnceACopyIsClearlySmallerThanTheLogThatAFallbackKeeps() {
-        start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true));
-        now.logBytes = 404 * MIB;
+        start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true, 0, 0));
+        input.logBytes = 404 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
-        now.logBytes = 406 * MIB;
+        input.logBytes = 406 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.RATIO);
         use.grownBytes = use.liveBytes / 2;
         assertPlan(Action.NONE, Reason.NONE);
@@ -166,26 +165,26 @@ final class PlannerTest {
         use.deadBytes = 200 * MIB;
         use.linkedBytes = MARGIN;
         assertEquals(Action.COMPACT, planWithHeadroom(2 * MARGIN).plan.action);
-        assertEquals(MARGIN / 2, grants.cleaningBytes);
+        assertEquals(MARGIN / 2, plan.cleaningBytes);
         assertEquals(Action.NONE, planWithHeadroom(MARGIN - 1).plan.action);
-        assertTrue(grants.cleaningBytes == 0 && grants.isPinnedByLinks);
+        assertTrue(plan.cleaningBytes == 0 && plan.isPinnedByLinks);
     }
 
     @Test
     void shouldTakeTheShareOfSpillFilesFromTheLog() {
-        final long leftByLogBytes = planWithHeadroom(8 * MARGIN).budget.grants.logMustLeaveBytes;
+        final long leftByLogBytes = planWithHeadroom(8 * MARGIN).plan.logMustLeaveBytes;
         use.isSpilling = true;
-        assertEquals(leftByLogBytes + MARGIN, plan().budget.grants.logMustLeaveBytes);
-        assertEquals(MARGIN, grants.spillBytes);
+        assertEquals(leftByLogBytes + MARGIN, plan().plan.logMustLeaveBytes);
+        assertEquals(MARGIN, plan.spillBytes);
     }
 
     @Test
     void shouldNotSnapshotWhenEveryTriggerIsOff() {
-        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true, true));
-        now.entries = 1L << 40;
-        now.logBytes = 1L << 40;
-        now.ageNs = 1L << 60;
-        now.replayNs = 1L << 60;
+        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true, true, 0, 0));
+        input.entries = 1L << 40;
+        input.logBytes = 1L << 40;
+        input.ageNs = 1L << 60;
+        input.replayNs = 1L << 60;
         assertPlan(Action.NONE, Reason.NONE);
     }
 
@@ -201,22 +200,22 @@ final class PlannerTest {
 
     @Test
     void shouldCompactAnIdleNodeOnlyIfThatFreesAsMuchAsTheStateTakes() {
-        now.isIdle = true;
+        input.isIdle = true;
         use.wasteBytes = 299 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
-        now.isCompacting = true;
+        input.isCompacting = true;
         assertPlan(Action.COMPACT, Reason.IDLE);
-        now.isCompacting = false;
+        input.isCompacting = false;
         use.wasteBytes = 300 * MIB;
         assertPlan(Action.COMPACT, Reason.IDLE);
 
-        now.isClosing = true;
+        input.isClosing = true;
         assertPlan(Action.NONE, Reason.NONE);
-        now.isClosing = false;
-        now.isCompactionBlocked = true;
+        input.isClosing = false;
+        input.isCompactionBlocked = true;
         assertPlan(Action.NONE, Reason.NONE);
-        now.isCompactionBlocked = false;
-        now.isIdle = false;
+        input.isCompactionBlocked = false;
+        input.isIdle = false;
         assertPlan(Action.NONE, Reason.NONE);
     }
 
@@ -229,7 +228,7 @@ final class PlannerTest {
     void shouldNeverGiveUpAnExplicitFallback() {
         start(EXPLICIT_FALLBACK);
         assertEquals(List.of("clean", "snapshot", "wait"), stepsOfAFillingVolume());
-        now.isCompacting = false;
+        input.isCompacting = false;
         use.wasteBytes = 0;
         assertTrue(isFull(plan()));
     }
@@ -238,7 +237,7 @@ final class PlannerTest {
     void shouldTakeNoSnapshotForAFullLogThatOnlyAnExplicitFallbackKeeps() {
         start(EXPLICIT_FALLBACK);
         use.isLogFull = true;
-        now.isCompactionBlocked = true;
+        input.isCompactionBlocked = true;
         assertPlan(Action.NONE, Reason.NONE);
     }
 
@@ -248,18 +247,18 @@ final class PlannerTest {
         use.wasteBytes = use.liveStoredBytes;
         use.freeBytes = use.cycleSpaceBytes / 2;
         use.usedBytes = VOLUME - use.freeBytes;
-        assertEquals(0, plan().budget.grants.cleaningBytes);
+        assertEquals(0, plan().plan.cleaningBytes);
         use.cycleSpaceBytesMin = use.freeBytes / 2;
         assertPlan(Action.COMPACT, Reason.SPACE);
     }
 
     @Test
     void shouldReserveAWholeCycleForAnExplicitFallback() {
-        final long headroomBytes = plan().budget.grants.headroomBytes;
+        final long headroomBytes = plan().plan.headroomBytes;
         start(NO_FALLBACK);
-        assertEquals(headroomBytes, plan().budget.grants.headroomBytes);
+        assertEquals(headroomBytes, plan().plan.headroomBytes);
         start(EXPLICIT_FALLBACK);
-        assertEquals(headroomBytes - use.cycleSpaceBytes + use.cleaningSpaceBytes, plan().budget.grants.headroomBytes);
+        assertEquals(headroomBytes - use.cycleSpaceBytes + use.cleaningSpaceBytes, plan().plan.headroomBytes);
     }
 
     /** What is first done at each level, with changes that wait for a snapshot and just after one. */
@@ -269,18 +268,18 @@ final class PlannerTest {
         use.wasteBytes = 600 * MIB;
         for (long headroomBytes = 500 * MIB; headroomBytes >= -2 * MARGIN; headroomBytes -= MIB) {
             for (final boolean hasChanges : new boolean[] {true, false}) {
-                now.entries = hasChanges ? 100 : 0;
-                now.logBytes = hasChanges ? 40 * MIB : 0;
-                now.dirtyBytes = now.logBytes;
-                use.nextDirtyBytes = now.logBytes;
+                input.entries = hasChanges ? 100 : 0;
+                input.logBytes = hasChanges ? 40 * MIB : 0;
+                input.dirtyBytes = input.logBytes;
+                use.nextDirtyBytes = input.logBytes;
                 planWithHeadroom(headroomBytes);
                 steps.add(plan.action == Action.SNAPSHOT ? "snapshot" : plan.action == Action.COMPACT ? "clean" : "");
                 steps.add(plan.action == Action.DROP_FALLBACK ? "drop the fallback" : "");
-                steps.add(grants.growthBytes == 0 ? "wait" : "");
+                steps.add(plan.growthBytes == 0 ? "wait" : "");
                 steps.add(isFull(planner) ? "refuse" : "");
                 assertEquals(plan.action == Action.NONE ? Reason.NONE : Reason.SPACE, plan.reason);
                 assertTrue(plan.action == Action.NONE || planner.budget.state().isShort() && plan.isUnthrottled);
-                now.isCompacting |= plan.action == Action.COMPACT;
+                input.isCompacting |= plan.action == Action.COMPACT;
                 use.isFallbackDropped |= plan.action == Action.DROP_FALLBACK;
             }
         }
@@ -312,9 +311,9 @@ final class PlannerTest {
         assertFalse(isFull(planWithHeadroom(MARGIN / 4)));
         assertTrue(isFull(planWithHeadroom(MARGIN / 4 - 1)));
         start(NO_FALLBACK);
-        now.isWriting = true;
+        input.isWriting = true;
         assertFalse(isFull(planWithHeadroom(-2 * MARGIN)));
-        now.isFailing = true;
+        input.isFailing = true;
         assertTrue(isFull(planWithHeadroom(0)), "a snapshot that keeps failing reclaims nothing");
     }
 
@@ -337,20 +336,20 @@ final class PlannerTest {
         assertFalse(isFull(planWithoutWaste(9 * MARGIN / 2)));
         assertTrue(isFull(planWithoutWaste(9 * MARGIN / 2 - 1)));
         use.commandBytes = use.largestDeleteBytes;
-        assertTrue(plan().budget.grants.deleteBytes >= use.commandBytes && grants.deleteBytes < use.freeBytes - use.cleaningSpaceBytes);
+        assertTrue(plan().plan.deleteBytes >= use.commandBytes && plan.deleteBytes < use.freeBytes - use.cleaningSpaceBytes);
     }
 
     @Test
     void shouldNeverGiveOutMoreThanTheSpareSpace() {
         start(NO_FALLBACK);
-        now.isWriting = true;
+        input.isWriting = true;
         for (long headroomBytes = 500 * MIB; headroomBytes > -MARGIN * 7 / 8; headroomBytes -= MIB) {
             for (final long commandBytes : new long[] {0, MIB, MARGIN, 4 * MARGIN}) {
                 use.commandBytes = commandBytes;
                 planWithHeadroom(headroomBytes);
-                final long logBytes = use.freeBytes - grants.logMustLeaveBytes;
-                assertTrue(logBytes >= 0 && logBytes + grants.applyBytes + grants.cleaningBytes <= use.freeBytes, "at " + headroomBytes);
-                assertTrue(grants.growthBytes <= Math.max(0, headroomBytes) && grants.growthBytes <= grants.deleteBytes);
+                final long logBytes = use.freeBytes - plan.logMustLeaveBytes;
+                assertTrue(logBytes >= 0 && logBytes + plan.applyBytes + plan.cleaningBytes <= use.freeBytes, "at " + headroomBytes);
+                assertTrue(plan.growthBytes <= Math.max(0, headroomBytes) && plan.growthBytes <= plan.deleteBytes);
             }
         }
     }
@@ -359,18 +358,18 @@ final class PlannerTest {
     void shouldMakeRoomForAWaitingCommandAndRefuseItOnlyIfThatCannotHelp() {
         use.isCommandGrowth = true;
         use.commandBytes = 6 * MARGIN;
-        assertTrue(planWithHeadroom(6 * MARGIN).budget.grants.growthBytes >= use.commandBytes);
+        assertTrue(planWithHeadroom(6 * MARGIN).plan.growthBytes >= use.commandBytes);
         assertEquals(Action.DROP_FALLBACK, planWithHeadroom(5 * MARGIN).plan.action);
         use.isFallbackDropped = true;
         use.deadBytes = MARGIN / 4;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertFalse(grants.refusesCommand);
+        assertFalse(plan.refusesCommand);
         use.deadBytes = 0;
-        assertTrue(plan().budget.grants.refusesCommand);
+        assertTrue(plan().plan.refusesCommand);
         use.deadBytes = MARGIN / 4;
         use.commandBytes = VOLUME;
         assertPlan(Action.NONE, Reason.NONE);
-        assertTrue(grants.refusesCommand, "it could never fit");
+        assertTrue(plan.refusesCommand, "it could never fit");
     }
 
     @Test
@@ -380,10 +379,10 @@ final class PlannerTest {
         use.pinnedBytes = 150 * MIB;
         use.commandBytes = MARGIN;
         assertEquals(Action.NONE, planWithHeadroom(-MARGIN / 2).plan.action);
-        assertTrue(grants.cleaningBytes == 0 && grants.refusesCommand);
+        assertTrue(plan.cleaningBytes == 0 && plan.refusesCommand);
         use.pinnedBytes = 0;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertFalse(grants.refusesCommand);
+        assertFalse(plan.refusesCommand);
     }
 
     @Test
@@ -396,16 +395,16 @@ final class PlannerTest {
     @Test
     void shouldCopyLessAtATimeAsTheHeadroomShrinks() {
         start(NO_FALLBACK);
-        final long roomyBytes = planWithHeadroom(8 * MARGIN).budget.grants.cleaningBytes;
-        assertTrue(planWithHeadroom(0).budget.grants.cleaningBytes < roomyBytes / 2);
-        assertTrue(grants.cleaningBytes > 0 && grants.cleaningBytes <= grants.logMustLeaveBytes);
+        final long roomyBytes = planWithHeadroom(8 * MARGIN).plan.cleaningBytes;
+        assertTrue(planWithHeadroom(0).plan.cleaningBytes < roomyBytes / 2);
+        assertTrue(plan.cleaningBytes > 0 && plan.cleaningBytes <= plan.logMustLeaveBytes);
     }
 
     @Test
     void shouldStayFullUntilAQuarterOfTheMarginIsFree() {
         start(NO_FALLBACK);
         planWithHeadroom(0);
-        now.isWriting = true;
+        input.isWriting = true;
         assertTrue(isFull(planWithHeadroom(MARGIN / 4 - 1)));
         assertFalse(isFull(planWithHeadroom(MARGIN / 4)));
         assertFalse(isFull(planWithHeadroom(1)));
@@ -416,15 +415,15 @@ final class PlannerTest {
         start(NO_FALLBACK);
         use.nextDirtyBytes = MIB;
         assertTrue(isFull(planWithHeadroom(-MIB)));
-        assertTrue(plan().budget.grants.deleteBytes > MIB && grants.growthBytes == 0);
-        assertTrue(grants.logMustLeaveBytes > use.nextDirtyBytes + use.cleaningSpaceBytes + grants.deleteBytes);
+        assertTrue(plan().plan.deleteBytes > MIB && plan.growthBytes == 0);
+        assertTrue(plan.logMustLeaveBytes > use.nextDirtyBytes + use.cleaningSpaceBytes + plan.deleteBytes);
 
         use.shrunkBytes = 20 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
-        now.entries = 0;
+        input.entries = 0;
         use.deadBytes = 10 * MIB;
         assertPlan(Action.COMPACT, Reason.SPACE);
-        assertTrue(grants.cleaningBytes > 0 && grants.logMustLeaveBytes >= use.cleaningSpaceBytes);
+        assertTrue(plan.cleaningBytes > 0 && plan.logMustLeaveBytes >= use.cleaningSpaceBytes);
     }
 
     @Test
@@ -434,17 +433,17 @@ final class PlannerTest {
         use.overheadBytes = MIB;
         use.freeBytes = 3 * MIB;
         use.isLogFull = true;
-        now.isFailing = true;
-        now.isBackingOff = true;
-        assertTrue(plan().budget.grants.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "the next attempt needs its room");
+        input.isFailing = true;
+        input.isBackingOff = true;
+        assertTrue(plan().plan.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "the next attempt needs its room");
         use.freeBytes--;
-        assertEquals(0, plan().budget.grants.logMustLeaveBytes, "no snapshot fits");
+        assertEquals(0, plan().plan.logMustLeaveBytes, "no snapshot fits");
 
-        now.isFailing = false;
-        now.entries = 0;
-        assertEquals(3 * MIB, plan().budget.grants.logMustLeaveBytes, "nothing else lets a delete in");
+        input.isFailing = false;
+        input.entries = 0;
+        assertEquals(3 * MIB, plan().plan.logMustLeaveBytes, "nothing else lets a delete in");
         use.hasUnapplied = true;
-        assertTrue(plan().budget.grants.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "what is logged will change pages");
+        assertTrue(plan().plan.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "what is logged will change pages");
     }
 
     @Test
@@ -455,7 +454,7 @@ final class PlannerTest {
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
         use.hasUnapplied = true;
         assertPlan(Action.NONE, Reason.NONE);
-        now.logBytes = MARGIN / 8;
+        input.logBytes = MARGIN / 8;
         assertPlan(Action.SNAPSHOT, Reason.LOG_FULL);
     }
 
@@ -465,14 +464,14 @@ final class PlannerTest {
         planWithHeadroom(0);
         use.entryBytes = MARGIN;
         use.commandBytes = MIB;
-        assertTrue(planWithHeadroom(-MARGIN).budget.grants.applyBytes >= MARGIN && grants.deleteBytes >= MIB);
+        assertTrue(planWithHeadroom(-MARGIN).plan.applyBytes >= MARGIN && plan.deleteBytes >= MIB);
         use.isFreeing = true;
-        assertEquals(0, plan().budget.grants.applyBytes + grants.deleteBytes);
+        assertEquals(0, plan().plan.applyBytes + plan.deleteBytes);
         use.isFreeing = false;
-        now.isFailing = true;
-        now.isBackingOff = true;
-        now.isFollowing = true;
-        assertEquals(0, plan().budget.grants.applyBytes, "a follower waits for an error to pass");
+        input.isFailing = true;
+        input.isBackingOff = true;
+        input.isFollowing = true;
+        assertEquals(0, plan().plan.applyBytes, "a follower waits for an error to pass");
     }
 
     @Test
@@ -481,79 +480,79 @@ final class PlannerTest {
         use.deadBytes = 200 * MIB;
         assertEquals(Action.COMPACT, planWithHeadroom(-MARGIN + 1).plan.action);
         assertEquals(Action.NONE, planWithHeadroom(-MARGIN).plan.action);
-        assertEquals(0, grants.cleaningBytes);
+        assertEquals(0, plan.cleaningBytes);
     }
 
     @Test
     void shouldFollowTheShorterOfTwoVolumes() {
-        final long headroomBytes = plan().budget.grants.headroomBytes;
+        final long headroomBytes = plan().plan.headroomBytes;
         use.isLogOnOtherVolume = true;
         use.logFreeBytes = VOLUME;
-        assertEquals(headroomBytes, plan().budget.grants.headroomBytes);
-        assertEquals(0, grants.logMustLeaveBytes, "no snapshot needs the volume of the log");
+        assertEquals(headroomBytes, plan().plan.headroomBytes);
+        assertEquals(0, plan.logMustLeaveBytes, "no snapshot needs the volume of the log");
 
         use.logFreeBytes = 2 * MARGIN;
         use.logUsedBytes = VOLUME - use.logFreeBytes;
         assertPlan(Action.DROP_FALLBACK, Reason.SPACE);
-        assertEquals(MARGIN, grants.headroomBytes);
-        assertTrue(grants.cleaningBytes > use.liveStoredBytes, "the snapshots have room");
+        assertEquals(MARGIN, plan.headroomBytes);
+        assertTrue(plan.cleaningBytes > use.liveStoredBytes, "the snapshots have room");
         use.isFallbackDropped = true;
-        now.logBytes = 100 * MIB;
+        input.logBytes = 100 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
         use.logFreeBytes = MARGIN;
         use.logUsedBytes = VOLUME - use.logFreeBytes;
-        assertEquals(0, plan().budget.grants.growthBytes);
+        assertEquals(0, plan().plan.growthBytes);
     }
 
     @Test
     void shouldSlowWritersSoThatTheReplayBoundHolds() {
-        now.logBytes = 20 * MIB;
-        now.replayNs = 2 * SECOND;
-        assertEquals(14 * MIB, plan().plan.throttleAfterBytes, 1);
-        assertEquals(18 * MIB, plan.throttleUntilBytes, 1);
+        input.logBytes = 20 * MIB;
+        input.replayNs = 2 * SECOND;
+        assertEquals(14 * MIB, plannedLimit().fromBytes, 1);
+        assertEquals(18 * MIB, writeLimit.untilBytes, 1);
 
-        now.logBytes = 50 * MIB;
-        now.replayNs = 5 * SECOND;
-        assertEquals(0, plan().plan.throttleAfterBytes);
-        assertEquals(0, plan.throttleUntilBytes);
-        assertTrue(plan.allowanceBytesMin > 0, "writers never stop entirely");
+        input.logBytes = 50 * MIB;
+        input.replayNs = 5 * SECOND;
+        assertEquals(0, plannedLimit().fromBytes);
+        assertEquals(0, writeLimit.untilBytes);
+        assertTrue(writeLimit.allowanceBytesMin > 0, "writers never stop entirely");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"following", "failing", "starting", "closing"})
     void shouldNotSlowWritersForTheReplayWhereThatCannotHelp(final String condition) {
-        now.logBytes = 50 * MIB;
-        now.replayNs = 5 * SECOND;
-        now.isLeading = !condition.equals("following");
-        now.isFailing = condition.equals("failing");
-        now.isStarting = condition.equals("starting");
-        now.isClosing = condition.equals("closing");
-        assertTrue(plan().plan.throttleAfterBytes > 100 * MIB);
+        input.logBytes = 50 * MIB;
+        input.replayNs = 5 * SECOND;
+        input.isLeading = !condition.equals("following");
+        input.isFailing = condition.equals("failing");
+        input.isStarting = condition.equals("starting");
+        input.isClosing = condition.equals("closing");
+        assertTrue(plannedLimit().fromBytes > 100 * MIB);
     }
 
     @Test
     void shouldSpreadWhatIsAllowedOverTheRestOfTheSnapshot() {
-        now.durationNs = 5 * SECOND;
-        assertEquals(5 * SECOND, plan().plan.horizonNs, SECOND / 10.0);
-        now.isWriting = true;
-        now.progress = 0.75;
-        now.writingNs = 3 * SECOND;
-        assertEquals(SECOND, plan().plan.horizonNs, SECOND / 10.0);
+        input.durationNs = 5 * SECOND;
+        assertEquals(5 * SECOND, plannedLimit().horizonNs, SECOND / 10.0);
+        input.isWriting = true;
+        input.progress = 0.75;
+        input.writingNs = 3 * SECOND;
+        assertEquals(SECOND, plannedLimit().horizonNs, SECOND / 10.0);
     }
 
     @Test
     void shouldLiftTheRateOfASnapshotThatIsLate() {
-        now.isWriting = true;
-        now.progress = 0.5;
-        now.nextLogBytes = 2 * MIB;
-        now.nextReplayNs = SECOND / 4;
-        now.replayNs = 2 * SECOND + now.nextReplayNs;
+        input.isWriting = true;
+        input.progress = 0.5;
+        input.nextLogBytes = 2 * MIB;
+        input.nextReplayNs = SECOND / 4;
+        input.replayNs = 2 * SECOND + input.nextReplayNs;
         assertFalse(plan().plan.isUnthrottled);
-        now.nextReplayNs = SECOND;
-        now.replayNs = 2 * SECOND + now.nextReplayNs;
+        input.nextReplayNs = SECOND;
+        input.replayNs = 2 * SECOND + input.nextReplayNs;
         assertTrue(plan().plan.isUnthrottled);
-        now.nextReplayNs = 0;
-        now.hasTooManyCopies = true;
+        input.nextReplayNs = 0;
+        input.hasTooManyCopies = true;
         assertTrue(plan().plan.isUnthrottled);
     }
 
@@ -578,12 +577,17 @@ final class PlannerTest {
         return planner;
     }
 
+    private WriteLimit plannedLimit() {
+        plan();
+        return writeLimit;
+    }
+
     private static boolean isFull(final Planner planned) {
         return planned.budget.state().refusesGrowth();
     }
 
     private Planner planWithHeadroom(final long headroomBytes) {
-        use.freeBytes += headroomBytes - plan().budget.grants.headroomBytes;
+        use.freeBytes += headroomBytes - plan().plan.headroomBytes;
         use.usedBytes = VOLUME - use.freeBytes;
         return plan();
     }

@@ -4,13 +4,13 @@ import io.cairn.engine.pipeline.link.EntryCost;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SpaceLedger;
-import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.plan.WriteLimit;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 
@@ -36,9 +36,6 @@ final class SpaceCheck {
 
     /** The arena's changed bytes that {@link #chargedBytes} includes. */
     private long changedBytes;
-
-    /** The cost of the entry before which the Applier has paused, or 0. */
-    private long awaitedBytes;
 
     SpaceCheck(final PipelinePositions positions, final PendingCommands pending, final PageCache cache, final NodeState state) {
         this.pending = pending;
@@ -66,20 +63,21 @@ final class SpaceCheck {
     /** Returns true if the cursor's entry fits. If not, {@link #isPaused} holds until it does. */
     boolean fitsOrPause(final LogCursor entry, final boolean isTimerDue) {
         publish();
-        if (!fits(costOf(entry, isTimerDue))) {
-            takeCensus();
-            final long costBytes = costOf(entry, isTimerDue);
-            if (!fits(costBytes)) {
-                awaitedBytes = costBytes;
-                ledger.entryRequest.post(costBytes, false);
-                return false;
-            }
+        if (fits(costOf(entry, isTimerDue))) {
+            return true;
         }
-        return true;
+        takeCensus();
+        final long costBytes = costOf(entry, isTimerDue);
+        if (fits(costBytes)) {
+            return true;
+        }
+        ledger.awaitedEntryBytes = costBytes;
+        ledger.snapshotterWakeup.signal();
+        return false;
     }
 
     boolean isPaused() {
-        return awaitedBytes != 0 && !fits(awaitedBytes);
+        return ledger.awaitedEntryBytes != 0 && !fits(ledger.awaitedEntryBytes);
     }
 
     private boolean fits(final long costBytes) {
@@ -102,9 +100,8 @@ final class SpaceCheck {
     }
 
     private void endPause() {
-        if (awaitedBytes != 0) {
-            awaitedBytes = 0;
-            ledger.entryRequest.withdraw();
+        if (ledger.awaitedEntryBytes != 0) {
+            ledger.awaitedEntryBytes = 0;
         }
     }
 

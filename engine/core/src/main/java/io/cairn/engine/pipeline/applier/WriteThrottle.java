@@ -1,9 +1,9 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.snapshot.plan.WriteLimit;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import org.agrona.concurrent.NanoClock;
@@ -84,7 +84,7 @@ final class WriteThrottle {
      */
     boolean tryBeginBatch(final long logBytes, final boolean lacksSpace) {
         final WriteLimit limit = positions.writeLimit;
-        final Reason reason = lacksSpace ? Reason.SPACE : throttleReason(limit, logBytes);
+        final Reason reason = lacksSpace ? Reason.SPACE : !isWithinLimit(limit, logBytes) ? Reason.REPLAY : mayDirtyPages() ? null : Reason.DIRTY;
         if (reason != null || isStalled) {
             final long nowNs = clock.nanoTime();
             limit.stalledNs += isStalled ? nowNs - stalledAtNs : 0;
@@ -98,14 +98,6 @@ final class WriteThrottle {
             }
         }
         return reason == null;
-    }
-
-    /** Returns why the next batch must wait, or null if it may begin. */
-    private Reason throttleReason(final WriteLimit limit, final long logBytes) {
-        if (!isWithinLimit(limit, logBytes)) {
-            return Reason.REPLAY;
-        }
-        return mayDirtyPages() ? null : Reason.DIRTY;
     }
 
     private boolean isWithinLimit(final WriteLimit limit, final long logBytes) {

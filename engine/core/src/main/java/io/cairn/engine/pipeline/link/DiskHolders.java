@@ -23,7 +23,7 @@ public final class DiskHolders {
     /** The size of the deleted snapshot files that views and backups keep open. Writer: Snapshotter. */
     public volatile long deletedOpenBytes;
 
-    private final Runnable wakeSnapshotter;
+    private final Wakeup snapshotterWakeup;
     /** The next three are written under this object's monitor. The list is immutable, and replaced at each change. */
     private volatile List<Hold> holds = List.of();
     /** The bytes ever reserved for spill files, and those of them that are not released yet. */
@@ -33,8 +33,8 @@ public final class DiskHolders {
     private volatile long spillLimit;
     private volatile boolean isReclaiming;
 
-    DiskHolders(final Runnable wakeSnapshotter) {
-        this.wakeSnapshotter = wakeSnapshotter;
+    DiskHolders(final Wakeup snapshotterWakeup) {
+        this.snapshotterWakeup = snapshotterWakeup;
     }
 
     /**
@@ -47,7 +47,7 @@ public final class DiskHolders {
     public synchronized Hold hold(final String snapshot, final long bytes, final Runnable release) {
         final Hold hold = new Hold(snapshot, bytes, release);
         holds = Stream.concat(holds.stream(), Stream.of(hold)).toList();
-        wakeSnapshotter.run();
+        snapshotterWakeup.signal();
         return hold;
     }
 
@@ -63,7 +63,7 @@ public final class DiskHolders {
                 throw new StorageException(StorageException.Kind.NO_SPACE, file, "the store has no room for more than " + spillBytes +
                     " bytes of spill files; load less at a time, free space or raise disk.max");
             }
-            wakeSnapshotter.run();
+            snapshotterWakeup.signal();
             LockSupport.parkNanos(POLL_NS);
         }
     }
@@ -80,7 +80,7 @@ public final class DiskHolders {
     /** Returns reserved bytes after their file has been deleted and closed. */
     public synchronized void releaseSpill(final long bytes) {
         spillBytes -= bytes;
-        wakeSnapshotter.run();
+        snapshotterWakeup.signal();
     }
 
     public long spillBytes() {
@@ -117,7 +117,7 @@ public final class DiskHolders {
         public void close() {
             synchronized (DiskHolders.this) {
                 holds = holds.contains(this) ? holds.stream().filter(other -> other != this).toList() : holds;
-                wakeSnapshotter.run();
+                snapshotterWakeup.signal();
             }
         }
     }

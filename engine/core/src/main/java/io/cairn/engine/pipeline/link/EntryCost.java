@@ -67,8 +67,6 @@ public final class EntryCost {
 
     /** Returns the cost of the pages that a batch of this many deletes can change, by the last census. */
     public long deletesBytes(final long keys) {
-        final TreeCensus census = ledger.census;
-        return bound.forState(census == null ? TreeCensus.UNKNOWN : census, ledger.livePages, ledger.timerPages)
-            .deletes(keys) * pageSize;
+        return bound.forState(ledger.census, ledger.livePages, ledger.timerPages).deletes(keys) * pageSize;
     }
 }

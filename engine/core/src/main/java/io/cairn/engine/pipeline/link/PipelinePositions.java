@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.divergence.OwnHashes;
+import io.cairn.snapshot.plan.WriteLimit;
 
 /** The progress and status that the agents publish to each other. Each value has one writer, and is a log index unless stated otherwise. */
 public final class PipelinePositions {

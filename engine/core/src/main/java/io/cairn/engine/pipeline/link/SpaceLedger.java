@@ -13,17 +13,25 @@ import io.cairn.fsm.census.TreeCensus;
  * any agent runs.
  */
 public final class SpaceLedger {
+    /** A command's wait for space; {@code crc} identifies the command. Requests are compared by identity, so a refusal never hits a later one. */
+    public record Request(long bytes, boolean isGrowth, int crc) {
+        public static final Request NONE = new Request(0, false, 0);
+    }
+
     /** The cost of all entries applied since the start. Writer: Applier, before it publishes the applied index. */
     public final Position chargedBytes = new Position(0);
 
-    /** The wait of a command that is not logged yet. Posted by the Sequencer. */
-    public final Request commandRequest = new Request();
-
-    /** The wait of a committed entry. Posted by the Applier. */
-    public final Request entryRequest = new Request();
-
+    /** Unparks the Snapshotter. */
+    public final Wakeup snapshotterWakeup = new Wakeup(true);
     /** The space that backups and spill files take. */
-    public final DiskHolders holders = new DiskHolders(() -> this.snapshotterWakeup.signal());
+    public final DiskHolders holders = new DiskHolders(snapshotterWakeup);
+
+    /** The cost of the committed entry before which the Applier has paused, or 0. Writer: Applier. */
+    public volatile long awaitedEntryBytes;
+    /** The request of the command that waits to be logged. Writer: Sequencer. */
+    public volatile Request request = Request.NONE;
+    /** The last request that did not fit when nothing was left to reclaim. Writer: Snapshotter. */
+    public volatile Request refusedRequest;
 
     /** The limits for logging a command that may add data, for logging any other, and for applying an entry. Writer: Snapshotter. */
     public volatile long growthLimit;
@@ -50,8 +58,8 @@ public final class SpaceLedger {
     /** The total time for which commands have waited. Writer: Sequencer. */
     public volatile long waitedNs;
 
-    /** The last count of the state's pages, or null, and whether it was made since the last snapshot began. Writer: Applier. */
-    public volatile TreeCensus census;
+    /** The last count of the state's pages, if any, and whether it was made since the last snapshot began. Writer: Applier. */
+    public volatile TreeCensus census = TreeCensus.UNKNOWN;
     public volatile boolean isCensusCurrent;
 
     /** Set by an agent that needs a current census, and cleared by the Applier. */
@@ -65,15 +73,19 @@ public final class SpaceLedger {
     public volatile long capturedDirtyBytes;
     public volatile long capturedChangedBytes;
 
-    /** Both are null until {@link #connect}. */
+    /** Null until {@link #connect}. */
     private Wakeup applierWakeup;
-    private Wakeup snapshotterWakeup;
 
     /** Called once, before any agent runs. */
-    public void connect(final Wakeup applier, final Wakeup snapshotter, final long restoredPages) {
+    public void connect(final Wakeup applier, final long restoredPages) {
         livePages = restoredPages;
         applierWakeup = applier;
-        snapshotterWakeup = snapshotter;
+    }
+
+    /** Returns the {@link #request}, or {@link Request#NONE} once it has been refused. */
+    public Request openRequest() {
+        final Request posted = request;
+        return posted == refusedRequest ? Request.NONE : posted;
     }
 
     /** Asks the Applier for a current {@link #census}. Any agent may call this. */
@@ -93,53 +105,5 @@ public final class SpaceLedger {
         return "the disk is full; delete data or free space; " + (other != null ? other : freeBytes > reservedBytes ? "send smaller batches" :
             "reads continue") + " (" + freeBytes + " bytes free" + (quota == 0 ? "" : " of the " + quota + " that disk.max or a quota allows") +
             ", " + reservedBytes + " reserved for snapshots and deletes, " + neededBytes + " needed)";
-    }
-
-    /**
-     * A request for disk space, which one agent posts and the Snapshotter may refuse. The poster writes the request's number last and the
-     * Snapshotter reads it first, so a refusal that was decided on an older request's cost never applies to a newer request.
-     */
-    public final class Request {
-        /** The cost that is waited for, or 0 if the request is withdrawn, and whether the entry may add data. Writer: the poster. */
-        private volatile long bytes;
-        private volatile boolean isGrowth;
-        /** Increases with each {@link #post} and {@link #withdraw}. Writer: the poster. */
-        private volatile long number;
-        /** The last {@link #number} that was refused, or -1. Writer: Snapshotter. */
-        private volatile long refusedNumber = -1;
-
-        public void post(final long costBytes, final boolean mayAddData) {
-            bytes = costBytes;
-            isGrowth = mayAddData;
-            number++;
-            snapshotterWakeup.signal();
-        }
-
-        public void withdraw() {
-            bytes = 0;
-            number++;
-        }
-
-        public long number() {
-            return number;
-        }
-
-        /** Returns the cost that is waited for, or 0 if nobody waits. */
-        public long bytes() {
-            return isRefused() ? 0 : bytes;
-        }
-
-        public boolean isGrowth() {
-            return isGrowth;
-        }
-
-        /** Answers that the request does not fit, and that nothing is left to reclaim. Called by the Snapshotter. */
-        public void refuse(final long requestNumber) {
-            refusedNumber = requestNumber;
-        }
-
-        public boolean isRefused() {
-            return refusedNumber == number;
-        }
     }
 }

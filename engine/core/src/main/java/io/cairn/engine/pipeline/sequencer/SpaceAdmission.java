@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.pipeline.link.SpaceLedger.Request;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
@@ -36,12 +37,7 @@ final class SpaceAdmission {
     private long markIndex;
     private long markBytes;
 
-    /** True while a request for space is posted to the {@link #ledger}. The four fields below are valid only during that time. */
-    private boolean isWaiting;
-    /** The checksum that identifies the waiting command, and the cost that was requested for it. */
-    private int waitingCrc;
-    private long requestedBytes;
-    /** When the wait began, and when the command was last offered. A command that takes over the request inherits the beginning. */
+    /** While a request is posted: when the wait began, and when its command was last offered. One that takes over inherits the beginning. */
     private long waitingSinceNs;
     private long lastOfferedNs;
 
@@ -57,7 +53,7 @@ final class SpaceAdmission {
      * @param isOverestimate true if a census of the state might lower the cost.
      */
     Verdict admit(final long costBytes, final boolean isOverestimate, final boolean isGrowth, final int crc, final long lastIndex) {
-        if (isWaiting && crc != waitingCrc && clock.nanoTime() - lastOfferedNs < ABANDONED_NS) {
+        if (ledger.request != Request.NONE && crc != ledger.request.crc() && clock.nanoTime() - lastOfferedNs < ABANDONED_NS) {
             return Verdict.WAIT;
         }
         // The applied index is read first, so that an entry may be counted both as reserved and as charged, but is never missed.
@@ -88,17 +84,15 @@ final class SpaceAdmission {
      */
     Verdict awaitSpace(final long costBytes, final boolean isGrowth, final int crc) {
         final long nowNs = clock.nanoTime();
-        final boolean isContinued = isWaiting && nowNs - lastOfferedNs < WAIT_MAX_NS;
+        final boolean isContinued = ledger.request != Request.NONE && nowNs - lastOfferedNs < WAIT_MAX_NS;
         ledger.waitedNs += isContinued ? Math.min(nowNs - lastOfferedNs, ABANDONED_NS) : 0;
         waitingSinceNs = isContinued ? waitingSinceNs : nowNs;
         lastOfferedNs = nowNs;
-        if (!isContinued || crc != waitingCrc || costBytes != requestedBytes) {
-            isWaiting = true;
-            waitingCrc = crc;
-            requestedBytes = costBytes;
-            ledger.commandRequest.post(costBytes, isGrowth);
+        if (!isContinued || crc != ledger.request.crc() || costBytes != ledger.request.bytes()) {
+            ledger.request = new Request(costBytes, isGrowth, crc);
+            ledger.snapshotterWakeup.signal();
         }
-        if (ledger.commandRequest.isRefused()) {
+        if (ledger.request == ledger.refusedRequest) {
             return refuse(costBytes);
         }
         if (nowNs - waitingSinceNs < WAIT_MAX_NS) {
@@ -111,7 +105,7 @@ final class SpaceAdmission {
 
     /** Records a refusal for its message. The cost is 0 if the cause is not on this volume. */
     Verdict refuse(final long costBytes) {
-        endWait();
+        ledger.request = Request.NONE;
         return recordRefusal(costBytes);
     }
 
@@ -124,15 +118,8 @@ final class SpaceAdmission {
     /** @param isCommand false for an entry of a session, which waits only for the log. */
     void onLogged(final long costBytes, final boolean isCommand, final int crc) {
         loggedCostBytes += costBytes;
-        if (isCommand || crc == waitingCrc) {
-            endWait();
-        }
-    }
-
-    private void endWait() {
-        if (isWaiting) {
-            isWaiting = false;
-            ledger.commandRequest.withdraw();
+        if (ledger.request != Request.NONE && (isCommand || crc == ledger.request.crc())) {
+            ledger.request = Request.NONE;
         }
     }
 }

@@ -1,18 +1,27 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.CompactionStatus;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.pipeline.link.Invariants;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.LogRetention;
+import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.snapshot.plan.Planner;
+import io.cairn.wal.WriteAheadLog;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
- * Starts and ends all compactions. The store performs their steps, each of which is an ordinary snapshot or deletion, and so crash-safe.
+ * Drives all compactions, of snapshots and of the log. The store performs their steps, which are ordinary snapshots or deletions, and so
+ * crash-safe.
  *
  * <p>A compaction that a user requests takes over from a planned one. It first takes a snapshot, and ends only when the old files and log segments
- * are deleted. Requests that arrive meanwhile share the next one. Runs on the Snapshotter, unless a method allows any thread.
+ * are deleted. Requests that arrive meanwhile share the next one. The Syncer is told how far it may compact the log whenever a snapshot, a compaction
+ * or a transfer changes that. Runs on the Snapshotter.
  */
 final class Compaction {
     private enum State {
@@ -22,13 +31,25 @@ final class Compaction {
     }
 
     private static final long STATUS_STEP_BYTES = 1 << 20;
+    /** A node that is idle or short of space deletes its trailing log only if that frees at least this much. */
+    private static final long TRIMMED_BYTES_MIN = 16 << 20;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(5);
+    /** A state that has lost this much and half of its size is compacted even under load, once it has stopped shrinking for this long. */
+    private static final long SHRINK_BYTES_MIN = 32 << 20;
+    private static final long SHRINK_SETTLED_NS = TimeUnit.SECONDS.toNanos(1);
 
     final PendingRequests<CompactionStatus> requests = new PendingRequests<>();
+    /** The progress of the requested compaction, or the result of the last one. Any thread may read it. */
+    volatile CompactionStatus status = new CompactionStatus(0, 0, 0, 0);
 
     private final NodeStorage storage;
     private final SnapshotStore store;
-    private final LogCompaction logCompaction;
+    private final WriteAheadLog log;
+    private final EffectiveConfiguration configuration;
+    private final SyncerRequests syncer;
+    private final LongSupplier neededFrom;
+    private final boolean isTrailingExplicit;
+    private final long shrinkBytesMin;
     private State state = State.IDLE;
     /** The running compaction replaces every file older than this index. */
     private long targetIndex;
@@ -41,20 +62,32 @@ final class Compaction {
     /** The newest snapshot's index and the time when a planned compaction last failed. The index is -1 once it may be retried. */
     private long failedIndex = -1;
     private long failedNs;
-    private boolean wasFallbackDropped;
-    /** True from {@link #requestInBackground} until that compaction begins. */
+    /** True from the shrinking of the state until its compaction begins. That runs like a user's, but nobody waits for it. */
     private boolean isDue;
-    private volatile CompactionStatus status = new CompactionStatus(0, 0, 0, 0);
+    /** The state's largest size since it was last compacted for shrinking, and its size and the time when it was last seen to shrink fast. */
+    private long peakStateBytes;
+    private long settledStateBytes;
+    private long settledNs;
+    /** True from the preparation of a requested compaction until its end. The default trailing log is then not kept. */
+    private boolean isShrinkingLog;
+    /** The inputs from which {@link #compactableIndex} was computed: the index before which recovery needs no entry, and the latest snapshot's. */
+    private long coveredIndex;
+    private long newestIndex;
+    /** The index below which the log can be compacted without shortening the trailing log. At most {@link #coveredIndex}. */
+    private long compactableIndex;
+    /** No compaction is requested beyond this index; {@code Long.MAX_VALUE} for no limit. */
+    private long retainedIndex = Long.MAX_VALUE;
 
-    Compaction(final NodeStorage storage, final LogCompaction logCompaction) {
+    /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
+    Compaction(final NodeSettings settings, final NodeStorage storage, final SyncerRequests syncer, final LongSupplier neededFrom) {
         this.storage = storage;
-        this.logCompaction = logCompaction;
+        this.syncer = syncer;
+        this.neededFrom = neededFrom;
+        log = storage.log();
+        configuration = settings.configuration();
+        isTrailingExplicit = LogRetention.isExplicit(configuration);
         store = storage.snapshots();
-    }
-
-    /** Returns the progress of the requested compaction, or the result of the last one. Any thread may call this. */
-    CompactionStatus status() {
-        return status;
+        shrinkBytesMin = settings.hooks().scaled(SHRINK_BYTES_MIN);
     }
 
     boolean isRunning() {
@@ -74,26 +107,29 @@ final class Compaction {
         return isRequested() || failedIndex >= 0 || state == State.IDLE && store.newestIndex() == completedIndex;
     }
 
-    /** Requests a compaction as a user does, but nobody waits for it. */
-    void requestInBackground() {
-        isDue = true;
-    }
-
-    /** Withdraws {@link #requestInBackground}. */
-    void cancelBackground() {
-        if ((isDue || isRequested()) && !requests.isWaiting()) {
+    /**
+     * Requests a compaction once the state has shrunk. Deleted data would otherwise keep its space until the node is idle or has written as much.
+     *
+     * @param isUnwanted true to withdraw that request: the node is closing, or short of space, in which case the budget takes over.
+     */
+    void requestIfShrunk(final long stateBytes, final long nowNs, final boolean mayRequest, final boolean isUnwanted) {
+        if (Math.abs(stateBytes - settledStateBytes) >= shrinkBytesMin / 8) {
+            settledStateBytes = stateBytes;
+            settledNs = nowNs;
+        }
+        final boolean hasShrunk = peakStateBytes - stateBytes >= Math.max(shrinkBytesMin, stateBytes) && nowNs - settledNs >= SHRINK_SETTLED_NS;
+        final boolean isRequesting = hasShrunk && mayRequest && !isUnwanted && !isRequested();
+        peakStateBytes = isRequesting || isUnwanted ? stateBytes : Math.max(peakStateBytes, stateBytes);
+        isDue |= isRequesting;
+        if (isUnwanted && (isDue || isRequested()) && !requests.isWaiting()) {
             isDue = false;
             end();
         }
     }
 
-    /** Starts a planned compaction, and returns false if one is running already. */
-    boolean beginPlanned() {
-        if (isRunning()) {
-            return false;
-        }
+    /** Must not be called while a compaction is running. */
+    void beginPlanned() {
         begin(State.PLANNED, store.newestIndex());
-        return true;
     }
 
     private void begin(final State next, final long index) {
@@ -107,12 +143,13 @@ final class Compaction {
 
     private void end() {
         store.upkeep().compact(0);
-        logCompaction.endCompaction();
+        isShrinkingLog = false;
+        log.allocator().shrink(false);
         state = State.IDLE;
     }
 
     /** Publishes a requested compaction's progress, and ends a planned one that is complete, has failed or is not wanted. Call it in every cycle. */
-    void update(final long nowNs, final boolean isWanted, final boolean isFallbackDropped) {
+    void update(final long nowNs, final boolean isWanted) {
         final long writtenBytes = store.upkeep().writtenBytes() - writtenBytesBefore;
         if (isRequested() && writtenBytes - status.writtenBytes() >= STATUS_STEP_BYTES) {
             status = new CompactionStatus(writtenBytes, writtenBytes + store.upkeep().compactionBytesLeft(), status.diskBytesBefore(), diskBytes());
@@ -125,17 +162,25 @@ final class Compaction {
                 end();
             }
         }
-        // If the fallback has been dropped or re-enabled, the same chain needs another compaction.
-        completedIndex = isFallbackDropped == wasFallbackDropped ? completedIndex : 0;
-        wasFallbackDropped = isFallbackDropped;
         // Retry after a delay, or as soon as there is a new snapshot, because further snapshots would use up the space for the retry.
         failedIndex = nowNs - failedNs < RETRY_NS && store.newestIndex() == failedIndex ? failedIndex : -1;
     }
 
+    /** Once the fallback has been dropped or re-enabled, the same chain needs another compaction. */
+    void onFallbackChanged() {
+        completedIndex = 0;
+    }
+
     /** Advances a requested compaction by one step. Must not be called while a snapshot is being written or received. */
-    int serveRequests(final long appliedIndex, final SnapshotHistory history) {
+    int serveRequests(final long appliedIndex, final Planner planner) {
         if (!isRequested()) {
-            if (!isDue && !requests.hasQueued() || !logCompaction.beginCompaction()) {
+            if (!isDue && !requests.hasQueued()) {
+                return 0;
+            }
+            // An oversized active segment is rolled first, so that the snapshot covers all of it.
+            isShrinkingLog = true;
+            log.allocator().shrink(true);
+            if (!log.allocator().isTrimmed()) {
                 return 0;
             }
             isDue = false;
@@ -149,16 +194,16 @@ final class Compaction {
             return 1;
         }
         if (store.newestIndex() < targetIndex) {
-            history.request();
+            planner.requestSnapshot();
             return 0;
         }
         if (targetIndex > 0 && !store.upkeep().isCompacted()) {
             return 0;
         }
         store.removeExpendable();
-        logCompaction.request();
-        state = logCompaction.isDone() ? State.FREEING_LOG : State.REQUESTED;
-        if (!isFreeingLog() || storage.snapshotRemoval().isFreeing() || !storage.log().allocator().isTrimmed()) {
+        compactLog(store.newestIndex());
+        state = isLogCompacted() ? State.FREEING_LOG : State.REQUESTED;
+        if (!isFreeingLog() || storage.snapshotRemoval().isFreeing() || !log.allocator().isTrimmed()) {
             return 0;
         }
         final long writtenBytes = store.upkeep().writtenBytes() - writtenBytesBefore;
@@ -169,7 +214,7 @@ final class Compaction {
     }
 
     private long diskBytes() {
-        return store.allBytes() + storage.log().diskBytes();
+        return store.allBytes() + log.diskBytes();
     }
 
     /** Aborts a requested compaction, if any, and fails its futures. */
@@ -178,5 +223,78 @@ final class Compaction {
             end();
             requests.fail(cause);
         }
+    }
+
+    /** Shrinks a large log for the close of a single node, and returns true once that is done. Call it between snapshots. */
+    boolean shrinkLogForClose() {
+        if (log.diskBytes() < TRIMMED_BYTES_MIN) {
+            return true;
+        }
+        log.allocator().shrink(true);
+        compactLog(store.newestIndex());
+        return isLogCompacted() && log.allocator().isTrimmed();
+    }
+
+    /** Sets whether the entries that followers need now are kept, until the next call. Returns true if that keeps segments from being deleted. */
+    boolean retainLogForFollowers(final boolean value) {
+        retainedIndex = value ? syncer.currentFollowersNeedFrom() : Long.MAX_VALUE;
+        return retainedIndex != Long.MAX_VALUE && log.sizeBytesBefore(retainedIndex) < log.sizeBytesBefore(store.releasableIndex());
+    }
+
+    /**
+     * Requests the deletion of the trailing log, and returns true if that is more than was requested before.
+     *
+     * @param isExhausted true to also delete what a peer needs after the snapshot being sent. It can get another, but the volume has no other remedy.
+     */
+    boolean compactTrailingLog(final boolean isExhausted) {
+        final long index = Math.min(Math.min(store.releasableIndex(), retainedIndex), isExhausted ? Long.MAX_VALUE : neededFrom.getAsLong());
+        final boolean isMore = compactLogBelow(index);
+        if (index > syncer.compactIfFullBelow()) {
+            syncer.requestCompactionIfFull(index);
+        }
+        return isMore;
+    }
+
+    /**
+     * Requests log compaction as far as the snapshots allow, which is cheap if nothing has changed. Must not be called while a received snapshot is
+     * ahead of the log. The trailing log is measured from a snapshot as soon as it starts, because disk usage peaks before the snapshot ends.
+     *
+     * @param snapshotIndex the index of the snapshot being written, or else of the newest one.
+     */
+    void compactLog(final long snapshotIndex) {
+        if (store.releasableIndex() != coveredIndex || snapshotIndex != newestIndex) {
+            newestIndex = snapshotIndex;
+            coveredIndex = store.releasableIndex();
+            compactableIndex = LogRetention.compactableIndex(configuration, log, coveredIndex, newestIndex);
+        }
+        final long wantedIndex = Math.max(compactableIndex, indexWithoutTrailing());
+        if (wantedIndex > syncer.compactBelow()) {
+            compactLogBelow(Math.min(Math.min(wantedIndex, retainedIndex), neededFrom.getAsLong()));
+        }
+    }
+
+    /** Returns true if that is more than was requested before. The Syncer cannot check the index, because a snapshot may be found damaged later. */
+    private boolean compactLogBelow(final long index) {
+        Invariants.checkAtMost(index - 1, store.newestIndex(), "the log would be compacted beyond the newest snapshot");
+        final boolean isMore = index > syncer.compactBelow();
+        if (isMore) {
+            syncer.requestCompaction(index);
+        }
+        return isMore;
+    }
+
+    /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
+    private long indexWithoutTrailing() {
+        final boolean isReclaimingSpace = isShrinkingLog || log.allocator().isTrimming();
+        if (isTrailingExplicit || coveredIndex == 0 || !isReclaimingSpace) {
+            return 0;
+        }
+        final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
+        return isShrinkingLog || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
+    }
+
+    /** Returns true if the Syncer has completed all requested log compaction. */
+    boolean isLogCompacted() {
+        return syncer.compactedBelow() >= syncer.compactBelow();
     }
 }

@@ -18,8 +18,8 @@ import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Plan;
+import io.cairn.snapshot.plan.Planner;
 import io.cairn.snapshot.plan.Reason;
-import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import io.cairn.wal.WriteAheadLog;
@@ -54,10 +54,9 @@ final class LocalSnapshots {
     private final ApplierRequests applier;
     private final SnapshotHandover handover;
     private final EngineStatistics statistics;
-    private final SnapshotHistory history;
+    private final Planner planner;
     private final ReplayEstimate replay;
     private final OutcomeWriter outcomes;
-    private final LogCompaction logCompaction;
     private final Compaction compaction;
     private final LongConsumer onPublished;
     private final Span span = new Span(Operation.SNAPSHOT);
@@ -87,7 +86,6 @@ final class LocalSnapshots {
         final EngineStatistics statistics,
         final SnapshotSchedule schedule,
         final OutcomeWriter outcomes,
-        final LogCompaction logCompaction,
         final Compaction compaction,
         final LongConsumer onPublished) {
         this.settings = settings;
@@ -97,12 +95,11 @@ final class LocalSnapshots {
         this.applier = applier;
         this.statistics = statistics;
         this.outcomes = outcomes;
-        this.logCompaction = logCompaction;
         this.compaction = compaction;
         this.onPublished = onPublished;
         store = storage.snapshots();
         handover = applier.snapshot();
-        history = schedule.history;
+        planner = schedule.planner;
         replay = schedule.replay;
     }
 
@@ -138,7 +135,7 @@ final class LocalSnapshots {
     }
 
     void begin(final Plan plan, final long nowNs) {
-        history.onStarted();
+        planner.onStarted();
         retiredBytesBefore = retiredBytes();
         hadTooManyCopies = false;
         begunNs = nowNs;
@@ -198,7 +195,7 @@ final class LocalSnapshots {
         try {
             writer = store.begin(request);
             state = State.WRITING;
-            logCompaction.request(frozen.index());
+            compaction.compactLog(frozen.index());
         } catch (final SnapshotException ex) {
             onFailed(ex);
         }
@@ -214,7 +211,7 @@ final class LocalSnapshots {
                 completePublication(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
             } else if (store.damage().damagedCount() != damagedBefore) {
                 // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
-                history.onCancelled();
+                planner.onCancelled();
                 finish();
             } else {
                 onFailed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
@@ -226,7 +223,7 @@ final class LocalSnapshots {
 
     private void completePublication(final SnapshotManifest manifest, final long nowNs) {
         final FrozenState frozen = handover.captured();
-        history.onPublished(manifest.index(), frozen.logBytes(), store.chainBytes(manifest), nowNs);
+        planner.onPublished(manifest.index(), frozen.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
         replay.onPublished();
         positions.snapshotDurationNs.set(nowNs - begunNs);
@@ -247,7 +244,7 @@ final class LocalSnapshots {
 
     private void onFailed(final SnapshotException cause) {
         newFailure = cause;
-        history.onFailed(settings.nanoClock().nanoTime());
+        planner.onFailed(settings.nanoClock().nanoTime());
         if (!storage.state().tables().arena().memory().isDamaged()) {
             positions.snapshotsFailing.set(1);
         }

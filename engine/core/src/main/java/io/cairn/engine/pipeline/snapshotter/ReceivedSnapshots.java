@@ -36,8 +36,8 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         /** Returns false while a snapshot is being written or the state is being rebuilt. */
         boolean isIdle();
 
-        /** Returns true while the log does not continue the state. */
-        boolean hasLogGap();
+        /** Returns the size of the log if it does not continue the state and shares a volume with the snapshots, and otherwise 0. */
+        long discardableLogBytes();
 
         long term();
 
@@ -212,8 +212,8 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     /** Without a snapshot that it continues, the log is never applied and so never compacted. It must not keep that snapshot out. */
     @Override
     public boolean needsRoom() {
-        final WriteAheadLog log = storage.log();
-        return noSpaceCount >= REFUSALS_BEFORE_DISCARD && owner.hasLogGap() && mayPublish() && log.sizeBytesBefore(positions.appended.get() + 1) > 0;
+        return noSpaceCount >= REFUSALS_BEFORE_DISCARD && owner.discardableLogBytes() > 0 && mayPublish() &&
+            storage.log().sizeBytesBefore(positions.appended.get() + 1) > 0;
     }
 
     /** The log is one of the cluster's copies of its entries, so it is discarded only if that is both necessary and enough. */
@@ -221,7 +221,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     public boolean makeRoom(final SnapshotManifest offered, final long missingBytes) {
         noSpaceCount = 0;
         final long lackingBytes = missingBytes + store.upkeep().overheadBytes() - positions.space.freeBytes;
-        final boolean helps = lackingBytes > 0 && lackingBytes <= storage.log().diskBytes();
+        final boolean helps = lackingBytes > 0 && lackingBytes <= owner.discardableLogBytes();
         installs.discardUpTo = helps ? offered : null;
         return helps;
     }

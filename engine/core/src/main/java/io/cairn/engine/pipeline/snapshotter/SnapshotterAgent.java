@@ -28,7 +28,7 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Plan;
-import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
@@ -54,7 +54,7 @@ public final class SnapshotterAgent implements Agent {
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(125);
 
     private final SnapshotStore store;
-    private final SnapshotHistory history;
+    private final Planner planner;
     private final SnapshotHandover handover;
     /** Captures the state for incremental snapshots that are sent to peers. */
     private final SnapshotHandover incrementalHandover;
@@ -71,14 +71,13 @@ public final class SnapshotterAgent implements Agent {
     private final SnapshotSchedule schedule;
     private final ReplayReadAhead readAhead;
     private final Plan plan;
-    private final LogCompaction logCompaction;
     private final Compaction compaction;
     private final LocalSnapshots localSnapshots;
     private final StateRebuild rebuild;
     private final Pacer backgroundPacer;
     private final ReaderPriority readerPriority;
     private final BackgroundPark park;
-    private final Wakeup wakeup = new Wakeup(true);
+    private final Wakeup wakeup;
 
     /** Null on a single node. */
     private final Transfers transfers;
@@ -121,6 +120,7 @@ public final class SnapshotterAgent implements Agent {
         final EffectiveConfiguration configuration = settings.configuration();
         this.storage = storage;
         this.positions = positions;
+        wakeup = positions.space.snapshotterWakeup;
         handover = applier.snapshot();
         incrementalHandover = applier.incremental();
         final PipelineCounts counts = reports.counts();
@@ -142,17 +142,16 @@ public final class SnapshotterAgent implements Agent {
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
             positions, reports, received, received::incrementalBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
-        logCompaction = new LogCompaction(configuration, log, store, syncer, logNeededFrom);
-        compaction = new Compaction(storage, logCompaction);
-        schedule = new SnapshotSchedule(settings, storage, compaction, logCompaction, positions, reports);
+        compaction = new Compaction(settings, storage, syncer, logNeededFrom);
+        schedule = new SnapshotSchedule(settings, storage, compaction, positions, reports);
         space = schedule.space;
         readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
-        history = schedule.history;
-        plan = schedule.plan;
+        planner = schedule.planner;
+        plan = planner.plan;
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
         localSnapshots = new LocalSnapshots(
-            settings, storage, positions, syncer, applier, statistics, schedule, outcomes, logCompaction, compaction, this::onPublished);
+            settings, storage, positions, syncer, applier, statistics, schedule, outcomes, compaction, this::onPublished);
         readerPriority = new ReaderPriority(nanoClock);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
@@ -169,7 +168,7 @@ public final class SnapshotterAgent implements Agent {
             };
             store.installPace(bytes -> pacer.await(bytes, PARK_BUSY_NS, keepWaiting));
         }
-        positions.space.connect(applier.wakeup(), wakeup, storage.state().tables().arena().livePages());
+        positions.space.connect(applier.wakeup(), storage.state().tables().arena().livePages());
         // The limits on disk space must hold from the first entry on.
         replan(nanoClock.nanoTime());
     }
@@ -205,7 +204,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns the progress of the running compaction, or the result of the last one. Any thread may call this. */
     public CompactionStatus compactionStatus() {
-        return compaction.status();
+        return compaction.status;
     }
 
     /** Returns the estimated log replay time if the node restarted now. Any thread may call this. */
@@ -262,13 +261,13 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private boolean isReclaimingSpace() {
-        final boolean isNearlyFull = space.state().isShort() && !space.state().refusesGrowth();
+        final boolean isNearlyFull = planner.budget.state().isShort() && !planner.budget.state().refusesGrowth();
         return storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || isNearlyFull || compaction.isRequested();
     }
 
     @Override
     public void onStart() {
-        logCompaction.request();
+        compaction.compactLog(store.newestIndex());
     }
 
     @Override
@@ -326,22 +325,22 @@ public final class SnapshotterAgent implements Agent {
         }
         if (isClosing) {
             store.upkeep().onClosing();
-            isLogShrunk = transfers != null || isIdle() && logCompaction.shrinkForClose();
+            isLogShrunk = transfers != null || isIdle() && compaction.shrinkLogForClose();
         }
     }
 
     private void acceptRequests() {
         localSnapshots.requests.accept();
-        // Renew the request while callers are waiting. The history drops it if there is nothing to write, for example while a received snapshot is
+        // Renew the request while callers are waiting. The planner drops it if there is nothing to write, for example while a received snapshot is
         // ahead of the state.
         if (transfers != null && transfers.takeSnapshotWanted() || localSnapshots.requests.isWaiting()) {
-            history.request();
+            planner.requestSnapshot();
         }
     }
 
     private void onDamage(final SnapshotFinding finding) {
         Scrubber.report(finding, statistics);
-        history.request();
+        planner.requestSnapshot();
     }
 
     private int awaitRebuild(final long nowNs) {
@@ -361,10 +360,10 @@ public final class SnapshotterAgent implements Agent {
                 () -> localSnapshots.requests.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
             return 1;
         }
-        if (!isReceiving() && space.removeDamaged(nowNs) > 0) {
+        if (!isReceiving() && space.tryRemoveDamaged(nowNs)) {
             return 1;
         }
-        final int compacted = isReceiving() ? 0 : compaction.serveRequests(applied, history);
+        final int compacted = isReceiving() ? 0 : compaction.serveRequests(applied, planner);
         if (plan.action == Plan.Action.SNAPSHOT) {
             if (!isReceiving()) {
                 // Run retention now, because back-to-back snapshots leave no other time for it.
@@ -381,7 +380,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns true if nobody waits for compaction or retention. A state that fits in the cache is excluded, because warming it ends its misses. */
     private boolean isMaintenanceOptional() {
-        return schedule.isIdle() && !space.state().isShort() && !compaction.isRequested() &&
+        return planner.input.isIdle && !planner.budget.state().isShort() && !compaction.isRequested() &&
             storage.state().tables().arena().memory().exceedsCache();
     }
 
@@ -389,7 +388,8 @@ public final class SnapshotterAgent implements Agent {
         if (store.newestIndex() <= positions.applied.get()) {
             space.compactTrailingLog(nowNs);
         }
-        if (plan.action == Plan.Action.COMPACT && compaction.beginPlanned()) {
+        if (plan.action == Plan.Action.COMPACT && !compaction.isRunning()) {
+            compaction.beginPlanned();
             statistics.onCompactionBegun(plan.reason);
             return 1;
         }
@@ -411,26 +411,26 @@ public final class SnapshotterAgent implements Agent {
 
     /** Runs compaction and retention continuously while they have work, and otherwise polls them every 100 ms and scrubs in between. */
     private int runMaintenance(final long nowNs) {
-        final boolean isUrgent = space.state().isShort() && !store.upkeep().isSettled();
+        final boolean isUrgent = planner.budget.state().isShort() && !store.upkeep().isSettled();
         if (nowNs - nextMaintenanceNs < 0 && !isUrgent) {
             final int scrubbed = scrubber.doWork(nowNs);
             if (scrubber.takeDamaged()) {
-                history.request();
+                planner.requestSnapshot();
             }
             return scrubbed;
         }
         final int work = store.doWork(nowNs);
         nextMaintenanceNs = work > 0 || store.upkeep().isRewriting() ? nowNs : nowNs + MAINTENANCE_INTERVAL_NS;
         if (store.newestIndex() <= positions.applied.get()) {
-            logCompaction.request();
+            compaction.compactLog(store.newestIndex());
         }
         return work;
     }
 
     /** Frees the log and the older snapshots that a newly published snapshot has made unnecessary. */
     private void onPublished(final long nowNs) {
-        logCompaction.request();
-        if ((space.state().isShort() || isClosing) && !isReceiving()) {
+        compaction.compactLog(store.newestIndex());
+        if ((planner.budget.state().isShort() || isClosing) && !isReceiving()) {
             store.removeExpendable();
             space.compactTrailingLog(nowNs);
         }
@@ -498,8 +498,8 @@ public final class SnapshotterAgent implements Agent {
         }
 
         @Override
-        public boolean hasLogGap() {
-            return hasLogGap;
+        public long discardableLogBytes() {
+            return hasLogGap && !planner.budget.use.isLogOnOtherVolume ? log.diskBytes() : 0;
         }
 
         @Override
@@ -509,7 +509,7 @@ public final class SnapshotterAgent implements Agent {
 
         @Override
         public void requestSnapshot() {
-            history.request();
+            planner.requestSnapshot();
         }
 
         @Override
@@ -531,7 +531,7 @@ public final class SnapshotterAgent implements Agent {
         @Override
         public void onInstalled() {
             transfers.receiver().onInstalled();
-            logCompaction.request();
+            compaction.compactLog(store.newestIndex());
         }
 
         @Override

@@ -1,10 +1,8 @@
-package io.cairn.engine.pipeline.link;
-
-import io.cairn.snapshot.plan.Reason;
+package io.cairn.snapshot.plan;
 
 /**
- * The throttle with which the Snapshotter bounds the replay time, and the Applier's stall time. Positions count applied bytes of log. The fields are
- * not read atomically; mixing old and new values only makes one pause too long or too short.
+ * The throttle with which the {@link Planner} bounds the replay time, and the Applier's stall time. Positions count applied bytes of log. The fields
+ * are not read atomically; mixing old and new values only makes one pause too long or too short.
  */
 public final class WriteLimit {
     /**
