@@ -6,13 +6,13 @@ import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.Position;
 import io.cairn.engine.pipeline.link.SyncerRequests;
-import io.cairn.engine.pipeline.link.WriteLimit;
 import io.cairn.engine.raft.Health;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.snapshot.plan.WriteLimit;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.concurrent.NanoClock;
 
@@ -179,7 +179,7 @@ public final class MemberHealth {
         final boolean areSyncsStalled = syncStall.update(isSyncDue, durable, nowNs);
         final boolean areRequestsStalled = requestStall.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
         final boolean areReadsStalled = readStall.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
-        final boolean areGrantsStalled = grants.update(positions.space.commandRequest.bytes() > 0, positions.space.answerCount, nowNs);
+        final boolean areGrantsStalled = grants.update(positions.space.openRequest().bytes() > 0, positions.space.answerCount, nowNs);
         return segmentStall.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled || areGrantsStalled;
     }
 
