@@ -263,7 +263,16 @@ final class SegmentDirectory {
             return null;
         }
         final Path aside = dir.resolve(SegmentNames.temporary(SegmentNames.segmentId(name)));
-        storageIo.rename(dir.resolve(name), aside);
+        try {
+            storageIo.rename(dir.resolve(name), aside);
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.NO_SPACE) {
+                throw failure;
+            }
+            // A full XFS refuses to rename but not to delete, which also makes room for the rest of the open.
+            delete(name);
+            return null;
+        }
         return new SpareFile(aside, (int)size, null);
     }
 

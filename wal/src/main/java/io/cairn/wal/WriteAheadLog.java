@@ -99,9 +99,10 @@ public final class WriteAheadLog implements AutoCloseable {
             report.durationNs(System.nanoTime() - startNs);
             isOpen = true;
         } catch (final StorageException failure) {
+            final boolean isFull = failure.kind() == StorageException.Kind.NO_SPACE;
             throw new WalException(
-                failure.kind() == StorageException.Kind.NO_SPACE ? WalException.Kind.NO_SPACE : WalException.Kind.IO,
-                failure.getMessage() + "; the log cannot be opened",
+                isFull ? WalException.Kind.NO_SPACE : WalException.Kind.IO,
+                failure.getMessage() + "; the log cannot be opened" + (isFull ? " for writing: free some space, or open it read-only" : ""),
                 failure);
         } finally {
             if (!isOpen) {

@@ -1,6 +1,8 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -209,6 +211,24 @@ class WalFullDiskTest {
             fixture.appendAll(1, 3, 1);
             fixture.log.close();
             disk.close();
+        }
+    }
+
+    @Test
+    void shouldOpenWhereAFullDiskRefusesToRenameItsSpares() {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1)) {
+            final LogFixture fixture = new LogFixture(DIR, disk);
+            try (WriteAheadLog log = fixture.open()) {
+                fixture.appendAll(1, 10, 1);
+                log.allocator().doWork();
+                assertTrue(log.allocator().readyCount() > 0);
+            }
+            disk.faults((number, operation, path) -> operation == SimulatedOperation.RENAME ? StorageException.Kind.NO_SPACE : null);
+            try (WriteAheadLog log = fixture.open()) {
+                fixture.appendAll(11, 12, 1);
+                log.force();
+                fixture.checkAll(1, 12, 1);
+            }
         }
     }
 }
