@@ -390,7 +390,7 @@ public final class SegmentAllocator implements Agent {
     }
 
     private boolean isWorthKeeping(final int length) {
-        return sizing.isWorthKeeping(length, factory.canCreateUntouched());
+        return sizing.isWorthKeeping(length, factory.canCreateUntouched(), isMemoryShort);
     }
 
     /**

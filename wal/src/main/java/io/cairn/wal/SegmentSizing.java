@@ -148,9 +148,9 @@ final class SegmentSizing {
     /**
      * Returns true if a compacted segment should be kept, because it is likely to be recycled soon or there may be no space for a new one.
      *
-     * @param recyclesOnlyWhenFast true if the allocator prefers new files at low write rates.
+     * @param recyclesOnlyWhenFast true if the allocator prefers new files at low write rates, and at any rate while memory is short.
      */
-    boolean isWorthKeeping(final int length, final boolean recyclesOnlyWhenFast) {
+    boolean isWorthKeeping(final int length, final boolean recyclesOnlyWhenFast, final boolean isMemoryShort) {
         if (length < lengthMin || length > lengthMax || isOversized(length)) {
             return false;
         }
@@ -159,7 +159,7 @@ final class SegmentSizing {
         if (isFixed() || isSpaceShort) {
             return true;
         }
-        return isLoaded && length >= nextLength();
+        return isLoaded && length >= nextLength() && !(recyclesOnlyWhenFast && isMemoryShort);
     }
 
     private boolean isFixed() {

@@ -124,6 +124,16 @@ final class SegmentSizingTest {
         assertTrue(log.diskBytes() < MAX + 5 * MIN, () -> log.diskBytes() + " bytes at rest");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldKeepNoCompactedSegmentsThatShortMemoryKeepsItFromRecycling(final boolean isMemoryShort) {
+        open(true);
+        log.allocator().spareMemory(isMemoryShort);
+        assertTrue(write(2_200, 0));
+        releaseAll();
+        assertEquals(isMemoryShort, log.diskBytes() < 4 * MAX, () -> log.diskBytes() + " bytes");
+    }
+
     @Test
     void shouldLeaveRoomFreeAndNoticeWhenLessIsWanted() {
         open(false);
