@@ -88,11 +88,13 @@ final class ChainMaintenance {
         final SnapshotManifest base = chain.get(0);
         final long changedBytes = estimatedBytes(base, changedPages);
         final double stateBytes = Arrays.stream(neededBytes).sum() + changedBytes;
+        final double sinceFallbackBytes = stateBytes - (catalog.fallback() == null ? 0 : catalog.fallback().liveStoredBytes());
+        final long grownBytes = logBytes(index) < CleaningPace.LOG_PER_COPY_MAX * sinceFallbackBytes ? 0 : (long)stateBytes - base.liveStoredBytes();
         final long pageBytes = (long)(stateBytes * base.liveBytes() / Math.max(1, base.liveStoredBytes()));
         final long logAndMachineBytes = Math.max(0, logBytes(index) - logBytes(base.index())) / 2 + base.machineBytes();
         final int compactedCount = compactionIndex > 0 && index >= compactionIndex && !isClosing ? compactedCount(chain) : 0;
         final int lengthMax = (int)Math.max(context.chainMax(), Math.min(longChainMax, stateBytes * FILES_PER_STEP / stepBytes()));
-        return new CleaningPace(storedBytes(chain), neededBytes, changedBytes, pageBytes, logAndMachineBytes, logBytes(index),
+        return new CleaningPace(storedBytes(chain), neededBytes, changedBytes, grownBytes, pageBytes, logAndMachineBytes, logBytes(index),
             Math.min(copyBytesMax, freeBytes(base, changedPages)), isClosing ? 0 : stepBytes(), compactedCount, lengthMax);
     }
 

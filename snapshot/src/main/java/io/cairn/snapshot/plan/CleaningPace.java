@@ -14,6 +14,7 @@ import java.util.Arrays;
  * @param storedBytes the stored bytes of each snapshot in the chain, oldest first.
  * @param liveBytes the bytes that the new snapshot still needs from each snapshot in the chain, oldest first.
  * @param changedBytes the estimated stored size of the changed pages.
+ * @param grownBytes the part of that by which the state has grown, or 0 unless the log of its growth is clearly larger than a copy.
  * @param pageBytes the uncompressed size of the state.
  * @param logAndMachineBytes the other bytes written since the base snapshot: half of the log, as in the waste, plus the state machine's files.
  * @param logBytes the bytes of log that are retained only for the fallback.
@@ -23,8 +24,8 @@ import java.util.Arrays;
  * @param lengthMax the maximum number of older snapshots that the new one may depend on.
  */
 public record CleaningPace(
-    long[] storedBytes, long[] liveBytes, long changedBytes, long pageBytes, long logAndMachineBytes, long logBytes, long copyBytesMax,
-    long stepBytes, int compactedCount, int lengthMax) {
+    long[] storedBytes, long[] liveBytes, long changedBytes, long grownBytes, long pageBytes, long logAndMachineBytes, long logBytes,
+    long copyBytesMax, long stepBytes, int compactedCount, int lengthMax) {
     /**
      * Up to this point, the bytes copied per byte written equal the excess waste as a fraction of the live bytes. A steeper slope would oscillate
      * under uniform writes, which stay below this point. Cold data needs more copying, so the slope rises beyond it.
@@ -37,6 +38,10 @@ public record CleaningPace(
     /** Cleaning that frees at least this many times what it copies starts at once, regardless of the write volume. */
     private static final int CHEAP_FILE_FACTOR = 8;
     private static final int CHEAP_CHAIN_FACTOR = 3;
+    /** The log that is kept for the fallback is replaced by a second copy of the state once it is this many times as large. */
+    public static final double LOG_PER_COPY_MAX = 1.5;
+    /** Keeps the fallback within the last 2/5 of a state's growth. It is not rounded to files, which would then get larger in every cycle. */
+    private static final double WRITTEN_PER_GROWN = 2.5;
     /** A cleaning step may cover at least 1 / STEPS_PER_CYCLE of the state. */
     private static final int STEPS_PER_CYCLE = 16;
     /** Keeps chains below the 1,000 snapshots that a reader will follow. */
@@ -73,25 +78,14 @@ public record CleaningPace(
         final double excess = (double)(wasteBytes() - allowance) / Math.max(1, stateBytes());
         final double copiedPerWritten = Math.max(0, excess) + GAIN_BEYOND_KNEE * Math.max(0, excess - KNEE);
         final long paced = roundToFiles((long)((changedBytes + logAndMachineBytes) * Math.min(COPIED_PER_WRITTEN_MAX, copiedPerWritten)));
-        int dueCount = wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : Math.max(compactedCount, countForLog());
+        final boolean isCopySmallerThanLog = logBytes >= Math.max(LOG_PER_COPY_MAX * stateBytes(), stepBytes / 4);
+        int dueCount = isCopySmallerThanLog || wasteBytes() >= CHEAP_CHAIN_FACTOR * allowance ? liveBytes.length : compactedCount;
         while (dueCount < liveBytes.length && liveBytes[dueCount] * CHEAP_FILE_FACTOR <= storedBytes[dueCount]) {
             dueCount++;
         }
-        final long due = Arrays.stream(liveBytes, 0, dueCount).sum();
+        final long forGrowth = logBytes < Math.max(stateBytes() / 2, stepBytes / 4) ? 0 : (long)(WRITTEN_PER_GROWN * grownBytes) - changedBytes;
+        final long due = Math.max(Arrays.stream(liveBytes, 0, dueCount).sum(), Math.min(forGrowth, stateBytes() - changedBytes));
         return boundLength(Math.min(copyBytesMax, Math.max(paced, Math.min(due, step))), step);
-    }
-
-    /**
-     * Returns how many of the oldest files to clean, so that the log kept for the fallback is no larger than the state. Each cleaned file advances
-     * the fallback, and is assumed to release its share of that log. Cleaning more at once would raise the peak, because copies come first.
-     */
-    private int countForLog() {
-        final double excessBytes = logBytes - Math.max(stateBytes(), stepBytes / 4);
-        int count = 0;
-        for (long cleaned = 0; count < liveBytes.length && cleaned < excessBytes / logBytes * stateBytes(); count++) {
-            cleaned += liveBytes[count];
-        }
-        return count;
     }
 
     /** Rounds the bytes to copy to a file boundary, unless the file at that point is larger than the new data of this snapshot. */

@@ -26,7 +26,7 @@ public final class Planner {
     /** Caps the backoff while writes are being rejected because the cache or the volume is full, so that a recovered disk is noticed quickly. */
     private static final long URGENT_BACKOFF_MAX_NS = 4_000 * NS_PER_MS;
     /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state. */
-    private static final double LOG_PER_COPY_MAX = 1.35;
+    private static final double NEW_LOG_PER_COPY_MAX = 1.35;
     /** When writes have ended, a state of up to this many units is written whole if one page in so many has changed. */
     private static final int REWRITTEN_UNITS_MAX = 256;
     private static final int REWRITTEN_PAGES_PER_CHANGED = 8;
@@ -220,7 +220,7 @@ public final class Planner {
         }
         // A fallback keeps the log for two snapshots instead of one.
         final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes / Math.max(1, use.liveBytes));
-        final boolean exceedsCopy = limits.boundsFallbackLog() && budget.keepsFallback() && input.logBytes >= LOG_PER_COPY_MAX * copyBytes;
+        final boolean exceedsCopy = limits.boundsFallbackLog() && budget.keepsFallback() && input.logBytes >= NEW_LOG_PER_COPY_MAX * copyBytes;
         final boolean exceedsRatio = exceedsCopy || input.logBytes >= input.chainBytes / 100.0 * limits.ratioPercent();
         if (limits.ratioPercent() > 0 && input.logBytes >= limits.ratioBytesMin() && exceedsRatio) {
             return Reason.RATIO;

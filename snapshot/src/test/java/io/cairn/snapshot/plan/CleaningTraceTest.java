@@ -31,6 +31,8 @@ final class CleaningTraceTest {
     private Element fallback;
     private final Element[] owners = new Element[1 << 16];
     private long logPosition;
+    /** The size of the state in the newest snapshot. */
+    private long stateBytes;
     private long changedBytes;
     private long writtenBytes;
     private double filesPeak;
@@ -67,7 +69,7 @@ final class CleaningTraceTest {
     @Test
     void shouldBoundTheCostOfASequentialLoad() {
         final long[] next = {0};
-        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.8, 2.3, 1.95);
+        replay("sequential load", new DirtyPageTrace(0, 300, 100, () -> next[0]++), 2.5, 2.3, 2);
     }
 
     @Test
@@ -107,6 +109,7 @@ final class CleaningTraceTest {
             filesPeak = Math.max(filesPeak, (keptBytes() + top.storedBytes) / liveBytes);
             logPeak = Math.max(logPeak, logBytes() / liveBytes);
         }
+        stateBytes = snapshot.live().cardinality() * PAGE_BYTES;
         publish(top);
     }
 
@@ -114,9 +117,10 @@ final class CleaningTraceTest {
         final long[] storedBytes = chain.stream().mapToLong(element -> element.storedBytes).toArray();
         final long[] liveBytes = chain.stream().mapToLong(element -> element.liveBytes).toArray();
         final long pageBytes = (Arrays.stream(liveBytes).sum() + newBytes) * 4096 / PAGE_BYTES;
+        final long grownBytes = Arrays.stream(liveBytes).sum() + newBytes - stateBytes;
         // With a step of one byte, the state counts as a large one, whose step is a share of its size.
-        return new CleaningPace(storedBytes, liveBytes, newBytes, pageBytes, puts * LOG_BYTES_PER_PUT / 2, logBytes(), Long.MAX_VALUE / 4, 1, 0,
-            LENGTH_MAX).choose();
+        return new CleaningPace(storedBytes, liveBytes, newBytes, grownBytes, pageBytes, puts * LOG_BYTES_PER_PUT / 2, logBytes(),
+            Long.MAX_VALUE / 4, 1, 0, LENGTH_MAX).choose();
     }
 
     private void copy(final CleaningPace.Choice choice, final int[] unchanged, final Element top) {
