@@ -129,8 +129,11 @@ final class SegmentSizingTest {
     void shouldKeepNoCompactedSegmentsThatShortMemoryKeepsItFromRecycling(final boolean isMemoryShort) {
         open(true);
         log.allocator().spareMemory(isMemoryShort);
-        assertTrue(write(2_200, 0));
-        releaseAll();
+        // The first round leaves only segments of the full length.
+        for (final int count : new int[] {1_500, 700}) {
+            assertTrue(write(count, 0));
+            releaseAll();
+        }
         assertEquals(isMemoryShort, log.diskBytes() < 4 * MAX, () -> log.diskBytes() + " bytes");
     }
 
