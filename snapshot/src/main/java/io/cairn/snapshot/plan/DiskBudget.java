@@ -265,9 +265,10 @@ public final class DiskBudget {
             final long commandBytes = use.isCommandGrowth || use.commandBytes > plan.deleteReserveBytes ? 0 : use.commandBytes;
             plan.deleteBytes = Math.max(plan.deleteBytes, Math.max(commandBytes, ungrantedBytes));
         }
-        if (!mayPass || !input.isFollowing) {
-            plan.applyBytes = Math.max(plan.deleteBytes, Math.max(use.entryBytes, ungrantedBytes));
-        }
+        final long applyBytes = Math.max(plan.deleteBytes, Math.max(use.entryBytes, ungrantedBytes));
+        // Beside a mandatory fallback, snapshots free nothing. A member that others can lead waits before it loses the room for its next one.
+        final boolean keepsRoom = mustKeepFallback && input.hasPeers && !input.isLeading && use.freeBytes < use.snapshotBytes() + applyBytes;
+        plan.applyBytes = keepsRoom || mayPass && input.isFollowing ? plan.applyBytes : applyBytes;
     }
 
     /**

@@ -28,6 +28,7 @@ public final class Measurements {
     public boolean isIdle;
     /** True while the node is replaying its log after a restart. */
     public boolean isStarting;
+    public boolean hasPeers;
     public boolean isLeading;
     /** True if another member is known to be the leader. */
     public boolean isFollowing;

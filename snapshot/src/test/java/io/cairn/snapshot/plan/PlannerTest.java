@@ -133,6 +133,23 @@ final class PlannerTest {
     }
 
     @Test
+    void shouldLetAMemberWithAMandatoryFallbackApplyOnlyWhileItsNextSnapshotFitsUnlessItLeads() {
+        start(EXPLICIT_FALLBACK);
+        input.entries = 0;
+        input.hasPeers = true;
+        input.isLeading = false;
+        input.isCompactionBlocked = true;
+        use.nextDirtyBytes = 10 * MIB;
+        use.entryBytes = 8 * MIB;
+        use.freeBytes = 18 * MIB;
+        assertEquals(8 * MIB, plan().plan.applyBytes);
+        use.freeBytes--;
+        assertEquals(0, plan().plan.applyBytes);
+        input.isLeading = true;
+        assertEquals(8 * MIB, plan().plan.applyBytes);
+    }
+
+    @Test
     void shouldPassThroughTheStatesAsTheHeadroomFalls() {
         start(NO_FALLBACK);
         input.isWriting = true;

@@ -123,6 +123,7 @@ final class SnapshotSchedule {
         input.isIdle = idleNs > 0 && nowNs - lastActiveNs >= idleNs;
         input.isClosing = isClosing;
         input.isFollowing = isFollowing;
+        input.hasPeers = positions.hasPeers.get() != 0;
         input.isLeading = positions.leading.get() != 0;
         input.isStarting = replay.isStarting();
         input.isFailing = positions.snapshotsFailing.get() != 0;
