@@ -195,6 +195,23 @@ final class LogSyncer {
         return (int)Math.min(Integer.MAX_VALUE, index - before);
     }
 
+    /**
+     * Fsyncs the unused rest of the last segment before a clean close. Range syncs never cover the zeros of a recycled file, so a later power loss
+     * would bring its old bytes back, and in a cleanly closed log those count as damage.
+     */
+    void syncUnused() {
+        if (method != ForceMethod.MSYNC_RANGE || !segment.isActivated() || segment.isSealed()) {
+            return;
+        }
+        try {
+            dropPageTable(segment);
+            segment.region().force(offset, segment.length() - offset);
+        } catch (final StorageException failure) {
+            health.fail();
+            throw new WalException(WalException.Kind.IO, failure.getMessage() + "; all entries are durable, and the next open recovers", failure);
+        }
+    }
+
     private boolean hasSegmentEndedBy(final long target) {
         return segment.next() != null && segment.lastIndex() <= target;
     }

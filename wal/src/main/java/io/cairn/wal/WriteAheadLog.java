@@ -646,6 +646,7 @@ public final class WriteAheadLog implements AutoCloseable {
             appender.publish();
             syncer.sync(false);
             sealShortened(0);
+            syncer.syncUnused();
             health.check(lastIndex() <= index(positions.durable()), "a clean close would record entries as durable before their fsync");
             metadata.recordCleanClose(lastIndex());
         }
