@@ -306,7 +306,9 @@ public final class DiskBudget {
 
     /** Returns true if a snapshot is not worth its fixed overhead, because there is no headroom and more entries are about to be applied. */
     boolean isSnapshotTooSmall() {
-        return plan.headroomBytes < 0 && use.hasUnapplied && snapshotContentBytes() < tighterMargin / 8;
+        // Beside a mandatory fallback, it would also use up the space of a compaction that waits for those entries to shrink the state.
+        final boolean mayWait = mustKeepFallback && plan.cleaningBytes == 0 && use.freeBytes >= use.snapshotBytes() + use.entryBytes + margin / 8;
+        return plan.headroomBytes < 0 && use.hasUnapplied && (mayWait || snapshotContentBytes() < tighterMargin / 8);
     }
 
     boolean wantsSnapshot() {
