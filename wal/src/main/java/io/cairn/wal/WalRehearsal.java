@@ -14,7 +14,7 @@ import java.util.List;
  * the result. Findings that have disappeared are leftovers, which the next open removes without losing data.
  *
  * <p>A finding that no crash can cause counts as damage even if recovery repairs it. That applies to anything in {@code identity} and {@code stable}.
- * In a cleanly closed log it applies to all files except the spares, which are recycled without an fsync.
+ * In a cleanly closed log it applies to all files except spares and compacted segments, which are recycled without an fsync.
  *
  * @hidden
  */
@@ -54,9 +54,11 @@ public final class WalRehearsal {
         }
     }
 
-    private static boolean isLeftByACrash(final WalFinding finding, final RecoveryReport opening) {
+    private static boolean isLeftByACrash(final WalFinding finding, final RecoveryReport opening, final long firstIndex) {
         final String name = finding.file().getFileName().toString();
-        if (SegmentNames.isSpare(name)) {
+        // A power loss can undo the rename of a compacted segment, and keep the new header that recycling gave it.
+        final boolean isCompacted = SegmentNames.isActive(name) && SegmentNames.baseIndex(name) < firstIndex;
+        if (SegmentNames.isSpare(name) || isCompacted) {
             return true;
         }
         final boolean isUpdatedAtomically = name.equals(LogIdentity.FILE_NAME) || name.equals(StableFile.FILE_NAME);
@@ -68,7 +70,7 @@ public final class WalRehearsal {
         final List<WalFinding> leftovers = new ArrayList<>();
         for (final WalFinding finding : before.findings()) {
             if (!after.findings().contains(finding)) {
-                (isLeftByACrash(finding, opening) ? leftovers : damage).add(finding);
+                (isLeftByACrash(finding, opening, after.firstIndex()) ? leftovers : damage).add(finding);
             }
         }
         // An undecided entry may have been acknowledged, so dropping it counts as damage.
