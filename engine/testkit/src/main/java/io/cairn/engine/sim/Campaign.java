@@ -29,6 +29,7 @@ final class Campaign {
     private final long startNs = System.nanoTime();
     private Reduction reduction = Reduction.NONE;
     private boolean isTracing;
+    private boolean isVolumesOnly;
     private Throwable internalError;
     private long runs;
     private long operations;
@@ -53,6 +54,12 @@ final class Campaign {
 
     Campaign reduction(final Reduction value) {
         reduction = value;
+        return this;
+    }
+
+    /** Makes the campaign skip the seeds that fill no volume. */
+    Campaign volumesOnly(final boolean value) {
+        isVolumesOnly = value;
         return this;
     }
 
@@ -90,11 +97,11 @@ final class Campaign {
 
     private void work() {
         try {
-            long seed = nextSeed.getAndIncrement();
-            while (mayRun(seed)) {
-                final Simulation simulation = new Simulation(seed, reduction);
-                onRunFinished(seed, simulation, simulation.tryRun());
-                seed = nextSeed.getAndIncrement();
+            for (long seed = nextSeed.getAndIncrement(); mayRun(seed); seed = nextSeed.getAndIncrement()) {
+                if (!isVolumesOnly || FaultMix.forSeed(seed, reduction).variant().hasVolume()) {
+                    final Simulation simulation = new Simulation(seed, reduction);
+                    onRunFinished(seed, simulation, simulation.tryRun());
+                }
             }
         } catch (final Throwable ex) {
             onInternalError(ex);
@@ -147,9 +154,9 @@ final class Campaign {
         out.flush();
     }
 
-    /** Returns the faults and code paths that no run reached. The list is empty if there were too few runs to expect full coverage. */
+    /** Returns the faults and code paths that no run reached. The list is empty if the runs were too few or too alike to reach all. */
     synchronized List<Coverage.Event> uncoveredEvents() {
-        return runs < FULL_COVERAGE_RUNS ? List.of() : coverage.missing();
+        return runs < FULL_COVERAGE_RUNS || isVolumesOnly ? List.of() : coverage.missing();
     }
 
     synchronized Coverage coverage() {

@@ -44,6 +44,9 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--minutes", paramLabel = "M", description = "Run seeds for this many minutes, or until the end of --seeds if it is given.")
     private double minutes;
 
+    @Option(names = "--volumes", description = "Of a range of seeds, run only those that fill a volume: about one in sixteen.")
+    private boolean volumes;
+
     @Option(names = "--threads", paramLabel = "N", description = "Simulations at a time (default: one for each core).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
@@ -167,7 +170,7 @@ public final class SimulateCommand implements Callable<Integer> {
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seeds " + first + (last == Long.MAX_VALUE ? " and on" : ".." + last) + ", " + threads + " at a time");
         out.flush();
-        final Campaign campaign = new Campaign(first, last, threads, minutes, FAILURES_MAX).reduction(reduction);
+        final Campaign campaign = new Campaign(first, last, threads, minutes, FAILURES_MAX).reduction(reduction).volumesOnly(volumes);
         final boolean isShown = isTerminal();
         final PrintWriter err = spec.commandLine().getErr();
         (trace ? campaign.tracing() : campaign).run(() -> {

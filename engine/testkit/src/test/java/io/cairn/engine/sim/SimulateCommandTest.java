@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.LongStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -58,6 +59,17 @@ final class SimulateCommandTest {
         final Simulate simulate = new Simulate();
         assertTrue(simulate.parse(line.split(" ")));
         assertEquals(lastSeed, simulate.lastSeed());
+    }
+
+    @Test
+    @Tag("full")
+    void shouldRunOnlyTheSeedsThatFillAVolume() {
+        final long seed = LongStream.iterate(1, next -> next + 1)
+            .filter(next -> FaultMix.forSeed(next, Reduction.NONE).variant().hasVolume()).findFirst().orElseThrow();
+        assertTrue(seed > 1);
+        assertEquals(0, run("--volumes --trace --seeds 1.." + seed), err.toString());
+        assertTrue(out.toString().contains("\n1 seeds, 0 failed"), out.toString());
+        assertTrue(out.toString().contains("seed " + seed + " trace "), out.toString());
     }
 
     @Test
