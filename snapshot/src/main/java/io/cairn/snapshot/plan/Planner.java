@@ -25,6 +25,8 @@ public final class Planner {
     private static final long NS_PER_MS = 1_000_000L;
     /** Caps the backoff while writes are being rejected because the cache or the volume is full, so that a recovered disk is noticed quickly. */
     private static final long URGENT_BACKOFF_MAX_NS = 4_000 * NS_PER_MS;
+    /** Room that returns within this time of a failure is taken for that of the failed snapshot's own files. */
+    private static final long FAILED_FILES_FREED_NS = 100 * NS_PER_MS;
     /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state. */
     private static final double NEW_LOG_PER_COPY_MAX = 1.35;
     /** When writes have ended, a state of up to this many units is written whole if one page in so many has changed. */
@@ -47,6 +49,8 @@ public final class Planner {
     /** The number of consecutive failed snapshots, and when the last one failed. */
     private int failures;
     private long failedNs;
+    /** True if a snapshot did not fit at some time during this backoff, which then ends once one does. Otherwise the log would take that room. */
+    private boolean hasLackedRoom;
 
     public Planner(final PlanLimits limits, final WriteLimit writeLimit) {
         this.limits = limits;
@@ -106,6 +110,7 @@ public final class Planner {
         input.isWriting = false;
         failures++;
         failedNs = nowNs;
+        hasLackedRoom = false;
     }
 
     /** Records that the snapshot was cancelled, which causes no backoff. */
@@ -126,7 +131,9 @@ public final class Planner {
         input.ageNs = nowNs - snapshotNs;
         final long urgentMaxNs = input.isCacheDirty || budget.state().refusesGrowth() ? URGENT_BACKOFF_MAX_NS : Long.MAX_VALUE;
         final double backoffNs = Math.min(Math.scalb((double)limits.backoffMinNs(), failures - 1), Math.min(limits.backoffMaxNs(), urgentMaxNs));
-        input.isBackingOff = failures > 0 && nowNs - failedNs < backoffNs;
+        final boolean hasRoom = use.freeBytes >= use.snapshotBytes();
+        hasLackedRoom |= !hasRoom && nowNs - failedNs >= FAILED_FILES_FREED_NS;
+        input.isBackingOff = failures > 0 && nowNs - failedNs < backoffNs && !(hasLackedRoom && hasRoom);
         plan();
     }
 

@@ -603,6 +603,40 @@ final class PlannerTest {
         return planned.budget.state().refusesGrowth();
     }
 
+    @Test
+    void shouldEndTheBackoffWhenRoomForTheSnapshotReturns() {
+        failSnapshot();
+        assertEquals(Action.NONE, actionAt(SECOND / 4, MIB));
+        assertEquals(Action.SNAPSHOT, actionAt(SECOND / 2, VOLUME));
+
+        planner.onStarted();
+        planner.onFailed(SECOND);
+        assertEquals(Action.NONE, actionAt(2 * SECOND, VOLUME), "this failure had another cause");
+        assertEquals(Action.SNAPSHOT, actionAt(3 * SECOND, VOLUME));
+    }
+
+    @Test
+    void shouldKeepBackingOffWhenOnlyTheFailedSnapshotFilledTheVolume() {
+        failSnapshot();
+        assertEquals(Action.NONE, actionAt(SECOND / 100, MIB));
+        assertEquals(Action.NONE, actionAt(SECOND / 2, VOLUME));
+        assertEquals(Action.SNAPSHOT, actionAt(SECOND, VOLUME));
+    }
+
+    private void failSnapshot() {
+        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, false, false, false, SECOND, 30 * SECOND));
+        use.nextDirtyBytes = 10 * MIB;
+        planner.onStarted();
+        planner.onFailed(0);
+        input.isFailing = true;
+    }
+
+    private Action actionAt(final long nowNs, final long freeBytes) {
+        use.freeBytes = freeBytes;
+        planner.plan(1, 0, nowNs);
+        return plan.action;
+    }
+
     private Planner planWithHeadroom(final long headroomBytes) {
         use.freeBytes += headroomBytes - plan().plan.headroomBytes;
         use.usedBytes = VOLUME - use.freeBytes;
