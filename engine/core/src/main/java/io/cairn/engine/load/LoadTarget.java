@@ -10,6 +10,7 @@ import io.cairn.fsm.Limits;
 import io.cairn.snapshot.sort.ExternalSort;
 import io.cairn.snapshot.sort.SpillSpace;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.platform.Volumes;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, Di
             @Override
             public void reserve(final Path file, final long bytes) {
                 if (isCounted == null) {
-                    isCounted = disk != null && (chosen == null || isOnStoresVolume(chosen));
+                    isCounted = disk != null && (chosen == null || !Volumes.differ(chosen, directory));
                 }
                 if (isCounted) {
                     disk.reserveSpill(file, bytes);
@@ -69,14 +70,6 @@ public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, Di
                 }
             }
         };
-    }
-
-    private boolean isOnStoresVolume(final Path other) {
-        try {
-            return Files.getAttribute(other, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"));
-        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-            return true;
-        }
     }
 
     private static Path temporaryDirectory() {

@@ -27,9 +27,8 @@ import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.platform.Volumes;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -130,7 +129,7 @@ final class DiskSpace {
         log = storage.log();
         logDirectory = NodeStorage.walDirectory(settings);
         snapshotDirectory = storage.snapshotDirectory();
-        use.isLogOnOtherVolume = storage.storageIo() instanceof MappedStorageIo && areOnDifferentVolumes(logDirectory, snapshotDirectory);
+        use.isLogOnOtherVolume = storage.storageIo() instanceof MappedStorageIo && Volumes.differ(logDirectory, snapshotDirectory);
         final long maxBytes = settings.configuration().sizeBytes(ConfigKeys.DISK_MAX);
         configuredBytes = maxBytes == 0 ? UNLIMITED : maxBytes;
         quotaBytes = configuredBytes;
@@ -319,14 +318,6 @@ final class DiskSpace {
         use.unwrittenBytes = maintenance.unwrittenBytes();
         use.logUsedBytes = log.diskBytes();
         use.usedBytes = store.allBytes() + maintenance.unpublishedBytes() + heldByBackupsBytes + (use.isLogOnOtherVolume ? 0 : use.logUsedBytes);
-    }
-
-    private static boolean areOnDifferentVolumes(final Path one, final Path other) {
-        try {
-            return !Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
-        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-            return false;
-        }
     }
 
     /** Returns what the quota leaves on the snapshot volume. Any thread may call this and the next method. */
