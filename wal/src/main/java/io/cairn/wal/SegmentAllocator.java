@@ -5,11 +5,13 @@ import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
@@ -676,19 +678,19 @@ public final class SegmentAllocator implements Agent {
 
     private synchronized void closeAll() {
         closed = true;
-        try (Closing closing = new Closing()) {
-            for (final Queue<Segment> segments : List.of(retired, ready, awaitingUnpin)) {
-                for (Segment segment = segments.poll(); segment != null; segment = segments.poll()) {
-                    sparePool.add(SpareFile.of(segment));
-                }
+        for (final Queue<Segment> segments : List.of(retired, ready, awaitingUnpin)) {
+            for (Segment segment = segments.poll(); segment != null; segment = segments.poll()) {
+                sparePool.add(SpareFile.of(segment));
             }
-            final boolean mayDelete = appender != null && !health.isFailed() && !diskFull && sizing.availableBytes() > 2L * context.segmentBytes();
-            for (final SpareFile file : sparePool) {
-                final boolean isSurplus = mayDelete && file.path() != null && file.length() > context.segmentBytesMin();
-                closing.step(file.segment() == null || isSurplus ? () -> delete(file) : file::close);
-            }
-            removal.close();
-            sparePool.clear();
         }
+        final boolean mayDelete = appender != null && !health.isFailed() && !diskFull && sizing.availableBytes() > 2L * context.segmentBytes();
+        final List<AutoCloseable> steps = new ArrayList<>();
+        for (final SpareFile file : sparePool) {
+            final boolean isSurplus = mayDelete && file.path() != null && file.length() > context.segmentBytesMin();
+            steps.add(file.segment() == null || isSurplus ? () -> delete(file) : file::close);
+        }
+        steps.add(removal);
+        sparePool.clear();
+        CloseHelper.closeAll(steps);
     }
 }

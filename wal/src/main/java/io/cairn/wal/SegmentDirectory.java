@@ -7,6 +7,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.CloseHelper;
 import org.agrona.UnsafeApi;
 
 import java.nio.file.Path;
@@ -124,11 +125,8 @@ final class SegmentDirectory {
             segment = loadSegment(name, file, (int)size, region, reason);
             return segment;
         } finally {
-            if (segment == null && region != null) {
-                region.close();
-            }
-            if (segment == null && file != null) {
-                file.close();
+            if (segment == null) {
+                CloseHelper.closeAll(region, file);
             }
         }
     }

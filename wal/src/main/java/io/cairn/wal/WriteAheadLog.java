@@ -6,10 +6,13 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A segmented, memory-mapped write-ahead log that durably stores entries by index and term. It is independent of Raft roles, keys and the network.
@@ -76,19 +79,15 @@ public final class WriteAheadLog implements AutoCloseable {
         dir = context.dir();
         final long startNs = System.nanoTime();
         lock = LogFormat.lock(storageIo, dir);
-        StableFile openedStable = null;
-        SegmentAllocator openedAllocator = null;
         boolean isOpen = false;
         try {
             final LogIdentity identity = LogFormat.readOrFormat(context, report);
             clusterId = identity.clusterId();
-            openedStable = StableFile.open(storageIo, dir, health);
-            stableFile = openedStable;
+            stableFile = StableFile.open(storageIo, dir, health);
             stableStore = new StableStore(stableFile);
             metadata = new LogMetadata(stableFile);
             incarnation = identity.incarnation();
-            openedAllocator = new SegmentAllocator(context, clusterId, metadata, cursors, health);
-            allocator = openedAllocator;
+            allocator = new SegmentAllocator(context, clusterId, metadata, cursors, health);
             appender = new LogAppender(context, allocator, positions, health);
             syncer = new LogSyncer(context, metadata, positions, health, faultyRanges);
             truncation = new LogTruncation(context, metadata, allocator, appender, syncer, positions, health, faultyRanges);
@@ -106,7 +105,8 @@ public final class WriteAheadLog implements AutoCloseable {
                 failure);
         } finally {
             if (!isOpen) {
-                closeAfterFailure(openedStable, openedAllocator);
+                // A failure to close is deliberately not thrown, because it would hide the exception that made the open fail.
+                CloseHelper.quietClose(this::closeFiles);
             }
         }
     }
@@ -192,21 +192,6 @@ public final class WriteAheadLog implements AutoCloseable {
             syncer.positionAt(tail, end, last, recovered.end.term(), (int)recovered.end.chain(), generation);
         }
         syncer.activate(tail);
-    }
-
-    private void closeAfterFailure(final StableFile openedStable, final SegmentAllocator openedAllocator) {
-        final Closing closing = new Closing();
-        if (openedAllocator != null) {
-            closing.step(openedAllocator::close);
-        }
-        for (Segment segment = firstSegment; segment != null; segment = segment.next()) {
-            closing.step(segment::close);
-        }
-        if (openedStable != null) {
-            closing.step(openedStable::close);
-        }
-        // Failures of these steps are deliberately not thrown, because they would hide the exception that made the open fail.
-        closing.step(lock::close);
     }
 
     /** Returns true if the directory holds a formatted log, which is the case if its identity file exists. */
@@ -629,16 +614,19 @@ public final class WriteAheadLog implements AutoCloseable {
             return;
         }
         closed = true;
-        try (Closing closing = new Closing()) {
-            closing.step(this::closeCleanly);
-            closing.step(appender::close);
-            closing.step(allocator::close);
-            for (Segment segment = firstSegment; segment != null; segment = segment.next()) {
-                closing.step(segment::close);
-            }
-            closing.step(stableFile::close);
-            closing.step(lock::close);
+        CloseHelper.closeAll(this::closeCleanly, appender::close, this::closeFiles);
+    }
+
+    /** Closes whatever the constructor has opened. It continues after a failure, so that no lock or mapping leaks. */
+    private void closeFiles() {
+        final List<AutoCloseable> opened = new ArrayList<>();
+        opened.add(allocator == null ? null : allocator::close);
+        for (Segment segment = firstSegment; segment != null; segment = segment.next()) {
+            opened.add(segment::close);
         }
+        opened.add(stableFile);
+        opened.add(lock);
+        CloseHelper.closeAll(opened);
     }
 
     private void closeCleanly() {
