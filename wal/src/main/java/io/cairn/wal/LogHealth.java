@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.StorageException;
+
 /**
  * Records whether the log may still be written. Thread-safe.
  *
@@ -16,6 +18,12 @@ final class LogHealth {
 
     void fail() {
         failed = true;
+    }
+
+    /** Fails the log after an I/O error, and returns the exception to throw. */
+    WalException fail(final StorageException failure, final String consequence) {
+        fail();
+        return new WalException(WalException.Kind.IO, failure.getMessage() + "; " + consequence, failure);
     }
 
     /**

@@ -195,10 +195,7 @@ public final class LogRepair {
         try {
             return placeRecord(range, from, recordLength, alignedLength, term, chain);
         } catch (final StorageException failure) {
-            health.fail();
-            throw new WalException(
-                WalException.Kind.IO,
-                failure.getMessage() + "; entry " + index + " could not be repaired and the log is closed for writing: open it again", failure);
+            throw health.fail(failure, "entry " + index + " could not be repaired and the log is closed for writing: open it again");
         }
     }
 
@@ -379,9 +376,7 @@ public final class LogRepair {
         try {
             segment.replaceUnreadable(context.storageIo(), within);
         } catch (final StorageException failure) {
-            health.fail();
-            throw new WalException(
-                WalException.Kind.IO, failure.getMessage() + "; sectors that cannot be read could not be written anew: open the log again", failure);
+            throw health.fail(failure, "sectors that cannot be read could not be written anew: open the log again");
         }
     }
 

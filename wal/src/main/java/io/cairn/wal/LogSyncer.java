@@ -181,12 +181,8 @@ final class LogSyncer {
                 activate(segment);
             }
         } catch (final StorageException failure) {
-            health.fail();
-            throw new WalException(
-                WalException.Kind.IO,
-                failure.getMessage() + "; entries above " + LogPositions.index(positions.durable()) +
-                    " may not be durable and the log is closed for writing: open it again",
-                failure);
+            throw health.fail(failure,
+                "entries above " + LogPositions.index(positions.durable()) + " may not be durable and the log is closed for writing: open it again");
         } catch (final RuntimeException | Error failure) {
             // The index may have advanced past entries whose fsync did not happen, and a later call would not repeat it.
             health.fail();
@@ -207,8 +203,7 @@ final class LogSyncer {
             dropPageTable(segment);
             segment.region().force(offset, segment.length() - offset);
         } catch (final StorageException failure) {
-            health.fail();
-            throw new WalException(WalException.Kind.IO, failure.getMessage() + "; all entries are durable, and the next open recovers", failure);
+            throw health.fail(failure, "all entries are durable, and the next open recovers");
         }
     }
 

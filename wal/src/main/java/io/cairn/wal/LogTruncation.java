@@ -260,8 +260,6 @@ final class LogTruncation {
     }
 
     private WalException failLog(final String what, final StorageException failure) {
-        health.fail();
-        return new WalException(
-            WalException.Kind.IO, failure.getMessage() + "; " + what + ": reopen the log to complete the operation", failure);
+        return health.fail(failure, what + ": reopen the log to complete the operation");
     }
 }

@@ -606,10 +606,7 @@ public final class SegmentAllocator implements Agent {
                 storageIo.delete(path);
             }
         } catch (final StorageException failure) {
-            health.fail();
-            throw new WalException(
-                WalException.Kind.IO, failure.getMessage() +
-                    "; a compacted segment could not be deleted; it is deleted when the log is reopened", failure);
+            throw health.fail(failure, "a compacted segment could not be deleted; it is deleted when the log is reopened");
         }
     }
 

@@ -10,6 +10,7 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
@@ -136,7 +137,9 @@ final class SegmentFactory {
             if (isTouched && PreTouch.isEnabled(context) && !isKeptClean) {
                 dirtyPages(file, region);
             }
-            return renameToSpare(segment) ? segment : null;
+            renameToSpare(segment);
+            syncDirectory(segment);
+            return segment;
         } catch (final StorageException failure) {
             if (file == null && FileRefusal.isOutOfDescriptors(failure.getCause())) {
                 metadata.returnSegmentId(id);
@@ -193,14 +196,11 @@ final class SegmentFactory {
             onDiskFull.accept(failure);
             return null;
         }
-        health.fail();
-        throw new WalException(WalException.Kind.IO, failure.getMessage() + "; " + what + ", open the log again", failure);
+        throw health.fail(failure, what + ", open the log again");
     }
 
     private void discardFile(final MappedRegion region, final StorageFile file, final Path path) {
-        if (region != null) {
-            region.close();
-        }
+        CloseHelper.close(region);
         if (file != null) {
             file.close();
             try {
@@ -267,9 +267,7 @@ final class SegmentFactory {
                 // Fsync the zeros now. Otherwise the first commit's fdatasync would have to write them all.
                 file.force();
             }
-            final Path spare = dir.resolve(SegmentNames.spare(id));
-            storageIo.rename(temporary, spare);
-            segment.path(spare);
+            renameToSpare(segment);
             recycled = segment;
             return segment;
         } catch (final StorageException failure) {
@@ -335,24 +333,20 @@ final class SegmentFactory {
         return recycle(file, region, path, true);
     }
 
-    private boolean renameToSpare(final Segment segment) {
+    private void renameToSpare(final Segment segment) {
         final Path spare = dir.resolve(SegmentNames.spare(segment.id()));
-        try {
-            storageIo.rename(segment.path(), spare);
-            segment.path(spare);
-        } catch (final StorageException failure) {
-            discardFile(segment.region(), segment.file(), segment.path());
-            onPreparationFailed(failure, "no segment could be prepared");
-            return false;
-        }
+        storageIo.rename(segment.path(), spare);
+        segment.path(spare);
+    }
+
+    private void syncDirectory(final Segment created) {
         try {
             storageIo.forceDirectory(dir);
-            return true;
         } catch (final StorageException failure) {
             // Any failed directory fsync is fatal: the kernel may now treat lost directory entries as clean, including those of the log itself.
-            health.fail();
-            segment.close();
-            throw new WalException(WalException.Kind.IO, failure.getMessage() + "; no segment could be prepared, open the log again", failure);
+            final WalException fatal = health.fail(failure, "no segment could be prepared, open the log again");
+            CloseHelper.quietClose(created::close);
+            throw fatal;
         }
     }
 }

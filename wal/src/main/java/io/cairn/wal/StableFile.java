@@ -170,9 +170,7 @@ final class StableFile implements AutoCloseable {
             file.force();
             sequences[record]++;
         } catch (final StorageException failure) {
-            health.fail();
-            throw new WalException(
-                WalException.Kind.IO, failure.getMessage() + "; the log is closed for writing until it is opened again", failure);
+            throw health.fail(failure, "the log is closed for writing until it is opened again");
         }
     }
 
