@@ -280,7 +280,8 @@ final class MemberRecovery {
      */
     private void findLogEnd(final SegmentScan scan) {
         final Segment tail = scan.segment();
-        evidence.markedIndex(scan.marks().index());
+        final LogEnd marked = scan.marks().last();
+        evidence.markedIndex(marked.index());
         final long mark = evidence.markedIndex();
         final long promised = Math.max(evidence.durableIndex(), mark);
         FaultyRange beyond = null;
@@ -299,10 +300,10 @@ final class MemberRecovery {
         final boolean isMarkInsideRange = hasRangeInTail && mark >= lastFound.first() && mark < lastFound.last();
         if (isMarkInsideRange && mark == promised) {
             damagedRanges.set(damagedRanges.size() - 1, clipToMark(lastFound, mark));
-            endLogAtMark();
+            log.end = marked;
         } else if (log.end.index() < promised && mark == promised && metadata.truncateFromIndex() == LogMetadata.NONE) {
-            damagedRanges.add(scan.trailingRange(mark, scan.marks().endOffset(), true, scan.marks().term(), scan.marks().chain()));
-            endLogAtMark();
+            damagedRanges.add(scan.trailingRange(mark, marked.offset(), true, marked.term(), marked.chain()));
+            log.end = marked;
         } else if (log.end.index() < promised) {
             recordEndLost(promised, scan.endReason());
         } else if (mayHaveLostMarks(scan, beyond != null)) {
@@ -330,14 +331,9 @@ final class MemberRecovery {
     }
 
     private FaultyRange clipToMark(final FaultyRange range, final long last) {
-        final SegmentMarks marks = log.last().marks();
-        return new FaultyRange(range.segment(), range.first(), last, range.offset(), marks.endOffset(), true, range.prevTerm(), range.prevChain(),
-            marks.term() == range.prevTerm() || range.first() == last ? marks.term() : FaultyRange.UNKNOWN, marks.chain(), false, "torn");
-    }
-
-    private void endLogAtMark() {
-        final SegmentMarks marks = log.last().marks();
-        log.end = new LogEnd(marks.index(), marks.term(), marks.chain(), marks.endOffset());
+        final LogEnd marked = log.last().marks().last();
+        return new FaultyRange(range.segment(), range.first(), last, range.offset(), marked.offset(), true, range.prevTerm(), range.prevChain(),
+            marked.term() == range.prevTerm() || range.first() == last ? marked.term() : FaultyRange.UNKNOWN, marked.chain(), false, "torn");
     }
 
     private void recordEndLost(final long promised, final String why) {

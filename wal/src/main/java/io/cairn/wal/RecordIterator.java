@@ -195,6 +195,12 @@ final class RecordIterator {
         return problem;
     }
 
+    /** Returns the entries that the current {@link #problem()} affects. The term of a gap is known only if it is the same on both sides. */
+    FaultyRange faultyRange(final Segment segment) {
+        final long knownTerm = !isGap || termAfter == termBefore ? termAfter : FaultyRange.UNKNOWN;
+        return new FaultyRange(segment, startIndex, index, offset, end, true, termBefore, chainBefore, knownTerm, chain, false, problem);
+    }
+
     /** Returns the offset of the current record or gap. After the last record, returns the offset at which another would start. */
     int offset() {
         return offset;
@@ -214,11 +220,6 @@ final class RecordIterator {
         return UnsafeApi.getShort(address() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
-    /** Returns the index of the current record, or of the first entry missing in the current gap. */
-    long startIndex() {
-        return startIndex;
-    }
-
     /** Returns the index of the current record, or of the last entry missing in the current gap. */
     long index() {
         return index;
@@ -235,21 +236,6 @@ final class RecordIterator {
      */
     long chain() {
         return chain;
-    }
-
-    /** Returns the term of the entry before the current record or gap, or {@link FaultyRange#UNKNOWN}. */
-    long termBefore() {
-        return termBefore;
-    }
-
-    /** Returns the chain checksum of the entry before the current record or gap, or {@link FaultyRange#UNKNOWN}. */
-    long chainBefore() {
-        return chainBefore;
-    }
-
-    /** Returns the term of the current record, or of the first record after the current gap. */
-    long termAfter() {
-        return termAfter;
     }
 
     /** Returns the highest durable index that the floorLag of any record read so far proves, or -1 if there is none. */

@@ -17,8 +17,9 @@ final class SegmentScan {
     private final Segment segment;
     private final long generation;
     private final ChunkedFileReader bytes;
-    private final SegmentMarks marks = new SegmentMarks();
     private final List<FaultyRange> ranges = new ArrayList<>();
+    /** Null until the records have been scanned. */
+    private SegmentMarks marks;
     /** The index that the last scan built, or null if the records have not been scanned. */
     private LogIndex index;
     /** The last entry found, including entries after damage. Null until the records are scanned or the footer is loaded. */
@@ -101,7 +102,7 @@ final class SegmentScan {
     void scan(final long lastIndexMax) {
         index = segment.newIndex();
         ranges.clear();
-        marks.read(bytes.open(segment.file(), segment.length()), segment, generation);
+        marks = SegmentMarks.read(bytes.open(segment.file(), segment.length()), segment, generation);
         final boolean isFromBase = segment.firstRecordIndex() == segment.baseIndex();
         final RecordIterator walk = new RecordIterator(bytes);
         walk.begin(segment.crcState(), segment.limit(), segment.firstRecordOffset(), segment.firstRecordIndex(),
@@ -111,9 +112,7 @@ final class SegmentScan {
                 index.add(walk.type(), walk.index(), walk.term(), walk.offset());
             }
             if (walk.problem() != null) {
-                final boolean isTermKnown = !walk.isGap() || walk.termAfter() == walk.termBefore();
-                ranges.add(new FaultyRange(segment, walk.startIndex(), walk.index(), walk.offset(), walk.end(), true, walk.termBefore(),
-                    walk.chainBefore(), isTermKnown ? walk.termAfter() : FaultyRange.UNKNOWN, walk.chain(), false, walk.problem()));
+                ranges.add(walk.faultyRange(segment));
             }
         }
         end = new LogEnd(walk.index(), walk.term(), walk.chain(), walk.end());

@@ -58,7 +58,7 @@ class RecordIteratorTest {
                 SegmentDescriptor.RECORDS_OFFSET, 1, 0, 0, indexMax);
             while (walk.next()) {
                 if (walk.problem() != null) {
-                    found.add((walk.isGap() ? "gap " : "record ") + walk.startIndex() + " to " + walk.index() + ": " + walk.problem());
+                    found.add((walk.isGap() ? "gap " : "record ") + walk.faultyRange(null).first() + " to " + walk.index() + ": " + walk.problem());
                 }
             }
             found.add("end " + walk.index() + ": " + walk.problem());

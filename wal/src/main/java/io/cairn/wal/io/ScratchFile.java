@@ -132,18 +132,7 @@ final class ScratchFile implements StorageFile {
     }
 
     /** A range of a scratch file. It ignores advice, because dropping pages of a private mapping would lose the data stored in them. */
-    private static final class Region implements MappedRegion {
-        private final UnsafeBuffer buffer;
-
-        Region(final UnsafeBuffer buffer) {
-            this.buffer = buffer;
-        }
-
-        @Override
-        public UnsafeBuffer buffer() {
-            return buffer;
-        }
-
+    private record Region(UnsafeBuffer buffer) implements MappedRegion {
         @Override
         public void force(final int offset, final int length) {
             buffer.boundsCheck(offset, length);
