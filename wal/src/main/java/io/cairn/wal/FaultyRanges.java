@@ -3,6 +3,7 @@ package io.cairn.wal;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The faulty ranges of a log, sorted by index. Recovery and then the Syncer modify them. Any thread may read them, because the array is copied on
@@ -69,33 +70,25 @@ final class FaultyRanges {
     }
 
     void replaceIn(final Segment segment, final List<FaultyRange> found) {
-        final FaultyRange[] kept = Arrays.stream(ranges).filter(range -> range.segment() != segment).toArray(FaultyRange[]::new);
-        final FaultyRange[] all = Arrays.copyOf(kept, kept.length + found.size());
-        for (int i = 0; i < found.size(); i++) {
-            all[kept.length + i] = found.get(i);
-        }
-        publish(all);
+        publish(Stream.concat(Arrays.stream(ranges).filter(range -> range.segment() != segment), found.stream()));
     }
 
     /** Replaces one range with another, or removes the range if {@code now} is null. */
     void replace(final FaultyRange before, final FaultyRange now) {
-        publish(Arrays.stream(ranges)
-            .map(range -> range == before ? now : range)
-            .filter(range -> range != null)
-            .toArray(FaultyRange[]::new));
+        publish(Arrays.stream(ranges).map(range -> range == before ? now : range).filter(range -> range != null));
     }
 
     void removeFrom(final long index) {
-        publish(Arrays.stream(ranges).filter(range -> range.first() < index).toArray(FaultyRange[]::new));
+        publish(Arrays.stream(ranges).filter(range -> range.first() < index));
         repairedConfigurations = Arrays.stream(repairedConfigurations).filter(at -> at < index).toArray();
     }
 
     void removeBelow(final long index) {
-        publish(Arrays.stream(ranges).filter(range -> range.last() >= index).toArray(FaultyRange[]::new));
+        publish(Arrays.stream(ranges).filter(range -> range.last() >= index));
     }
 
-    private void publish(final FaultyRange[] all) {
-        Arrays.sort(all, Comparator.comparingLong(FaultyRange::first));
+    private void publish(final Stream<FaultyRange> unsorted) {
+        final FaultyRange[] all = unsorted.sorted(Comparator.comparingLong(FaultyRange::first)).toArray(FaultyRange[]::new);
         ranges = all;
         firstFaultyIndex = all.length == 0 ? NONE : all[0].first();
     }

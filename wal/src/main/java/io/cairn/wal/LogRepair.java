@@ -9,6 +9,7 @@ import org.agrona.UnsafeApi;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongFunction;
 
@@ -288,19 +289,10 @@ public final class LogRepair {
         fresh.next(before.next());
         before.lastIndex(range.first() - 1);
         before.next(fresh);
-        if (!before.isSealed() && !hasOtherRange(before, range)) {
+        if (!before.isSealed() && faultyRanges.inSegment(before).stream().allMatch(other -> other == range)) {
             syncer.seal(before, scan(before, range.first() - 1));
         }
         return fresh;
-    }
-
-    private boolean hasOtherRange(final Segment segment, final FaultyRange one) {
-        for (final FaultyRange range : faultyRanges.all()) {
-            if (range != one && range.segment() == segment) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private SegmentScan scan(final Segment segment, final long last) {
@@ -321,11 +313,7 @@ public final class LogRepair {
         if (next != null) {
             resealIfIntact(segment);
         }
-        boolean isAnyUndecided = false;
-        for (final FaultyRange range : faultyRanges.all()) {
-            isAnyUndecided |= range.isUndecided();
-        }
-        if (!isAnyUndecided) {
+        if (Arrays.stream(faultyRanges.all()).noneMatch(FaultyRange::isUndecided)) {
             metadata.clearUndecided(0, Long.MAX_VALUE);
         }
     }
@@ -358,12 +346,7 @@ public final class LogRepair {
                 scan.trailingRange(bound, syncer.offset(), true, syncer.lastTerm(), syncer.lastChain() & 0xFFFF_FFFFL);
             found.add(withKnownDetails(segment, rest));
         }
-        FaultyRange unknown = null;
-        for (final FaultyRange range : found) {
-            if (unknown == null && hasNewDamage(range)) {
-                unknown = range;
-            }
-        }
+        final FaultyRange unknown = found.stream().filter(this::hasNewDamage).findFirst().orElse(null);
         newlyFound = unknown == null ? newlyFound : unknown;
         faultyRanges.replaceIn(segment, found);
         if (segment.isSealed()) {

@@ -344,30 +344,22 @@ final class MemberRecovery {
 
     /** Classifies each faulty range as corrupt or undecided. A range recorded as undecided stays so, regardless of the floorLag of later entries. */
     private void classifyRanges() {
-        final List<FaultyRange> decided = new ArrayList<>();
-        for (final FaultyRange range : damagedRanges) {
+        damagedRanges.replaceAll(range -> {
             final boolean isKnown = metadata.isUndecided(range.first());
             final boolean isUndecided = isKnown || evidence.verdict(range.first(), range.last()) != Verdict.CORRUPT;
             if (isUndecided && !isKnown) {
                 metadata.recordUndecided(range.first(), range.last());
             }
             final FaultyRange kind = range.withUndecided(isUndecided && metadata.isUndecided(range.first()));
-            decided.add(kind);
             report.addFinding(new WalFinding(kind.segment().path(), kind.offset(), kind.first(), kind + "; to be repaired from the other members"));
-        }
-        damagedRanges.clear();
-        damagedRanges.addAll(decided);
+            return kind;
+        });
     }
 
     private void applyToSegments() {
         for (final SegmentScan scan : log.linkedSegments) {
             final Segment segment = scan.segment();
-            final List<FaultyRange> within = new ArrayList<>();
-            for (final FaultyRange range : damagedRanges) {
-                if (range.segment() == segment) {
-                    within.add(range);
-                }
-            }
+            final List<FaultyRange> within = damagedRanges.stream().filter(range -> range.segment() == segment).toList();
             faultyRanges.replaceIn(segment, within);
             if (!segment.isSealed()) {
                 log.repairableSegments.add(segment);

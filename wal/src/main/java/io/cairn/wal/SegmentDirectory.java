@@ -68,17 +68,8 @@ final class SegmentDirectory {
      * run before any file is modified.
      */
     void refuseNewer(final List<String> names) {
-        String last = null;
-        for (final String name : names) {
-            if (SegmentNames.isActive(name)) {
-                last = last == null || name.compareTo(last) > 0 ? name : last;
-            } else if (SegmentNames.isSpare(name)) {
-                refuseNewer(dir.resolve(name));
-            }
-        }
-        if (last != null) {
-            refuseNewer(dir.resolve(last));
-        }
+        names.stream().filter(SegmentNames::isSpare).map(dir::resolve).forEach(this::refuseNewer);
+        names.stream().filter(SegmentNames::isActive).max(String::compareTo).map(dir::resolve).ifPresent(this::refuseNewer);
     }
 
     private void refuseNewer(final Path path) {

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import java.util.regex.Pattern;
+
 /**
  * Builds and parses the names of segment files. Numbers have 20 decimal digits, so that names sort in numeric order.
  * <ul>
@@ -14,6 +16,8 @@ final class SegmentNames {
     static final String SPARE_PREFIX = "spare-";
 
     private static final int DIGITS = 20;
+    private static final Pattern ACTIVE = Pattern.compile("0\\d{19}-0\\d{19}\\.wal");
+    private static final Pattern SPARE = Pattern.compile("spare-0\\d{19}\\.(wal|tmp)");
 
     private SegmentNames() {
     }
@@ -31,19 +35,11 @@ final class SegmentNames {
     }
 
     static boolean isActive(final String name) {
-        return name.length() == 2 * DIGITS + 1 + SUFFIX.length() &&
-            name.endsWith(SUFFIX) &&
-            name.charAt(DIGITS) == '-' &&
-            isNumber(name, 0) &&
-            isNumber(name, DIGITS + 1);
+        return ACTIVE.matcher(name).matches();
     }
 
     static boolean isSpare(final String name) {
-        final boolean hasSuffix = name.endsWith(SUFFIX) || name.endsWith(TEMPORARY_SUFFIX);
-        return name.startsWith(SPARE_PREFIX) &&
-            hasSuffix &&
-            name.length() == SPARE_PREFIX.length() + DIGITS + SUFFIX.length() &&
-            isNumber(name, SPARE_PREFIX.length());
+        return SPARE.matcher(name).matches();
     }
 
     static boolean isTemporary(final String name) {
@@ -57,15 +53,6 @@ final class SegmentNames {
     static long segmentId(final String name) {
         final int from = isActive(name) ? DIGITS + 1 : SPARE_PREFIX.length();
         return Long.parseLong(name.substring(from, from + DIGITS));
-    }
-
-    private static boolean isNumber(final String name, final int from) {
-        for (int i = from; i < from + DIGITS; i++) {
-            if (name.charAt(i) < '0' || name.charAt(i) > '9') {
-                return false;
-            }
-        }
-        return name.charAt(from) == '0';
     }
 
     private static String digits(final long number) {

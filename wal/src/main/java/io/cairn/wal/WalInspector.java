@@ -9,6 +9,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Inspects a log directory without locking or modifying it, to dump records or examine a damaged log. Not thread-safe. I/O errors are thrown as
@@ -94,16 +95,8 @@ public final class WalInspector {
     }
 
     static List<Path> segmentPaths(final StorageIo storageIo, final Path dir) {
-        final List<Path> named = new ArrayList<>();
-        final List<Path> spares = new ArrayList<>();
-        for (final String name : storageIo.list(dir)) {
-            if (SegmentNames.isActive(name)) {
-                named.add(dir.resolve(name));
-            } else if (SegmentNames.isSpare(name) && !SegmentNames.isTemporary(name)) {
-                spares.add(dir.resolve(name));
-            }
-        }
-        named.addAll(spares);
-        return named;
+        final List<String> names = storageIo.list(dir);
+        final Stream<String> spares = names.stream().filter(name -> SegmentNames.isSpare(name) && !SegmentNames.isTemporary(name));
+        return Stream.concat(names.stream().filter(SegmentNames::isActive), spares).map(dir::resolve).toList();
     }
 }
