@@ -1,7 +1,6 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.DirectBuffer;
@@ -509,9 +508,7 @@ public final class LogCursor implements AutoCloseable {
 
     /** Returns true if the current entry's payload matches its CRC. */
     public boolean verifyPayload() {
-        final long at = address + offset;
-        final int length = UnsafeApi.getInt(at) - RecordDescriptor.HEADER_LENGTH;
-        return Crc32c.compute(at + RecordDescriptor.HEADER_LENGTH, length) == UnsafeApi.getInt(at + RecordDescriptor.PAYLOAD_CRC_OFFSET);
+        return RecordDescriptor.isPayloadValid(address + offset);
     }
 
     /**

@@ -233,15 +233,6 @@ final class LogMetadata {
         return false;
     }
 
-    /** Returns true if any range of entries is recorded as undecided. */
-    synchronized boolean isUndecided() {
-        boolean isAny = false;
-        for (int i = 0; i < UNDECIDED_MAX; i++) {
-            isAny |= record.getLong(undecidedOffset(i)) != 0;
-        }
-        return isAny;
-    }
-
     /**
      * Durably records a range as undecided. If all four slots are taken, the range counts as corrupt from now on, which is the safe choice because
      * corrupt entries are never dropped.

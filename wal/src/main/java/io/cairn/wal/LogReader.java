@@ -272,26 +272,22 @@ public final class LogReader implements EntryReader {
 
     /** Returns the current entry's type, one of the constants in {@link RecordDescriptor}. */
     public int type() {
-        return UnsafeApi.getShort(recordAddress() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
+        return UnsafeApi.getShort(reader.recordAddress() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's flags, whose meaning depends on its type. */
     public int flags() {
-        return UnsafeApi.getShort(recordAddress() + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
+        return UnsafeApi.getShort(reader.recordAddress() + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's timestamp (log time) in milliseconds since the epoch. */
     public long timestampMs() {
-        return UnsafeApi.getLong(recordAddress() + RecordDescriptor.TIMESTAMP_OFFSET);
+        return UnsafeApi.getLong(reader.recordAddress() + RecordDescriptor.TIMESTAMP_OFFSET);
     }
 
     /** Returns the current entry's payload, starting at offset 0. The buffer is valid until the reader moves. */
     public DirectBuffer payload() {
         return reader.payload();
-    }
-
-    private long recordAddress() {
-        return reader.recordAddress();
     }
 
     @Override

@@ -4,6 +4,9 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /**
  * Truncates a suffix of the log, compacts a prefix, or resets the log. Runs on the Syncer. The Sequencer must be paused during a truncation or a
  * reset.
@@ -91,32 +94,19 @@ final class LogTruncation {
     }
 
     private void unlinkAfter(final Segment newTail) {
-        // Unlink the newest first, so that a crash never leaves a gap. The quadratic search is fine: the list is short and truncation is rare.
-        Segment last = lastOf(newTail);
-        final boolean isAny = last != newTail;
-        while (last != newTail) {
+        // Unlink the newest first, so that a crash never leaves a gap.
+        final List<Segment> segments = Stream.iterate(newTail, segment -> segment != null, Segment::next).toList();
+        for (int i = segments.size() - 1; i > 0; i--) {
+            final Segment last = segments.get(i);
             storageIo.delete(last.path());
             last.path(null);
-            Segment before = newTail;
-            while (before.next() != last) {
-                before = before.next();
-            }
-            before.next(null);
+            segments.get(i - 1).next(null);
             allocator.retire(last);
-            last = before;
         }
-        if (isAny) {
+        if (segments.size() > 1) {
             storageIo.forceDirectory(context.dir());
         }
         newTail.lastIndex(Long.MAX_VALUE);
-    }
-
-    private static Segment lastOf(final Segment from) {
-        Segment last = from;
-        for (Segment next = last.next(); next != null; next = next.next()) {
-            last = next;
-        }
-        return last;
     }
 
     private void zeroFrom(final Segment newTail, final int offset) {

@@ -33,7 +33,7 @@ final class SegmentReader implements AutoCloseable {
     private long generation;
     private long createdMs;
     /** The offset of the current record, or -1 before the first. {@link #recordProblem} is null if that record is intact. */
-    private int offset;
+    private int offset = -1;
     /**
      * The index after the last intact record read. {@link #expectedChain} and {@link #lastTerm} belong to that record, or else come from the header.
      */
@@ -43,7 +43,7 @@ final class SegmentReader implements AutoCloseable {
     /** True once no further record with a valid header exists. */
     private boolean isAtEnd;
     /** The offset at which the last of the {@link #intactCount} intact records read so far ends. */
-    private int intactEnd;
+    private int intactEnd = SegmentDescriptor.RECORDS_OFFSET;
     private long intactCount;
     private String recordProblem;
     /** A second reader for {@link #indexAt}, which leaves the buffer of the first untouched. Null until it is needed. */
@@ -70,7 +70,12 @@ final class SegmentReader implements AutoCloseable {
             }
         }
         crcState = Crc32c.stateOf(id);
-        rewind();
+        if (problem == null) {
+            expectedIndex = baseIndex;
+            expectedChain = prevChain;
+            lastTerm = prevTerm;
+            iterator.begin(crcState, limit, intactEnd, baseIndex, prevTerm, prevChain & 0xFFFF_FFFFL, Long.MAX_VALUE);
+        }
     }
 
     private String headerProblem(final long address) {
@@ -98,19 +103,6 @@ final class SegmentReader implements AutoCloseable {
             return "the header says another segment id or base index than the name";
         }
         return null;
-    }
-
-    void rewind() {
-        intactEnd = SegmentDescriptor.RECORDS_OFFSET;
-        intactCount = 0;
-        offset = -1;
-        isAtEnd = false;
-        if (problem == null) {
-            expectedIndex = baseIndex;
-            expectedChain = prevChain;
-            lastTerm = prevTerm;
-            iterator.begin(crcState, limit, intactEnd, baseIndex, prevTerm, prevChain & 0xFFFF_FFFFL, Long.MAX_VALUE);
-        }
     }
 
     /** Continues where an earlier reader of the same file has stopped. */
@@ -177,8 +169,8 @@ final class SegmentReader implements AutoCloseable {
             recordProblem);
     }
 
+    /** Reads the remaining records and describes the segment. */
     SegmentSummary summary() {
-        rewind();
         while (next()) {
             // Iterating counts the intact records and finds their end.
         }

@@ -152,7 +152,7 @@ public final class WriteAheadLog implements AutoCloseable {
         for (final Segment segment : recovered.repairableSegments) {
             repair.resealIfIntact(segment);
         }
-        if (faultyRanges.count() == 0 && metadata.isUndecided()) {
+        if (faultyRanges.count() == 0) {
             metadata.clearUndecided(0, Long.MAX_VALUE);
         }
     }

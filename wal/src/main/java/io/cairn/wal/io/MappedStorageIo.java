@@ -74,7 +74,7 @@ public final class MappedStorageIo extends ForwardingStorageIo {
 
     @Override
     public void evict(final Path file, final long position, final long length) {
-        FILES.evict(file, position, length);
+        PosixMemory.evict(file, position, length);
     }
 
     @Override

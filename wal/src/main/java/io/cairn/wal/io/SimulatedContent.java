@@ -253,11 +253,7 @@ final class SimulatedContent {
         after.minSize = kept;
         after.allocatedBytes = alignUpToPage(kept);
         final long stable = Math.min(minSize, kept);
-        if (truncationKept) {
-            after.disk.putBytes(0, disk, 0, (int)Math.min(kept, minSize));
-        } else {
-            after.disk.putBytes(0, disk, 0, (int)kept);
-        }
+        after.disk.putBytes(0, disk, 0, (int)(truncationKept ? stable : kept));
         final long end = truncationKept ? kept : stable;
         for (int offset = 0; offset < end; offset += SECTOR) {
             final int length = (int)Math.min(SECTOR, end - offset);

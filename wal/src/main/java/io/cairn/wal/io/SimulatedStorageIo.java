@@ -388,10 +388,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public void forceDirectory(final Path dir) {
-        final StorageException failure = injectedFailure(SimulatedOperation.FORCE_DIRECTORY, dir);
-        if (failure != null) {
-            throw failure;
-        }
+        beforeOperation(SimulatedOperation.FORCE_DIRECTORY, dir);
         tree.commit(tree.directory(dir));
     }
 
@@ -438,7 +435,11 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public long usableSpaceBytes(final Path dir) {
-        return freeBytes(dir);
+        final long mounted = mount == null ? 0 : tree.usedBytes(mount);
+        if (mount != null && dir.startsWith(mount)) {
+            return Math.max(0, mountCapacityBytes - mounted);
+        }
+        return Math.max(0, capacityBytes - tree.usedBytes(countsOpenFiles ? openFiles : List.of()) + mounted);
     }
 
     // ---------------------------------------------------------------- called by files and regions
@@ -465,15 +466,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     /** Returns true if {@code bytes} more bytes fit. Counting the used bytes visits every file, so it is skipped on a disk too large to fill. */
     boolean hasSpace(final Path path, final long bytes) {
         final boolean isTooLargeToFill = mount == null && capacityBytes >= DEFAULT_CAPACITY_BYTES;
-        return bytes <= 0 || isTooLargeToFill || bytes <= freeBytes(path);
-    }
-
-    private long freeBytes(final Path path) {
-        final long mounted = mount == null ? 0 : tree.usedBytes(mount);
-        if (mount != null && path.startsWith(mount)) {
-            return Math.max(0, mountCapacityBytes - mounted);
-        }
-        return Math.max(0, capacityBytes - tree.usedBytes(countsOpenFiles ? openFiles : List.of()) + mounted);
+        return bytes <= 0 || isTooLargeToFill || bytes <= usableSpaceBytes(path);
     }
 
     void handleOpened(final SimulatedContent content) {

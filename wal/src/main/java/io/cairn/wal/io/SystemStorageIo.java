@@ -212,11 +212,6 @@ final class SystemStorageIo implements StorageIo {
     }
 
     @Override
-    public void evict(final Path file, final long position, final long length) {
-        PosixMemory.evict(file, position, length);
-    }
-
-    @Override
     public long reusableBytes(final Path file) {
         try {
             return switch (Files.getFileStore(file).type()) {
