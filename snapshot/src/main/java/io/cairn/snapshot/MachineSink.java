@@ -155,14 +155,8 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         if (!SnapshotNames.isFileName(name) || name.indexOf('/') >= 0) {
             throw new SnapshotException("the machine names a file '" + name + "' in its snapshot: use letters, digits and . _ -");
         }
-        boolean known = name.equals(current);
-        for (final SnapshotFile file : files) {
-            known |= file.name().equals(MachineFiles.relativePath(name));
-        }
-        for (final Adoption adoption : adoptions) {
-            known |= adoption.name().equals(name);
-        }
-        if (known) {
+        final boolean isWritten = files.stream().map(SnapshotFile::name).anyMatch(MachineFiles.relativePath(name)::equals);
+        if (isWritten || name.equals(current) || adoptions.stream().map(Adoption::name).anyMatch(name::equals)) {
             throw new SnapshotException("the machine names the file " + name + " twice in its snapshot");
         }
     }

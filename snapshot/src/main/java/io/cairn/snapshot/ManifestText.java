@@ -9,6 +9,7 @@ import io.cairn.snapshot.format.SnapshotLayout;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -122,11 +123,9 @@ final class ManifestText {
         }
         final ManifestText in = new ManifestText(text.substring(0, end));
         final SnapshotManifest manifest = in.read();
-        final byte[] again = render(manifest);
-        for (int i = 0; i < Math.max(again.length, bytes.length); i++) {
-            if (i >= again.length || i >= bytes.length || again[i] != bytes[i]) {
-                throw new ManifestException(i, "not in the one form that is written");
-            }
+        final int mismatch = Arrays.mismatch(render(manifest), bytes);
+        if (mismatch >= 0) {
+            throw new ManifestException(mismatch, "not in the one form that is written");
         }
         return manifest;
     }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -190,18 +191,11 @@ final class SnapshotCatalog {
             return false;
         }
         // A restore reads the state machine's files only from the newest snapshot of a chain, so only those are compared.
-        final Set<Long> linked = new HashSet<>();
-        for (final SnapshotFile file : chain.get(0).files()) {
-            if (file.linked()) {
-                linked.add(fileIdentity(file));
-            }
-        }
-        for (final SnapshotFile file : other.get(0).files()) {
-            if (file.linked() && linked.contains(fileIdentity(file))) {
-                return false;
-            }
-        }
-        return true;
+        return Collections.disjoint(linkedFiles(chain.get(0)), linkedFiles(other.get(0)));
+    }
+
+    private static Set<Long> linkedFiles(final SnapshotManifest manifest) {
+        return manifest.files().stream().filter(SnapshotFile::linked).map(SnapshotCatalog::fileIdentity).collect(Collectors.toSet());
     }
 
     /** Hard-linked files with the same length and checksum are assumed to be the same file. */

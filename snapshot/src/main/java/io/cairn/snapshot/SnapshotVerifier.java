@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Verifies snapshots without opening a store, so it can inspect the directory of a running node. It checks the manifest, every page, the padding
@@ -47,13 +48,7 @@ public final class SnapshotVerifier {
 
     /** Returns the names of the published snapshots in a directory, oldest first, whether or not they are readable. */
     public List<String> names(final Path dir) {
-        final List<String> names = new ArrayList<>();
-        for (final String name : io.list(dir)) {
-            if (SnapshotNames.isSnapshot(name)) {
-                names.add(name);
-            }
-        }
-        return names;
+        return io.list(dir).stream().filter(SnapshotNames::isSnapshot).collect(Collectors.toList());
     }
 
     /**
@@ -248,27 +243,14 @@ public final class SnapshotVerifier {
     }
 
     private void checkEntries(final Path dir, final SnapshotManifest manifest, final Findings findings) {
-        final Set<String> expected = new HashSet<>();
-        expected.add(SnapshotManifest.FILE_NAME);
-        expected.add(SnapshotLayout.PART_NAME);
-        boolean machine = false;
-        for (final SnapshotFile file : manifest.files()) {
-            final boolean below = file.name().startsWith(MachineFiles.DIRECTORY + '/');
-            machine |= below;
-            expected.add(file.name());
+        final List<String> entries = new ArrayList<>(io.list(dir));
+        if (!MachineFiles.of(manifest.layout()).isEmpty()) {
+            entries.remove(MachineFiles.DIRECTORY);
+            io.list(dir.resolve(MachineFiles.DIRECTORY)).forEach(entry -> entries.add(MachineFiles.relativePath(entry)));
         }
-        for (final String entry : io.list(dir)) {
-            if (!expected.contains(entry) && !(machine && entry.equals(MachineFiles.DIRECTORY))) {
-                findings.add(entry, 0, -1, "the manifest names no such file");
-            }
-        }
-        if (machine) {
-            for (final String entry : io.list(dir.resolve(MachineFiles.DIRECTORY))) {
-                if (!expected.contains(MachineFiles.relativePath(entry))) {
-                    findings.add(MachineFiles.relativePath(entry), 0, -1, "the manifest names no such file");
-                }
-            }
-        }
+        entries.removeAll(Set.of(SnapshotManifest.FILE_NAME, SnapshotLayout.PART_NAME));
+        entries.removeAll(manifest.files().stream().map(SnapshotFile::name).collect(Collectors.toSet()));
+        entries.forEach(entry -> findings.add(entry, 0, -1, "the manifest names no such file"));
     }
 
     private void checkBase(final Path dir, final SnapshotManifest manifest, final ChainElement element, final boolean mayBePart) {

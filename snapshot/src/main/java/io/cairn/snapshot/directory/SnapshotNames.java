@@ -1,5 +1,8 @@
 package io.cairn.snapshot.directory;
 
+import java.util.Arrays;
+import java.util.regex.Pattern;
+
 /**
  * Builds and parses the names in the snapshot directory. {@code <index>-<term>-<created>} is a published snapshot. A name with a suffix is never read
  * as one:
@@ -16,6 +19,8 @@ public final class SnapshotNames {
     private static final int INDEX_DIGITS = 19;
     private static final int TERM_DIGITS = 10;
     private static final int CREATED_DIGITS = 13;
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,19}");
+    private static final Pattern PATH_COMPONENT = Pattern.compile("\\.*[\\w-][\\w.-]*");
 
     private SnapshotNames() {
     }
@@ -45,39 +50,13 @@ public final class SnapshotNames {
      * -}, but not of dots alone.
      */
     public static boolean isFileName(final String name) {
-        if (name.isEmpty() || name.length() > 255) {
-            return false;
-        }
-        boolean meaningful = false;
-        for (int i = 0; i < name.length(); i++) {
-            final char c = name.charAt(i);
-            if (c == '/') {
-                if (!meaningful) {
-                    return false;
-                }
-                meaningful = false;
-            } else if (isLetterOrDigit(c) || c == '_' || c == '-') {
-                meaningful = true;
-            } else if (c != '.') {
-                return false;
-            }
-        }
-        return meaningful;
-    }
-
-    private static boolean isLetterOrDigit(final char c) {
-        return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9';
+        return name.length() <= 255 && Arrays.stream(name.split("/", -1)).allMatch(PATH_COMPONENT.asMatchPredicate());
     }
 
     private static boolean isNumber(final String text, final int minDigits) {
         final boolean hasExcessPadding = text.length() > minDigits && text.charAt(0) == '0';
-        if (text.length() < minDigits || text.length() > 19 || hasExcessPadding) {
+        if (text.length() < minDigits || hasExcessPadding || !NUMBER.matcher(text).matches()) {
             return false;
-        }
-        for (int i = 0; i < text.length(); i++) {
-            if (text.charAt(i) < '0' || text.charAt(i) > '9') {
-                return false;
-            }
         }
         return text.length() < 19 || text.compareTo("9223372036854775807") <= 0;
     }

@@ -11,8 +11,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Reads and verifies a state machine's own files in a snapshot, {@code machine/<name>}, and their checksum index. The index, {@code machine.idx},
@@ -49,13 +49,7 @@ public final class MachineFiles implements SnapshotSource {
 
     /** Returns the state machine's files among those of a snapshot. */
     public static List<StoredFile> of(final SnapshotLayout layout) {
-        final List<StoredFile> files = new ArrayList<>();
-        for (final StoredFile file : layout.files()) {
-            if (file.name().startsWith(DIRECTORY + '/')) {
-                files.add(file);
-            }
-        }
-        return files;
+        return layout.files().stream().filter(file -> file.name().startsWith(DIRECTORY + '/')).toList();
     }
 
     static void writeHead(final CheckedBlocksWriter out, final PageHeader header) {
@@ -103,10 +97,7 @@ public final class MachineFiles implements SnapshotSource {
 
     private static boolean checkHead(
         final CheckedBlocksReader index, final PageHeader header, final List<StoredFile> files, final Findings findings) {
-        long end = HEAD_LENGTH;
-        for (final StoredFile file : files) {
-            end += (long)blockCount(file) * Integer.BYTES;
-        }
+        final long end = HEAD_LENGTH + files.stream().mapToLong(MachineFiles::blockCount).sum() * Integer.BYTES;
         final boolean isKnownFormat = index.getLong(0) == MAGIC && index.getInt(8) == SnapshotLayout.FIRST_VERSION && index.getInt(12) == 0;
         final boolean headIsRight =
             isKnownFormat && index.getLong(16) == header.index() && index.getLong(24) == header.term() && index.getLong(32) == header.createdMs();
@@ -157,22 +148,12 @@ public final class MachineFiles implements SnapshotSource {
 
     @Override
     public List<String> names() {
-        final List<String> names = new ArrayList<>();
-        for (final StoredFile file : files) {
-            names.add(file.name().substring(DIRECTORY.length() + 1));
-        }
-        names.sort(null);
-        return names;
+        return files.stream().map(file -> file.name().substring(DIRECTORY.length() + 1)).sorted().collect(Collectors.toList());
     }
 
     @Override
     public long length(final String name) {
-        for (final StoredFile file : files) {
-            if (file.name().equals(relativePath(name))) {
-                return file.lengthBytes();
-            }
-        }
-        return -1;
+        return files.stream().filter(file -> file.name().equals(relativePath(name))).mapToLong(StoredFile::lengthBytes).findFirst().orElse(-1);
     }
 
     @Override
