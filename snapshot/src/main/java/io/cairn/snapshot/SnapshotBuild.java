@@ -12,6 +12,7 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -140,16 +141,8 @@ final class SnapshotBuild {
 
     /** Closes all files and deletes what was written. */
     void discard() {
-        try {
-            if (pages != null) {
-                pages.close();
-            }
-            if (machine != null) {
-                machine.close();
-            }
-        } catch (final RuntimeException ignore) {
-            // The files are being discarded, so a failed close must not prevent deleting the directory.
-        }
+        // The files are being discarded, so a failed close must not prevent deleting the directory.
+        CloseHelper.quietCloseAll(pages, machine);
         publication.discard();
     }
 }

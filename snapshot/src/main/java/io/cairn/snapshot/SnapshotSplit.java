@@ -63,7 +63,7 @@ final class SnapshotSplit {
         final PageBitmap copied = new PageBitmap();
         copied.reset(top.pages().pageCount());
         final PageEncoder encoder = new PageEncoder(top.pages().pageSize(), top.formatVersion());
-        try (SnapshotBuffers buffers = new SnapshotBuffers(target.sliceBytes())) {
+        try (encoder; SnapshotBuffers buffers = new SnapshotBuffers(target.sliceBytes())) {
             SnapshotRewrite.findLivePages(usage, chain, buffers.live());
             final Parts parts = new Parts(buffers, pace, progress);
             while (copied.cardinality() < buffers.live().cardinality()) {
@@ -74,8 +74,6 @@ final class SnapshotSplit {
             }
         } catch (final DamagedChainException damage) {
             throw new SnapshotException(source.dir() + ": " + damage.findings().get(0), damage);
-        } finally {
-            encoder.close();
         }
     }
 

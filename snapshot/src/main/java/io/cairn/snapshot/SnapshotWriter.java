@@ -406,16 +406,10 @@ public final class SnapshotWriter {
 
     private void release() {
         CloseHelper.quietClose(cleaning);
-        CloseHelper.close(retiredPages);
-        if (encoder != null) {
-            encoder.close();
-        }
+        CloseHelper.closeAll(retiredPages, encoder);
         request.pin.release();
-        try {
-            closeMachineSnapshot();
-        } catch (final RuntimeException ignore) {
-            // The machine snapshot is being discarded, and the next one does not depend on it.
-        }
+        // The machine snapshot is being discarded, and the next one does not depend on it.
+        CloseHelper.quietClose(this::closeMachineSnapshot);
         listener.onDone();
     }
 

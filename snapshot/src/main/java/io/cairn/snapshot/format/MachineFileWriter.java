@@ -3,6 +3,7 @@ package io.cairn.snapshot.format;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
@@ -133,10 +134,8 @@ public final class MachineFileWriter implements AutoCloseable {
         if (target == null) {
             source.force();
         }
-        if (source != null) {
-            source.close();
-            source = null;
-        }
+        CloseHelper.close(source);
+        source = null;
         if (target != null) {
             flush();
             target.force();
@@ -165,16 +164,8 @@ public final class MachineFileWriter implements AutoCloseable {
 
     @Override
     public void close() {
-        if (target != null) {
-            target.close();
-            target = null;
-        }
-        if (source != null) {
-            source.close();
-            source = null;
-        }
-        if (index != null) {
-            index.close();
-        }
+        CloseHelper.closeAll(target, source, index);
+        target = null;
+        source = null;
     }
 }

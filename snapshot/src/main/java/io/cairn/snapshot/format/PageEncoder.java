@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  * Encodes pages as records for a snapshot file. A page's unused bytes are dropped, and LZ4 is used if it saves at least another eighth. Runs on the
  * Snapshotter.
  */
-public final class PageEncoder {
+public final class PageEncoder implements AutoCloseable {
     /** After this many consecutive incompressible pages, compression is tried on only one page in this many. */
     private static final int PROBE_INTERVAL = 16;
 
@@ -58,6 +58,7 @@ public final class PageEncoder {
     }
 
     /** Frees the buffer. Idempotent. */
+    @Override
     public void close() {
         BufferUtil.free(memory);
     }

@@ -3,7 +3,7 @@ package io.cairn.snapshot.format;
 import io.cairn.wal.io.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * The reusable memory for writing snapshots: one slice of data, and the blocks of the two index files. The buffers wrap byte buffers, so writing them
@@ -16,18 +16,13 @@ public final class SnapshotBuffers implements AutoCloseable {
     private final UnsafeBuffer fileIndex;
     private final PageBitmap live = new PageBitmap();
     private final PageBitmap stored = new PageBitmap();
-    private final ByteBuffer[] memory;
 
     /** @param sliceBytes the size of the data buffer, which is rounded up to a multiple of the 64 KiB checksum block of state machine files. */
     public SnapshotBuffers(final int sliceBytes) {
         final int sliceLength = (sliceBytes + MachineFiles.BLOCK_LENGTH - 1) / MachineFiles.BLOCK_LENGTH * MachineFiles.BLOCK_LENGTH;
-        memory = new ByteBuffer[] {
-            NativeMemory.allocate(sliceLength),
-            NativeMemory.allocate(INDEX_LENGTH),
-            NativeMemory.allocate(INDEX_LENGTH)};
-        slice = new UnsafeBuffer(memory[0]);
-        pageIndex = new UnsafeBuffer(memory[1]);
-        fileIndex = new UnsafeBuffer(memory[2]);
+        slice = new UnsafeBuffer(NativeMemory.allocate(sliceLength));
+        pageIndex = new UnsafeBuffer(NativeMemory.allocate(INDEX_LENGTH));
+        fileIndex = new UnsafeBuffer(NativeMemory.allocate(INDEX_LENGTH));
     }
 
     /** Returns the buffer for a slice of pages, or of a state machine's file. */
@@ -57,11 +52,9 @@ public final class SnapshotBuffers implements AutoCloseable {
 
     @Override
     public void close() {
-        slice.wrap(0, 0);
-        pageIndex.wrap(0, 0);
-        fileIndex.wrap(0, 0);
-        for (final ByteBuffer buffer : memory) {
-            NativeMemory.release(buffer);
+        for (final UnsafeBuffer buffer : List.of(slice, pageIndex, fileIndex)) {
+            NativeMemory.release(buffer.byteBuffer());
+            buffer.wrap(0, 0);
         }
     }
 }
