@@ -12,7 +12,6 @@ import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.ChainReader;
 import io.cairn.snapshot.chain.PageCheck;
 import io.cairn.snapshot.chain.SnapshotChain;
-import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Finding;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.MachineFiles;
@@ -86,12 +85,7 @@ final class SnapshotReader {
         }
         final Findings findings = chain.findings().get(0);
         final Path dir = snapshots.resolve(top.name());
-        long bytesRead = 0;
-        try {
-            bytesRead = MachineFiles.check(io, dir, top.layout(), findings);
-        } catch (final StorageException e) {
-            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
-        }
+        long bytesRead = MachineFiles.check(io, dir, top.layout(), findings);
         if (!chain.isValid()) {
             return null;
         }

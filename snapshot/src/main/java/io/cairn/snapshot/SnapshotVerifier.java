@@ -224,11 +224,7 @@ public final class SnapshotVerifier {
      * @param mayBePart true to accept an incomplete chain even though no newer snapshot exists yet.
      */
     void checkFiles(final Path snapshots, final Path dir, final SnapshotManifest manifest, final Findings findings, final boolean mayBePart) {
-        try {
-            MachineFiles.check(io, dir, manifest.layout(), findings);
-        } catch (final StorageException e) {
-            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
-        }
+        MachineFiles.check(io, dir, manifest.layout(), findings);
         final ChainElement element = ChainElement.open(io, dir, manifest.layout(), findings);
         if (element != null) {
             try (element) {

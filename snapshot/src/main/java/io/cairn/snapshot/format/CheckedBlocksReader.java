@@ -18,7 +18,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
  * Loads and verifies a file of checksummed blocks (see {@link CheckedBlocksWriter}), and gives access to its payload. If damage is found, it is added
- * to the findings and the payload must not be used.
+ * to the findings.
  *
  * <p>One thread loads the file, after which any thread may read the payload. {@link #close} frees the memory.
  */
@@ -28,7 +28,6 @@ final class CheckedBlocksReader implements AutoCloseable {
     /** Uses the C heap rather than a direct buffer, because its size grows with the state and could exceed the JVM's direct memory limit. */
     private final NativeBlock memory;
     private final UnsafeBuffer payload;
-    private boolean isValid;
 
     private CheckedBlocksReader(final int lengthBytes) {
         memory = new NativeBlock(lengthBytes);
@@ -36,20 +35,20 @@ final class CheckedBlocksReader implements AutoCloseable {
     }
 
     /**
-     * Loads a file from a snapshot's directory and verifies it against its manifest entry, {@code expected}. Check {@link #isValid()} on the result.
+     * Loads a file from a snapshot's directory and verifies it against its manifest entry, {@code expected}. Returns null if it is damaged.
      */
     static CheckedBlocksReader load(final StorageIo io, final Path dir, final StoredFile expected, final Findings findings) {
         final long before = findings.total();
         final long blocks = expected.lengthBytes() / BLOCK_LENGTH;
         if (expected.lengthBytes() % BLOCK_LENGTH != 0 || blocks < 1 || blocks * PAYLOAD_LENGTH > Integer.MAX_VALUE - 8) {
             findings.add(expected.name(), 0, -1, "a length of " + expected.lengthBytes() + " bytes is impossible for an index");
-            return new CheckedBlocksReader(0);
+            return null;
         }
         try (StorageFile file = io.open(dir.resolve(expected.name()), OpenMode.READ)) {
             if (file.size() != expected.lengthBytes()) {
                 findings.add(expected.name(), Math.min(file.size(), expected.lengthBytes()), -1,
                     "the file has " + file.size() + " bytes, the manifest says " + expected.lengthBytes());
-                return new CheckedBlocksReader(0);
+                return null;
             }
             final CheckedBlocksReader reader = new CheckedBlocksReader((int)blocks * PAYLOAD_LENGTH);
             final int checksum = readBlocks(file, expected.name(), (int)blocks, reader.payload, findings);
@@ -57,7 +56,10 @@ final class CheckedBlocksReader implements AutoCloseable {
                 findings.add(expected.name(), 0, -1, "every block is intact, but the file is not the one the manifest names: checksum " +
                     Checksums.hex(checksum) + ", the manifest says " + Checksums.hex(expected.checksum()));
             }
-            reader.isValid = findings.total() == before;
+            if (findings.total() != before) {
+                reader.close();
+                return null;
+            }
             return reader;
         }
     }
@@ -87,10 +89,6 @@ final class CheckedBlocksReader implements AutoCloseable {
         }
         BufferUtil.free(memory);
         return checksum;
-    }
-
-    boolean isValid() {
-        return isValid;
     }
 
     int lengthBytes() {

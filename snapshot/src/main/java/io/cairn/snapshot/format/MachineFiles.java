@@ -79,7 +79,7 @@ public final class MachineFiles implements SnapshotSource {
         }
         long bytes = indexFile.lengthBytes();
         try (CheckedBlocksReader index = CheckedBlocksReader.load(io, dir, indexFile, findings)) {
-            if (!index.isValid() || !checkHead(index, layout.header(), files, findings)) {
+            if (index == null || !checkHead(index, layout.header(), files, findings)) {
                 return bytes;
             }
             final ByteBuffer memory = NativeMemory.allocate(16 * BLOCK_LENGTH);
@@ -91,6 +91,8 @@ public final class MachineFiles implements SnapshotSource {
                 bytes += file.lengthBytes();
             }
             NativeMemory.release(memory);
+        } catch (final StorageException e) {
+            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
         }
         return bytes;
     }

@@ -24,7 +24,7 @@ public final class PageIndex implements AutoCloseable {
     public static final String FILE_NAME = "pages.idx";
 
     private final CheckedBlocksReader reader;
-    private final PageBitmap stored = new PageBitmap();
+    private final PageBitmap stored;
     private final int checksumsOffset;
     private final PageHeader header;
     private final AtomicInteger referenceCount = new AtomicInteger(1);
@@ -33,6 +33,8 @@ public final class PageIndex implements AutoCloseable {
         this.header = header;
         this.reader = reader;
         this.checksumsOffset = checksumsOffset;
+        // The last bitmap before the checksums. In a full snapshot it is the only one, since all live pages are stored.
+        stored = readBitmap(checksumsOffset - PageBitmap.wordCount(header.pageCount()) * Long.BYTES);
     }
 
     /** Writes the header and the bitmaps. The caller appends each page's checksum with {@link CheckedBlocksWriter#putInt} as it writes the page. */
@@ -59,8 +61,8 @@ public final class PageIndex implements AutoCloseable {
             return null;
         }
         final CheckedBlocksReader reader = CheckedBlocksReader.load(io, dir, file, findings);
-        final PageIndex index = reader.isValid() ? of(reader, layout.header(), findings) : null;
-        if (index == null) {
+        final PageIndex index = reader == null ? null : of(reader, layout.header(), findings);
+        if (reader != null && index == null) {
             reader.close();
         }
         return index;
@@ -85,11 +87,6 @@ public final class PageIndex implements AutoCloseable {
         }
         final PageIndex index = new PageIndex(reader, checksumsOffset, header);
         final PageBitmap live = index.readLive();
-        index.stored.reset(header.pageCount());
-        for (int i = 0; i < words; i++) {
-            final int offset = PageHeader.LENGTH + i * Long.BYTES;
-            index.stored.word(i, reader.getLong(header.isIncremental() ? offset + words * Long.BYTES : offset));
-        }
         if (!live.isTailClear() || !index.stored.isSubsetOf(live) || live.cardinality() != header.livePages() ||
             index.stored.cardinality() != header.storedPages() || !reader.isZeroFrom((int)end)) {
             findings.add(FILE_NAME, PageHeader.LENGTH, -1, "its page sets are not the manifest's: " + live.cardinality() + " live and " +
@@ -101,12 +98,16 @@ public final class PageIndex implements AutoCloseable {
 
     /** Returns a new bitmap of the pages reachable from the root. It is not cached, because a long chain needs it only for the newest snapshot. */
     public PageBitmap readLive() {
-        final PageBitmap live = new PageBitmap();
-        live.reset(header.pageCount());
+        return readBitmap(PageHeader.LENGTH);
+    }
+
+    private PageBitmap readBitmap(final int offset) {
+        final PageBitmap pages = new PageBitmap();
+        pages.reset(header.pageCount());
         for (int i = 0; i < PageBitmap.wordCount(header.pageCount()); i++) {
-            live.word(i, reader.getLong(PageHeader.LENGTH + i * Long.BYTES));
+            pages.word(i, reader.getLong(offset + i * Long.BYTES));
         }
-        return live;
+        return pages;
     }
 
     /** Returns the set of pages stored in this snapshot's own file. */

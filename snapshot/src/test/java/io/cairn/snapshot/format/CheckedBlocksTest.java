@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class CheckedBlocksTest {
@@ -38,7 +39,7 @@ final class CheckedBlocksTest {
             final StoredFile file = write("words-" + words, words);
             final Findings findings = new Findings("s");
             try (CheckedBlocksReader reader = CheckedBlocksReader.load(io, DIR, file, findings)) {
-                assertTrue(reader.isValid(), () -> findings.list().toString());
+                assertNotNull(reader, () -> findings.list().toString());
                 for (int i = 0; i < words; i++) {
                     assertEquals(i * 0x9E3779B97F4A7C15L, reader.getLong(i * 8));
                 }
@@ -57,7 +58,7 @@ final class CheckedBlocksTest {
             io.damage(DIR.resolve("f"), i, (byte)(was ^ 1 << i % 8));
             final Findings findings = new Findings("s");
             try (CheckedBlocksReader reader = CheckedBlocksReader.load(io, DIR, file, findings)) {
-                assertFalse(reader.isValid(), "byte " + i);
+                assertNull(reader, "byte " + i);
                 if (i % 4096 < 4092) {
                     assertEquals(i, findings.list().get(0).offset());
                 }
@@ -72,10 +73,10 @@ final class CheckedBlocksTest {
         write("b", 601);
         io.damageBySwap(DIR.resolve("a"), DIR.resolve("b"));
         final Findings findings = new Findings("s");
-        CheckedBlocksReader.load(io, DIR, a, findings).close();
+        assertNull(CheckedBlocksReader.load(io, DIR, a, findings));
         assertEquals(1, findings.total());
         io.damageSize(DIR.resolve("a"), 4096);
-        CheckedBlocksReader.load(io, DIR, a, findings).close();
+        assertNull(CheckedBlocksReader.load(io, DIR, a, findings));
         assertEquals(2, findings.total());
         assertEquals(4096, findings.list().get(1).offset());
     }
