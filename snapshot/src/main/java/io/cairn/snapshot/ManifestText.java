@@ -5,6 +5,7 @@ import io.cairn.snapshot.SnapshotManifest.SnapshotBase;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.BitFlip;
 import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.wal.io.MemoryChecksum;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 import static io.cairn.snapshot.format.Checksums.hex;
 
@@ -256,9 +256,7 @@ final class ManifestText {
     }
 
     private static int checksumOf(final byte[] bytes, final int length) {
-        final CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int)crc.getValue();
+        return MemoryChecksum.update(0, bytes, 0, length);
     }
 
     private static void line(final StringBuilder out, final String key, final Object value) {

@@ -36,7 +36,7 @@ final class SnapshotChoice {
     LoadedSnapshot restore(final Supplier<SnapshotManifest> candidates, final ArenaFactory factory) {
         for (SnapshotManifest top = candidates.get(); top != null; top = candidates.get()) {
             try (SnapshotChain chain = SnapshotReader.open(context, inventory.catalog.chain(top))) {
-                final LoadedSnapshot loaded = new SnapshotReader(context).restore(top, factory, chain);
+                final LoadedSnapshot loaded = new SnapshotReader(context, ReadPace.NONE).restore(top, factory, chain);
                 if (loaded != null) {
                     return loaded;
                 }

@@ -19,11 +19,7 @@ public final class SnapshotManifest {
     /** The manifest's file name within a snapshot directory. */
     public static final String FILE_NAME = SnapshotLayout.MANIFEST_NAME;
 
-    private final int formatVersion;
-    private final long index;
-    private final long term;
     private final long timestampMs;
-    private final long createdMs;
     private final int walChain;
     private final long clusterId;
     private final String machineName;
@@ -38,11 +34,7 @@ public final class SnapshotManifest {
     private final SnapshotLayout layout;
 
     SnapshotManifest(final Builder builder) {
-        formatVersion = builder.formatVersion;
-        index = builder.index;
-        term = builder.term;
         timestampMs = builder.timestampMs;
-        createdMs = builder.createdMs;
         walChain = builder.walChain;
         clusterId = builder.clusterId;
         machineName = builder.machineName;
@@ -54,7 +46,8 @@ public final class SnapshotManifest {
         oldest = builder.oldest;
         liveRecordBytes = builder.liveRecordBytes;
         files = List.copyOf(builder.files);
-        layout = new SnapshotLayout(SnapshotNames.of(index, term, createdMs), builder.header(), files.stream().map(SnapshotFile::stored).toList());
+        final String name = SnapshotNames.of(builder.index, builder.term, builder.createdMs);
+        layout = new SnapshotLayout(name, builder.header(), files.stream().map(SnapshotFile::stored).toList());
     }
 
     /** Returns the directory name, {@code <index>-<term>-<created>}. The numbers are zero-padded decimals, so names sort by index. */
@@ -64,17 +57,17 @@ public final class SnapshotManifest {
 
     /** Returns the snapshot's format, from 1 to {@link #FORMAT_VERSION}. Snapshot format 1 can hold only pages of page format 1. */
     public int formatVersion() {
-        return formatVersion;
+        return layout.header().version();
     }
 
     /** Returns the index of the last included log entry, which is at least 1. */
     public long index() {
-        return index;
+        return layout.header().index();
     }
 
     /** Returns the term of the last included log entry. */
     public long term() {
-        return term;
+        return layout.header().term();
     }
 
     /** Returns the timestamp of the last included log entry. Later entries never have a lower one. */
@@ -84,7 +77,7 @@ public final class SnapshotManifest {
 
     /** Returns the wall-clock time at which the snapshot was started, in epoch milliseconds. It distinguishes snapshots of the same index. */
     public long createdMs() {
-        return createdMs;
+        return layout.header().createdMs();
     }
 
     /** Returns the log's chained CRC32C at {@link #index()}, which shows whether a log continues this snapshot. */
@@ -159,11 +152,7 @@ public final class SnapshotManifest {
 
     /** Returns the total length of this snapshot's files, including sparse holes but excluding the manifest and any base. */
     public long lengthBytes() {
-        long sum = 0;
-        for (final SnapshotFile file : files) {
-            sum += file.lengthBytes();
-        }
-        return sum;
+        return lengthBytes("");
     }
 
     /**

@@ -18,7 +18,6 @@ import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageIo;
 import org.agrona.UnsafeApi;
 
 import java.nio.file.Path;
@@ -29,26 +28,13 @@ import java.util.List;
  * arena of a {@link PageCache} receives only the page locations, unless it is preloaded. Used by the restoring thread only.
  */
 final class SnapshotReader {
-    private final StorageIo io;
-    private final Path snapshots;
-    private final int threads;
-    private final boolean verifyStructure;
-    private final long preloadBytes;
+    private final SnapshotContext context;
     private final ReadPace pace;
-
-    /** Creates an unthrottled reader that uses the context's number of read threads. */
-    SnapshotReader(final SnapshotContext context) {
-        this(context, ReadPace.NONE);
-    }
 
     /** Creates a reader that reports to {@code pace}. A throttled reader uses only the calling thread. */
     SnapshotReader(final SnapshotContext context, final ReadPace pace) {
         this.pace = pace;
-        io = context.storageIo();
-        snapshots = context.dir();
-        threads = pace == ReadPace.NONE ? context.readThreads() : 1;
-        verifyStructure = context.verifyStructure();
-        preloadBytes = context.preloadBytes();
+        this.context = context;
     }
 
     /** Rejects a snapshot of another cluster, another state machine, or a newer version of the state machine. */
@@ -84,8 +70,8 @@ final class SnapshotReader {
             return null;
         }
         final Findings findings = chain.findings().get(0);
-        final Path dir = snapshots.resolve(top.name());
-        long bytesRead = MachineFiles.check(io, dir, top.layout(), findings);
+        final Path dir = context.dir().resolve(top.name());
+        long bytesRead = MachineFiles.check(context.storageIo(), dir, top.layout(), findings);
         if (!chain.isValid()) {
             return null;
         }
@@ -101,7 +87,7 @@ final class SnapshotReader {
             bytesRead += arena.memory() instanceof CachedPages cached ? attach(cached, image, chain) : readAll(arena, chain);
             if (chain.isValid()) {
                 final FrozenRoot root = new FrozenRoot(image.epoch(), image.catalogRoot(), image.pageCount(), image.livePages());
-                tables = verifyStructure ? Tables.restore(arena, root) : Tables.restore(arena, root, live(chain.live()));
+                tables = context.verifyStructure() ? Tables.restore(arena, root) : Tables.restore(arena, root, live(chain.live()));
             }
         } catch (final DamagedPageException e) {
             confirmDamage(CachedArenas.takeDamage(arena), chain);
@@ -112,7 +98,7 @@ final class SnapshotReader {
                 arena.close();
             }
         }
-        return tables == null ? null : new LoadedSnapshot(top, tables, MachineFiles.source(io, dir, top.layout()), bytesRead);
+        return tables == null ? null : new LoadedSnapshot(top, tables, MachineFiles.source(context.storageIo(), dir, top.layout()), bytesRead);
     }
 
     private long readAll(final PageArena arena, final SnapshotChain chain) {
@@ -123,10 +109,10 @@ final class SnapshotReader {
         cached.onRestored(chain);
         final long liveBytes = (long)image.livePages() * image.pageSize();
         final long roomBytes = cached.pool().availableBytes();
-        if (liveBytes <= Math.min(preloadBytes, roomBytes)) {
+        if (liveBytes <= Math.min(context.preloadBytes(), roomBytes)) {
             return read(chain, image.pageSize(), cached::preload);
         }
-        if (preloadBytes != Long.MAX_VALUE) {
+        if (context.preloadBytes() != Long.MAX_VALUE) {
             return 0;
         }
         for (int pages = cached.warm(); pages > 0; pages = cached.warm()) {
@@ -136,7 +122,7 @@ final class SnapshotReader {
     }
 
     private long read(final SnapshotChain chain, final int pageSize, final ChainReader.Target target) {
-        final ChainReader reader = new ChainReader(pageSize, target, threads, pace::onRead);
+        final ChainReader reader = new ChainReader(pageSize, target, pace == ReadPace.NONE ? context.readThreads() : 1, pace::onRead);
         reader.read(chain);
         return reader.bytesRead();
     }
@@ -150,7 +136,7 @@ final class SnapshotReader {
             }
         }
         if (chain.isValid()) {
-            throw new StorageException(StorageException.Kind.IO, snapshots.resolve(suspected.snapshot()),
+            throw new StorageException(StorageException.Kind.IO, context.dir().resolve(suspected.snapshot()),
                 "page " + first.page() + " is intact, but a read of it has failed: " + first.message());
         }
     }

@@ -1,9 +1,9 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.wal.io.MemoryChecksum;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
@@ -45,9 +45,7 @@ public final class PageFile {
 
     /** Computes the checksum that the header block must have. */
     public static int headerChecksum(final PageHeader header) {
-        final CRC32C crc = new CRC32C();
-        crc.update(Arrays.copyOf(header.encode(PageHeader.PAGES_MAGIC).byteArray(), HEADER_CRC_OFFSET));
-        return (int)crc.getValue();
+        return MemoryChecksum.update(0, Arrays.copyOf(header.encode(PageHeader.PAGES_MAGIC).byteArray(), HEADER_CRC_OFFSET), 0, HEADER_CRC_OFFSET);
     }
 
     /** Verifies the header block's checksum, and compares its fields with the manifest. */

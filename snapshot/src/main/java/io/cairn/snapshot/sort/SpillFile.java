@@ -3,6 +3,7 @@ package io.cairn.snapshot.sort;
 import io.cairn.snapshot.format.Lz4;
 import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.MemoryChecksum;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
@@ -14,7 +15,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 
 /**
  * A temporary file of compressed blocks. A block is its stored length, a CRC32C of its position and stored bytes, and an LZ4 block. Not thread-safe.
@@ -36,9 +36,7 @@ final class SpillFile implements AutoCloseable {
     private final StorageFile file;
     /** Holds the blocks that are not written yet, and later the block that is being read. */
     private final ByteBuffer memory = NativeMemory.allocate(CHUNK_BYTES + HEADER_BYTES + STORED_BYTES_MAX);
-    private final ByteBuffer view = memory.duplicate();
     private final UnsafeBuffer stored = new UnsafeBuffer(memory);
-    private final CRC32C crc = new CRC32C();
     private int unwrittenBytes;
     private long writtenBytes;
     /** The bytes reserved in {@link #space} and not released yet. */
@@ -122,9 +120,7 @@ final class SpillFile implements AutoCloseable {
     }
 
     private int checksum(final long position, final int offset, final int length) {
-        crc.reset();
-        crc.update(view.clear().position(offset).limit(offset + length));
-        return (int)crc.getValue() ^ Long.hashCode(position);
+        return MemoryChecksum.update(0, stored.addressOffset() + offset, length) ^ Long.hashCode(position);
     }
 
     /** Frees a range that will not be read again, if the file system can. */
