@@ -10,6 +10,7 @@ import io.cairn.wal.io.StorageException;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Tracks the arenas that read their pages from one store's files. Updates their page locations after a snapshot or compaction, and runs the
@@ -71,17 +72,7 @@ final class CachedArenas {
         final boolean isTopEnough = arena.chain.containsAll(names.subList(1, names.size()));
         arena.top = null;
         arena.chain = List.of();
-        try (SnapshotChain chain = open(manifests, isTopEnough)) {
-            if (chain.isValid()) {
-                arena.pages.onPublished(chain);
-                arena.top = manifest;
-                arena.chain = names;
-            } else {
-                onUnreadable(manifest, SnapshotFinding.of(chain).get(0).toString());
-            }
-        } catch (final StorageException ex) {
-            onUnreadable(manifest, ex.getMessage());
-        }
+        attach(arena, manifests, isTopEnough, arena.pages::onPublished);
     }
 
     /**
@@ -174,16 +165,22 @@ final class CachedArenas {
         if (manifests == null || names(manifests).equals(arena.chain)) {
             return;
         }
-        try (SnapshotChain chain = open(manifests, arena.chain.containsAll(names(manifests).subList(1, manifests.size())))) {
+        attach(arena, manifests, arena.chain.containsAll(names(manifests).subList(1, manifests.size())), arena.pages::onCompacted);
+    }
+
+    /** Lets the arena read its pages from the chain, or reports that the chain is unreadable. */
+    private void attach(
+        final Attached arena, final List<SnapshotManifest> manifests, final boolean isTopEnough, final Consumer<SnapshotChain> relocation) {
+        try (SnapshotChain chain = open(manifests, isTopEnough)) {
             if (chain.isValid()) {
-                arena.pages.onCompacted(chain);
-                arena.top = lineage;
+                relocation.accept(chain);
+                arena.top = manifests.get(0);
                 arena.chain = names(manifests);
             } else {
-                onUnreadable(lineage, SnapshotFinding.of(chain).get(0).toString());
+                onUnreadable(manifests.get(0), SnapshotFinding.of(chain).get(0).toString());
             }
         } catch (final StorageException ex) {
-            onUnreadable(lineage, ex.getMessage());
+            onUnreadable(manifests.get(0), ex.getMessage());
         }
     }
 
