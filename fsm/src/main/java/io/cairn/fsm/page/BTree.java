@@ -244,7 +244,7 @@ public final class BTree {
         final int found = SlottedPage.search(leaf, 0, key);
         int begin = found >= 0 ? found : ~found;
         if (begin == SlottedPage.count(leaf)) {
-            if (!path.nextLeaf()) {
+            if (!path.moveToLeaf(true)) {
                 return 0;
             }
             leaf = path.pages[path.leafDepth];

@@ -190,7 +190,7 @@ public final class BTreeCursor {
         final int guard = arena.enter();
         try {
             path.refresh();
-            if (!(isNext ? path.nextLeaf() : path.previousLeaf())) {
+            if (!path.moveToLeaf(isNext)) {
                 version = -1;
                 return false;
             }

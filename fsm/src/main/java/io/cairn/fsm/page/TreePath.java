@@ -93,33 +93,19 @@ final class TreePath {
         }
     }
 
-    /** Moves to the first slot of the next leaf. At the last leaf, returns false and leaves the path unchanged. */
-    boolean nextLeaf() {
+    /** Moves to the first slot of the next leaf or the last of the previous one. If there is none, returns false and leaves the path unchanged. */
+    boolean moveToLeaf(final boolean isNext) {
+        final int step = isNext ? 1 : -1;
         int depth = leafDepth - 1;
-        while (depth >= 0 && indexes[depth] + 1 >= SlottedPage.count(pages[depth])) {
+        while (depth >= 0 && (isNext ? indexes[depth] + 1 >= SlottedPage.count(pages[depth]) : indexes[depth] == 0)) {
             depth--;
         }
         if (depth < 0) {
             return false;
         }
-        indexes[depth]++;
-        descendEdge(depth + 1, SlottedPage.child(pages[depth], indexes[depth]), false);
-        prefetchForScan(1);
-        return true;
-    }
-
-    /** Moves to the last slot of the previous leaf. At the first leaf, returns false and leaves the path unchanged. */
-    boolean previousLeaf() {
-        int depth = leafDepth - 1;
-        while (depth >= 0 && indexes[depth] == 0) {
-            depth--;
-        }
-        if (depth < 0) {
-            return false;
-        }
-        indexes[depth]--;
-        descendEdge(depth + 1, SlottedPage.child(pages[depth], indexes[depth]), true);
-        prefetchForScan(-1);
+        indexes[depth] += step;
+        descendEdge(depth + 1, SlottedPage.child(pages[depth], indexes[depth]), !isNext);
+        prefetchForScan(step);
         return true;
     }
 

@@ -93,7 +93,7 @@ public final class TreeVerifier {
                     }
                 }
             }
-        } while (path.nextLeaf());
+        } while (path.moveToLeaf(true));
     }
 
     private void checkTree(final int rootId, final long epochMax) {
