@@ -1,7 +1,6 @@
 package io.cairn.fsm;
 
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 
 /**
  * Parses and formats a 64-bit integer as decimal ASCII: an optional minus sign and 1 to 19 digits. Counters are stored in this form so that a get
@@ -42,10 +41,5 @@ final class DecimalLong {
 
     long value() {
         return value;
-    }
-
-    /** Writes a number as decimal ASCII and returns its length in bytes. */
-    static int write(final long number, final MutableDirectBuffer buffer, final int offset) {
-        return buffer.putLongAscii(offset, number);
     }
 }

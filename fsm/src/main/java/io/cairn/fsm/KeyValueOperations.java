@@ -133,7 +133,7 @@ final class KeyValueOperations {
         if (!isLive && !expiries.isEmpty()) {
             removeExpiryRow(tree, key, entry);
         }
-        final int digits = DecimalLong.write(sum, scratch, header);
+        final int digits = scratch.putLongAscii(header, sum);
         tree.put(key.buffer(), key.offset(), key.length(), scratch, 0, header + digits);
         reply.appendLong(sum);
     }

@@ -31,8 +31,8 @@ public final class StateDigest {
     private final ReadTables tables;
     private final long logTimeMs;
     private final boolean isRaw;
-    private final int[] tableIds;
-    private final String[] names;
+    private final IntArrayList tableIds = new IntArrayList();
+    private final List<String> names = new ArrayList<>();
     private int tableIndex = -1;
     private BTreeCursor cursor;
     private boolean isOnRow;
@@ -49,16 +49,12 @@ public final class StateDigest {
         this.tables = tables;
         this.logTimeMs = logTimeMs;
         this.isRaw = isRaw;
-        final IntArrayList ids = new IntArrayList();
-        final List<String> counted = new ArrayList<>();
         tables.forEach((tableId, name, size) -> {
             if (counts.test(name)) {
-                ids.addInt(tableId);
-                counted.add(name);
+                tableIds.addInt(tableId);
+                names.add(name);
             }
         });
-        tableIds = ids.toIntArray();
-        names = counted.toArray(new String[0]);
         nextTable();
     }
 
@@ -129,7 +125,7 @@ public final class StateDigest {
 
     /** Returns true once the entire state has been hashed and {@link #value()} is available. */
     public boolean isDone() {
-        return tableIndex == tableIds.length;
+        return tableIndex == tableIds.size();
     }
 
     /**
@@ -150,13 +146,13 @@ public final class StateDigest {
             return;
         }
         hash.reset();
-        final DirectBuffer nameBytes = new UnsafeBuffer(names[tableIndex].getBytes(UTF_8));
+        final DirectBuffer nameBytes = new UnsafeBuffer(names.get(tableIndex).getBytes(UTF_8));
         hash.add(nameBytes, 0, nameBytes.capacity());
         hash.endField();
         rows = 0;
-        isUserTable = !isRaw && !UserTables.isReserved(names[tableIndex]);
-        skipsVersionsRow = !isRaw && SessionTable.TABLE_NAME.equals(names[tableIndex]);
-        cursor = tables.table(tableIds[tableIndex]).cursor();
+        isUserTable = !isRaw && !UserTables.isReserved(names.get(tableIndex));
+        skipsVersionsRow = !isRaw && SessionTable.TABLE_NAME.equals(names.get(tableIndex));
+        cursor = tables.table(tableIds.getInt(tableIndex)).cursor();
         isOnRow = cursor.seekFirst();
     }
 

@@ -24,7 +24,7 @@ class DecimalLongTest {
                 case 2 -> 0;
                 default -> random.nextLong() >> random.nextInt(64);
             };
-            final int length = DecimalLong.write(expected, buffer, 0);
+            final int length = buffer.putLongAscii(0, expected);
             assertEquals(Long.toString(expected), buffer.getStringWithoutLengthAscii(0, length));
             assertTrue(number.parse(buffer, 0, length));
             assertEquals(expected, number.value());

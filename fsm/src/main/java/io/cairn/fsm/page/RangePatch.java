@@ -18,7 +18,6 @@ public final class RangePatch {
     private final ValueView view = new ValueView();
     private final UnsafeBuffer position;
     private final UnsafeBuffer end;
-    private final int keyLengthMax;
     private BTree tree;
     private int positionLength;
     private int endLength;
@@ -26,9 +25,8 @@ public final class RangePatch {
 
     /** Creates a reusable patcher for the trees of the given tables. */
     public RangePatch(final Tables tables) {
-        keyLengthMax = BTree.KEY_LENGTH_MAX;
-        position = new UnsafeBuffer(new byte[keyLengthMax + 1]);
-        end = new UnsafeBuffer(new byte[keyLengthMax]);
+        position = new UnsafeBuffer(new byte[BTree.KEY_LENGTH_MAX + 1]);
+        end = new UnsafeBuffer(new byte[BTree.KEY_LENGTH_MAX]);
     }
 
     /**
@@ -45,7 +43,7 @@ public final class RangePatch {
         final DirectBuffer high,
         final int highOffset,
         final int highLength) {
-        if (lowLength < 0 || lowLength > keyLengthMax || highLength < -1 || highLength > keyLengthMax) {
+        if (lowLength < 0 || lowLength > BTree.KEY_LENGTH_MAX || highLength < -1 || highLength > BTree.KEY_LENGTH_MAX) {
             throw new IllegalArgumentException("a range from a key of " + lowLength + " bytes to one of " + highLength);
         }
         tree = target;
@@ -54,7 +52,7 @@ public final class RangePatch {
         endLength = highLength;
         end.putBytes(0, high, highOffset, Math.max(0, highLength));
         isAtEnd = false;
-        if (highLength >= 0 && order(low, lowOffset, lowLength, end, highLength) >= 0) {
+        if (highLength >= 0 && Bytes.order(low, lowOffset, lowLength, end, 0, highLength) >= 0) {
             throw new IllegalArgumentException("a range that ends before it begins");
         }
     }
@@ -91,10 +89,10 @@ public final class RangePatch {
 
     /** Removes the existing keys between the previously supplied entry and this key, then advances the position past this key. */
     private void advanceTo(final DirectBuffer key, final int offset, final int length) {
-        if (length < 0 || length > keyLengthMax) {
+        if (length < 0 || length > BTree.KEY_LENGTH_MAX) {
             throw new IllegalArgumentException("a key of " + length + " bytes");
         }
-        final int order = order(key, offset, length, position, positionLength);
+        final int order = Bytes.order(key, offset, length, position, 0, positionLength);
         final boolean isOutOfOrder = isAtEnd || order < 0;
         if (isOutOfOrder || isPastEnd(key, offset, length)) {
             throw new IllegalArgumentException("an entry is out of order, or outside of its range");
@@ -107,7 +105,7 @@ public final class RangePatch {
     }
 
     private boolean isPastEnd(final DirectBuffer key, final int offset, final int length) {
-        return endLength >= 0 && order(key, offset, length, end, endLength) >= 0;
+        return endLength >= 0 && Bytes.order(key, offset, length, end, 0, endLength) >= 0;
     }
 
     private void removeUpTo(final DirectBuffer to, final int offset, final int length) {
@@ -119,7 +117,7 @@ public final class RangePatch {
      * below 0xFF and truncates the key there.
      */
     private void advancePast(final int length) {
-        if (length < keyLengthMax) {
+        if (length < BTree.KEY_LENGTH_MAX) {
             position.putByte(length, (byte)0);
             positionLength = length + 1;
             return;
@@ -148,9 +146,5 @@ public final class RangePatch {
             done += piece.capacity();
         } while (view.nextPiece());
         return true;
-    }
-
-    private static int order(final DirectBuffer left, final int leftOffset, final int leftLength, final DirectBuffer right, final int rightLength) {
-        return Bytes.order(left, leftOffset, leftLength, right, 0, rightLength);
     }
 }
