@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
@@ -56,6 +57,6 @@ final class SegmentNames {
     }
 
     private static String digits(final long number) {
-        return String.format("%0" + DIGITS + "d", number);
+        return String.format(Locale.ROOT, "%0" + DIGITS + "d", number);
     }
 }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -56,6 +57,17 @@ class WriteAheadLogTest {
             fixture.appendAll(501, 900, 1);
             log.force();
             fixture.checkAll(1, 900, 1);
+        }
+    }
+
+    @Test
+    void shouldReopenWhenTheDefaultLocaleHasOtherDigits() {
+        final Locale before = Locale.getDefault(Locale.Category.FORMAT);
+        Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
+        try {
+            shouldReadBackWhatWasAppendedForcedAndReopened(ForceMethod.MSYNC_RANGE);
+        } finally {
+            Locale.setDefault(Locale.Category.FORMAT, before);
         }
     }
 
