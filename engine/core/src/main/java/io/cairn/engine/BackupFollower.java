@@ -8,6 +8,7 @@ import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.pipeline.link.ThreadEnd;
+import io.cairn.engine.thread.Threads;
 import io.cairn.wal.io.DirectoryLock;
 import org.agrona.CloseHelper;
 
@@ -65,8 +66,7 @@ public final class BackupFollower implements AutoCloseable {
     }
 
     private Thread newThread(final Runnable task, final String name) {
-        final Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
+        final Thread thread = Threads.daemon(task, name);
         thread.setUncaughtExceptionHandler((ended, cause) -> fail(cause));
         return thread;
     }
@@ -208,9 +208,7 @@ public final class BackupFollower implements AutoCloseable {
             }
         } finally {
             CloseHelper.quietCloseAll(log, lock);
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.keepInterrupt(isInterrupted);
         }
     }
 

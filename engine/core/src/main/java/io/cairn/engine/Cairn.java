@@ -20,6 +20,7 @@ import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.thread.Threads;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 
@@ -356,14 +357,9 @@ public final class Cairn implements KeyValueStore {
 
     /** The wait is bounded, because the thread that called {@code System.exit} may be one that closing waits for. */
     private void closeAtExit() {
-        final Thread closer = new Thread(() -> CloseHelper.quietCloseAll(store, engine), "cairn-close");
-        closer.setDaemon(true);
+        final Thread closer = Threads.daemon(() -> CloseHelper.quietCloseAll(store, engine), "cairn-close");
         closer.start();
-        try {
-            closer.join(EXIT_WAIT_MS);
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(closer, EXIT_WAIT_MS);
         IoUtil.delete(temporaryDirectory.toFile(), true);
     }
 }

@@ -24,6 +24,7 @@ import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.AgentRunner;
@@ -92,7 +93,7 @@ public final class CairnClient implements AutoCloseable {
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {
-            AgentRunner.startOnThread(runner, this::newThread);
+            AgentRunner.startOnThread(runner, task -> Threads.daemon(() -> run(task), "cairn-client"));
         }
         LifecycleEvents.logFallbacks();
     }
@@ -104,12 +105,6 @@ public final class CairnClient implements AutoCloseable {
             CloseHelper.quietClose(driverDirectory);
             throw ex;
         }
-    }
-
-    private Thread newThread(final Runnable task) {
-        final Thread thread = new Thread(() -> run(task), "cairn-client");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** Closes the agent after an {@link Error}. The runner exits without doing so, which would leave calls in flight waiting forever. */

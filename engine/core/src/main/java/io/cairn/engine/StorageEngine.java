@@ -43,6 +43,7 @@ import io.cairn.engine.rpc.server.VersionService;
 import io.cairn.engine.status.NodeStatus;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -235,7 +236,7 @@ public final class StorageEngine implements AutoCloseable {
                 "this process has too little memory to start an engine (" + ex.getMessage() +
                     "): allow it more with -Xmx, or lower the largest of " + describeSizes(settings.configuration()), ex);
         } finally {
-            keepInterrupt(interrupted);
+            Threads.keepInterrupt(interrupted);
         }
     }
 
@@ -245,13 +246,6 @@ public final class StorageEngine implements AutoCloseable {
                 ConfigKeys.STATE_EXTENT_SIZE, ConfigKeys.ERROR_LOG_SIZE)
             .map(key -> key.name() + "=" + configuration.setting(key).value())
             .collect(Collectors.joining(", "));
-    }
-
-    /** Restores the interrupt status. Callers clear it while they open or close files, because an interrupt closes file channels. */
-    private static void keepInterrupt(final boolean interrupted) {
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /**
@@ -429,11 +423,7 @@ public final class StorageEngine implements AutoCloseable {
                 throw ex;
             }
         };
-        return relayToCallbackThread(CompletableFuture.supplyAsync(copy, task -> {
-            final Thread thread = new Thread(task, "cairn-backup");
-            thread.setDaemon(true);
-            thread.start();
-        }));
+        return relayToCallbackThread(CompletableFuture.supplyAsync(copy, task -> Threads.daemon(task, "cairn-backup").start()));
     }
 
     /**
@@ -606,7 +596,7 @@ public final class StorageEngine implements AutoCloseable {
             if (isFirst) {
                 closedLatch.countDown();
             }
-            keepInterrupt(interrupted);
+            Threads.keepInterrupt(interrupted);
         }
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 
@@ -347,8 +348,6 @@ final class StoreCalls {
             idleCount = commands.drive(idleCount);
         }
         group.onStoreClosed(usesSession.get());
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.keepInterrupt(isInterrupted);
     }
 }

@@ -82,12 +82,6 @@ record Backend(KeyValueStore store, MachineClient machine, Subscriber changes, L
         return failure instanceof KeyValueException failed && failed.status() == ReplyStatus.CLOSED;
     }
 
-    static Thread daemon(final Runnable task, final String name) {
-        final Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
-    }
-
     /** Runs the application's listener. What it throws goes to the thread's handler of uncaught exceptions, and the thread continues. */
     static void runListener(final Runnable listener) {
         try {

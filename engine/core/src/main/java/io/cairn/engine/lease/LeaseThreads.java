@@ -1,5 +1,7 @@
 package io.cairn.engine.lease;
 
+import io.cairn.engine.thread.Threads;
+
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,7 +17,7 @@ final class LeaseThreads implements AutoCloseable {
 
     private static ScheduledThreadPoolExecutor executor(final String name) {
         final ScheduledThreadPoolExecutor executor =
-            new ScheduledThreadPoolExecutor(1, task -> Backend.daemon(task, name), new ThreadPoolExecutor.DiscardPolicy());
+            new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(task, name), new ThreadPoolExecutor.DiscardPolicy());
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         return executor;

@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.thread.Threads;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class PrefixFollower implements AutoCloseable {
     private final byte[] prefix;
     /** Told after each poll or failure whether the rows have changed. */
     private final Consumer<Boolean> onProgress;
-    private final Thread thread = Backend.daemon(this::run, "cairn-prefix-cache");
+    private final Thread thread = Threads.daemon(this::run, "cairn-prefix-cache");
     /** Guarded by this object's monitor. */
     private NavigableMap<byte[], byte[]> rows;
     /** The fields below are written by the caller of {@link #start}, and then only by the thread. */
@@ -177,11 +178,7 @@ final class PrefixFollower implements AutoCloseable {
         isClosed = true;
         if (Thread.currentThread() != thread) {
             thread.interrupt();
-            try {
-                thread.join(CLOSE_WAIT_MS);
-            } catch (final InterruptedException ex) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.join(thread, CLOSE_WAIT_MS);
         }
     }
 }

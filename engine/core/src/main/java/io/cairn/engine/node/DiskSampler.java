@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.thread.Threads;
 import io.cairn.wal.io.MappedStorageIo;
 
 import java.nio.file.Path;
@@ -60,8 +61,7 @@ final class DiskSampler {
             final Path log = NodeStorage.walDirectory(settings);
             final List<DirectoryWatch> watches =
                 List.of(new DirectoryWatch(settings.dataDirectory(), log), new DirectoryWatch(log, log.resolve(LOG_IDENTITY_FILE)));
-            thread = new Thread(() -> run(watches), "cairn-disk-usage");
-            thread.setDaemon(true);
+            thread = Threads.daemon(() -> run(watches), "cairn-disk-usage");
             thread.start();
         }
     }

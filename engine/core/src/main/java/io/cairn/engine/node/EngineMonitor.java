@@ -29,6 +29,7 @@ import io.cairn.engine.status.layout.HistogramRegion;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.thread.Threads;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
@@ -192,8 +193,7 @@ public final class EngineMonitor implements AutoCloseable {
         nodeWatch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
         disk = new DiskSampler(settings, storage, countersFile(settings), pipeline.positions().space.holders, failure);
         storageMetrics = new StorageMetrics(counters, storage, pipeline.positions(), disk, events);
-        sampler = new Thread(this::sample, "cairn-monitor");
-        sampler.setDaemon(true);
+        sampler = Threads.daemon(this::sample, "cairn-monitor");
         sampler.start();
         disk.start();
     }

@@ -18,6 +18,7 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoredMachine;
+import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.page.DamagedPageException;
@@ -101,9 +102,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
             CloseHelper.quietCloseAll(node.open);
             throw ex;
         } finally {
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.keepInterrupt(isInterrupted);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.status;
 
+import io.cairn.engine.thread.Threads;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.status.CountersReader;
 
@@ -53,8 +54,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
         this.server = server;
         this.selector = selector;
         port = ((InetSocketAddress)server.getLocalAddress()).getPort();
-        thread = new Thread(this::serve, "cairn-prometheus");
-        thread.setDaemon(true);
+        thread = Threads.daemon(this::serve, "cairn-prometheus");
     }
 
     /**
@@ -164,8 +164,6 @@ public final class PrometheusEndpoint implements AutoCloseable {
                 interrupted = true;
             }
         }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.keepInterrupt(interrupted);
     }
 }

@@ -12,6 +12,7 @@ import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.AdmissionControl;
+import io.cairn.engine.thread.Threads;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
@@ -226,7 +227,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         try {
             return isOnline ? run(driverTurns) : restart();
         } finally {
-            keepInterrupt(interrupted);
+            Threads.keepInterrupt(interrupted);
         }
     }
 
@@ -239,13 +240,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             goOffline(ex);
             throw ex;
         } finally {
-            keepInterrupt(interrupted);
-        }
-    }
-
-    private static void keepInterrupt(final boolean interrupted) {
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+            Threads.keepInterrupt(interrupted);
         }
     }
 
@@ -470,7 +465,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         try {
             CloseHelper.closeAll(aeron, driver, socketSelector);
         } finally {
-            keepInterrupt(interrupted);
+            Threads.keepInterrupt(interrupted);
         }
     }
 }

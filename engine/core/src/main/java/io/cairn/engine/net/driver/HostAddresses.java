@@ -1,6 +1,7 @@
 package io.cairn.engine.net.driver;
 
 import io.cairn.engine.net.Endpoints;
+import io.cairn.engine.thread.Threads;
 import org.agrona.concurrent.NanoClock;
 
 import java.net.InetAddress;
@@ -54,11 +55,8 @@ public final class HostAddresses {
     public HostAddresses(final Lookup lookup, final NanoClock clock) {
         this.lookup = lookup;
         this.clock = clock;
-        threads = new ThreadPoolExecutor(0, THREADS_MAX, IDLE_S, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-            final Thread thread = new Thread(task, "cairn-names");
-            thread.setDaemon(true);
-            return thread;
-        });
+        threads =
+            new ThreadPoolExecutor(0, THREADS_MAX, IDLE_S, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> Threads.daemon(task, "cairn-names"));
     }
 
     /** Converts a valid HOST:PORT to ADDRESS:PORT without blocking. Returns null while the host is unresolved. */

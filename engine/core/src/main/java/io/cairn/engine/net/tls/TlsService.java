@@ -1,6 +1,7 @@
 package io.cairn.engine.net.tls;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.thread.Threads;
 import org.agrona.concurrent.EpochClock;
 
 import java.security.cert.X509Certificate;
@@ -35,7 +36,7 @@ public final class TlsService implements AutoCloseable {
     private final EpochClock clock;
     private final Queue<TlsHandshake> members = new ArrayBlockingQueue<>(QUEUE_MAX);
     private final Queue<TlsHandshake> clients = new ArrayBlockingQueue<>(QUEUE_MAX);
-    private final Thread thread = new Thread(this::run, "cairn-tls");
+    private final Thread thread = Threads.daemon(this::run, "cairn-tls");
     private final LongAdder keyUpdates = new LongAdder();
     private volatile long handshakes;
     private volatile long expiryMs = Long.MAX_VALUE;
@@ -62,7 +63,6 @@ public final class TlsService implements AutoCloseable {
     }
 
     public void start() {
-        thread.setDaemon(true);
         thread.start();
     }
 
@@ -175,10 +175,6 @@ public final class TlsService implements AutoCloseable {
     public void close() {
         isClosed = true;
         LockSupport.unpark(thread);
-        try {
-            thread.join(CLOSE_TIMEOUT_MS);
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.join(thread, CLOSE_TIMEOUT_MS);
     }
 }

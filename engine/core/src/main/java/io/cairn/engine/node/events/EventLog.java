@@ -1,5 +1,6 @@
 package io.cairn.engine.node.events;
 
+import io.cairn.engine.thread.Threads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -35,7 +36,7 @@ public final class EventLog implements AutoCloseable {
     private EventLog(final String prefix, final boolean isHeard) {
         this.prefix = prefix;
         isClosed = !isHeard;
-        thread = isHeard ? new Thread(this::run, "cairn-events") : null;
+        thread = isHeard ? Threads.daemon(this::run, "cairn-events") : null;
     }
 
     /**
@@ -45,7 +46,6 @@ public final class EventLog implements AutoCloseable {
      */
     public static EventLog open(final int memberId) {
         final EventLog log = new EventLog(memberId == NO_MEMBER ? "" : "member " + memberId + ": ", true);
-        log.thread.setDaemon(true);
         log.thread.setPriority(Thread.MIN_PRIORITY);
         log.thread.start();
         return log;
@@ -143,11 +143,7 @@ public final class EventLog implements AutoCloseable {
         isClosed = true;
         queue.offer(END);
         if (thread != Thread.currentThread()) {
-            try {
-                thread.join(CLOSE_TIMEOUT_MS);
-            } catch (final InterruptedException ex) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.join(thread, CLOSE_TIMEOUT_MS);
         }
     }
 

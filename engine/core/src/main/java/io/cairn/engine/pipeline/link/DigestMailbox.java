@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.thread.Threads;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
 
@@ -56,8 +57,7 @@ public final class DigestMailbox {
         }
         queued.add(new QueuedDigest(view, digest));
         if (!isRunning) {
-            final Thread thread = new Thread(this::compute, "cairn-digest");
-            thread.setDaemon(true);
+            final Thread thread = Threads.daemon(this::compute, "cairn-digest");
             thread.setPriority(Thread.MIN_PRIORITY);
             thread.start();
             isRunning = true;

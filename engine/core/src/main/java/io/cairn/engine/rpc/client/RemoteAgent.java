@@ -18,6 +18,7 @@ import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
@@ -135,9 +136,7 @@ public final class RemoteAgent implements Agent {
         try {
             return runDutyCycle();
         } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.keepInterrupt(interrupted);
         }
     }
 

@@ -9,6 +9,7 @@ import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.ChangesWriter;
+import io.cairn.engine.thread.Threads;
 import io.cairn.wal.LogCursor;
 
 import java.util.ArrayList;
@@ -188,8 +189,7 @@ public final class ChangeService implements AutoCloseable {
     }
 
     private void start() {
-        final Thread started = new Thread(this::run, "cairn-changes");
-        started.setDaemon(true);
+        final Thread started = Threads.daemon(this::run, "cairn-changes");
         started.start();
         thread = started;
     }
@@ -300,8 +300,6 @@ public final class ChangeService implements AutoCloseable {
                 isInterrupted = true;
             }
         }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.keepInterrupt(isInterrupted);
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.rpc.protocol.AdminFrames;
+import io.cairn.engine.thread.Threads;
 import io.cairn.fsm.ReadView;
 
 import java.nio.ByteBuffer;
@@ -41,8 +42,7 @@ public final class DigestService {
             return;
         }
         try {
-            final Thread thread = new Thread(() -> answer.accept(digest(includeSystem)), "cairn-digest");
-            thread.setDaemon(true);
+            final Thread thread = Threads.daemon(() -> answer.accept(digest(includeSystem)), "cairn-digest");
             thread.setPriority(Thread.MIN_PRIORITY);
             thread.start();
         } catch (final OutOfMemoryError noThread) {

@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.rpc.protocol.ReplyEntry;
+import io.cairn.engine.thread.Threads;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
@@ -19,11 +20,8 @@ final class ReplyRingAllocator implements AutoCloseable {
 
     private final ClientRegistry registry;
     private final int inFlightMax;
-    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-        final Thread created = new Thread(task, "cairn-reply-rings");
-        created.setDaemon(true);
-        return created;
-    });
+    private final ThreadPoolExecutor thread =
+        new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Threads.daemon(task, "cairn-reply-rings"));
 
     ReplyRingAllocator(final ClientRegistry registry, final int inFlightMax) {
         this.registry = registry;

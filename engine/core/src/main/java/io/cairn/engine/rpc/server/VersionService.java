@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -48,7 +49,7 @@ public final class VersionService implements AutoCloseable {
     /** Requests that are not answered yet. The executor's queue also holds timers. */
     private final AtomicInteger openCount = new AtomicInteger();
     private final Map<Long, PinnedVersion> versions = new HashMap<>();
-    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, VersionService::newThread);
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(task, "cairn-versions"));
 
     /**
      * @param views opens a view of the latest state.
@@ -61,12 +62,6 @@ public final class VersionService implements AutoCloseable {
         this.appliedIndex = appliedIndex;
         executor.setKeepAliveTime(IDLE_S, TimeUnit.SECONDS);
         executor.allowCoreThreadTimeOut(true);
-    }
-
-    private static Thread newThread(final Runnable task) {
-        final Thread thread = new Thread(task, "cairn-versions");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** A pinned version, its owner, and the time of its last use. */
@@ -185,8 +180,6 @@ public final class VersionService implements AutoCloseable {
             // Any remaining views stay pinned until the process exits.
         }
         executor.shutdownNow();
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.keepInterrupt(isInterrupted);
     }
 }

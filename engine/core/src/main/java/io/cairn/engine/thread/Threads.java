@@ -1,0 +1,30 @@
+package io.cairn.engine.thread;
+
+/** Creates and awaits the background threads of nodes and clients. */
+public final class Threads {
+    private Threads() {
+    }
+
+    /** Returns a daemon thread that has not been started. */
+    public static Thread daemon(final Runnable task, final String name) {
+        final Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Waits until the thread ends, the timeout passes or the caller is interrupted. The interrupt status stays set. */
+    public static void join(final Thread thread, final long timeoutMs) {
+        try {
+            thread.join(timeoutMs);
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Restores the interrupt status. Callers clear it while they wait, or open or close files, because an interrupt closes file channels. */
+    public static void keepInterrupt(final boolean wasInterrupted) {
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
