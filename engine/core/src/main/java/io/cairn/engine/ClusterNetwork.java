@@ -44,32 +44,17 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Opens and owns a member's network resources: the media driver, transport, TLS and client gateway. A single node has none of them. */
-final class ClusterNetwork implements AutoCloseable {
+/**
+ * Opens and owns a member's network resources: the media driver, transport, TLS and client gateway. A single node has none of them.
+ *
+ * @param addresses null unless the transport is Aeron.
+ */
+record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, HostAddresses addresses, MemberTls tls, MemberSettings member)
+    implements AutoCloseable {
     /** Appending and applying a byte of log costs a member about this many times as much as installing a byte of snapshot. */
     private static final long CATCH_UP_SHARE = 4;
     private static final int PORT_MAX = 65_535;
     private static final Pattern ENDPOINT = Pattern.compile("endpoint=([^|,\\s]+)");
-
-    private final AeronNetwork network;
-    private final DriverDirectory driverDirectory;
-    private final MemberSettings member;
-    /** Null unless the transport is Aeron. */
-    private final HostAddresses addresses;
-    private final MemberTls tls;
-
-    private ClusterNetwork(
-        final AeronNetwork network,
-        final DriverDirectory driverDirectory,
-        final HostAddresses addresses,
-        final MemberTls tls,
-        final MemberSettings member) {
-        this.tls = tls;
-        this.addresses = addresses;
-        this.network = network;
-        this.driverDirectory = driverDirectory;
-        this.member = member;
-    }
 
     /** Returns the settings of a single node, which runs as a one-member cluster without a network. */
     static ClusterNetwork singleNode() {
@@ -344,14 +329,6 @@ final class ClusterNetwork implements AutoCloseable {
         final ClusterContext cluster, final ClusterConfiguration list, final NodeStorage storage, final boolean isTakenUp) {
         final boolean mayFound = !isTakenUp && (storage.log().lastIndex() == 0 || isSoleMember(cluster, list));
         return new Bootstrap(cluster.memberId(), storage.log().incarnation(), list, cluster.isBootstrap() && mayFound);
-    }
-
-    MemberTls tls() {
-        return tls;
-    }
-
-    MemberSettings member() {
-        return member;
     }
 
     @Override

@@ -15,16 +15,8 @@ import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
  * Computes the values of keys that are {@code auto}, from the process's limits and from other keys. Values set by the user are never changed.
  * {@link ProfileFit} does the same for threading and idle strategies.
  */
-final class AutoValues {
+record AutoValues(Map<ConfigKey, Setting> settings, ProcessLimits limits) {
     private static final int MIB_SHIFT = 20;
-
-    private final Map<ConfigKey, Setting> settings;
-    private final ProcessLimits limits;
-
-    private AutoValues(final Map<ConfigKey, Setting> settings, final ProcessLimits limits) {
-        this.settings = settings;
-        this.limits = limits;
-    }
 
     static void apply(final Map<ConfigKey, Setting> settings, final ProcessLimits limits, final long heapBytes) {
         final AutoValues defaults = new AutoValues(settings, limits);

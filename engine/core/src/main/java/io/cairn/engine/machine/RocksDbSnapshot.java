@@ -10,13 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Adds the files of a RocksDB checkpoint to a snapshot, unchanged. Used only by the Snapshotter. */
-final class RocksDbSnapshot implements MachineSnapshot {
-    private final Path checkpoint;
-
-    RocksDbSnapshot(final Path checkpoint) {
-        this.checkpoint = checkpoint;
-    }
-
+record RocksDbSnapshot(Path checkpoint) implements MachineSnapshot {
     @Override
     public boolean inTables() {
         return false;

@@ -1,29 +1,7 @@
 package io.cairn.engine.raft;
 
 /** Performs role transitions, and resets the affected parts of the core when a member becomes leader, steps down or enters a new term. */
-final class Roles {
-    private final RaftState state;
-    private final Outbox outbox;
-    private final Elections elections;
-    private final Follower follower;
-    private final Reads reads;
-    private final Leader leader;
-
-    Roles(
-        final RaftState state,
-        final Outbox outbox,
-        final Elections elections,
-        final Follower follower,
-        final Reads reads,
-        final Leader leader) {
-        this.state = state;
-        this.outbox = outbox;
-        this.elections = elections;
-        this.follower = follower;
-        this.reads = reads;
-        this.leader = leader;
-    }
-
+record Roles(RaftState state, Outbox outbox, Elections elections, Follower follower, Reads reads, Leader leader) {
     void becomeLeader() {
         Invariants.checkElected(state, elections.grantedVotes());
         outbox.clear();

@@ -12,13 +12,7 @@ import java.nio.file.Path;
  * Logs a node's startup, including what recovery found on disk, and its shutdown. Called by the thread that launches or closes the node, and by the
  * monitor thread.
  */
-public final class LifecycleEvents {
-    private final EventLog log;
-
-    public LifecycleEvents(final EventLog log) {
-        this.log = log;
-    }
-
+public record LifecycleEvents(EventLog log) {
     /** Logs the program's version and the result of opening the data directory, before any log entry is replayed. */
     public void onOpened(final Path directory, final NodeStorage storage, final long durationNs) {
         log.emit(EventTopic.NODE, Level.INFO, "starting Cairn " + Build.CURRENT);

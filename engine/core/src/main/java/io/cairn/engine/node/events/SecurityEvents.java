@@ -3,13 +3,7 @@ package io.cairn.engine.node.events;
 import org.slf4j.event.Level;
 
 /** Logs rejected peers, denied operations and certificate reloads. Thread-safe. */
-public final class SecurityEvents {
-    private final EventLog log;
-
-    public SecurityEvents(final EventLog log) {
-        this.log = log;
-    }
-
+public record SecurityEvents(EventLog log) {
     /** Logs a warning. {@code line} states which peer or client was rejected, and why. */
     public void onRefused(final String line) {
         log(true, line);

@@ -10,24 +10,11 @@ import io.cairn.engine.raft.RaftCore;
 /**
  * Builds the message that tells an operator why a member is not taking part in its cluster, and what to do about it. No message advises deleting
  * data, because a member cannot be sure that any copy is no longer needed. Owned by the Sequencer's thread.
+ *
+ * @param reachableNs how recently a peer must have sent a Hello to count as reachable.
  */
-final class MemberNotice {
+record MemberNotice(int selfId, long incarnation, String endpoint, PeerTable peerTable, long reachableNs) {
     private static final String CHECK_MEMBERSHIP = "keep its data, and stop it only if 'cairn cluster members' no longer lists it";
-
-    private final int selfId;
-    private final long incarnation;
-    private final String endpoint;
-    private final PeerTable peerTable;
-    private final long reachableNs;
-
-    /** @param reachableNs how recently a peer must have sent a Hello to count as reachable. */
-    MemberNotice(final int selfId, final long incarnation, final String endpoint, final PeerTable peerTable, final long reachableNs) {
-        this.selfId = selfId;
-        this.incarnation = incarnation;
-        this.endpoint = endpoint;
-        this.peerTable = peerTable;
-        this.reachableNs = reachableNs;
-    }
 
     /**
      * Returns the notice for a member whose data directory belongs to a cluster, or an empty string if there is no problem.

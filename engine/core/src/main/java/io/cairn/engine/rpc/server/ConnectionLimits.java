@@ -9,8 +9,10 @@ import java.util.function.Predicate;
 /**
  * Decides whether a member has room for a client that has just authenticated. Clients with the role {@code admin} have connections and memory of
  * their own, so that no other client can lock out the operator. Owned by the Sequencer thread.
+ *
+ * @param clients the gateway's table of connections.
  */
-final class ConnectionLimits {
+record ConnectionLimits(GatewaySettings settings, List<ClientConnection> clients) {
     /** The connections beyond {@code clients.max} that only the role {@code admin} may use. */
     private static final int ADMIN_CONNECTIONS = 8;
 
@@ -28,15 +30,6 @@ final class ConnectionLimits {
     private static final int RESERVED_SHARE = 4;
     private static final int AUXILIARY_SHARE = 8;
     private static final int MIB_SHIFT = 20;
-
-    private final GatewaySettings settings;
-    private final List<ClientConnection> clients;
-
-    /** @param clients the gateway's table of connections. */
-    ConnectionLimits(final GatewaySettings settings, final List<ClientConnection> clients) {
-        this.settings = settings;
-        this.clients = clients;
-    }
 
     /** Returns true if the table has no slot left, even for a connection that is only to be refused. */
     boolean isTableFull() {

@@ -19,22 +19,10 @@ import java.util.function.Supplier;
  * Supplies the {@linkplain AdminReply#properties() properties} that a member reports with its status. It reads neither the state nor the disk. Owned
  * by the Sequencer thread.
  */
-public final class MemberProperties implements Supplier<Map<String, String>> {
+public record MemberProperties(NodeStorage storage, EffectiveConfiguration configuration, PipelineCounts counts, PipelinePositions positions)
+    implements Supplier<Map<String, String>> {
     private static final String[] SIZE_UNITS = {"", "k", "m", "g"};
     private static final String[] DURATION_UNITS = {"ns", "us", "ms", "s"};
-
-    private final NodeStorage storage;
-    private final EffectiveConfiguration configuration;
-    private final PipelineCounts counts;
-    private final PipelinePositions positions;
-
-    public MemberProperties(
-        final NodeStorage storage, final EffectiveConfiguration configuration, final PipelineCounts counts, final PipelinePositions positions) {
-        this.positions = positions;
-        this.storage = storage;
-        this.configuration = configuration;
-        this.counts = counts;
-    }
 
     @Override
     public Map<String, String> get() {
