@@ -130,9 +130,7 @@ public final class CairnClient implements AutoCloseable {
      *     belong to different clusters.
      */
     public static CairnClient connect(final CairnClientContext context) {
-        LibraryVersions.check(true);
-        JvmFlags.check();
-        final CairnClient client = new CairnClient(context);
+        final CairnClient client = unconnected(context);
         try {
             client.awaitMember();
             return client;

@@ -31,7 +31,6 @@ import javax.net.ssl.SSLContext;
  * thread-safe.
  */
 public final class CairnClientContext {
-    private static final int PORT_MAX = 65_525;
     private static final int BUFFER_LENGTH_MIN = 1 << 14;
     private static final int TERM_LENGTH_MIN = 1 << 16;
     private static final int SMALL_REPLY_BYTES = 128;
@@ -68,8 +67,7 @@ public final class CairnClientContext {
     public CairnClientContext cluster(final String endpoints) {
         for (final String endpoint : endpoints.split(",", -1)) {
             final String trimmed = endpoint.strip();
-            final int port = Endpoints.port(trimmed);
-            if (port < 1 || port > PORT_MAX) {
+            if (!TransportChannels.isMemberPort(Endpoints.port(trimmed))) {
                 throw new EngineException("'" + trimmed +
                     "' is not a valid member: write HOST:PORT, separated by commas, as the members were started with" +
                     Endpoints.ipv6Hint(trimmed));

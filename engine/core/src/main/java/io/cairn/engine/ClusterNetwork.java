@@ -53,7 +53,6 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
     implements AutoCloseable {
     /** Appending and applying a byte of log costs a member about this many times as much as installing a byte of snapshot. */
     private static final long CATCH_UP_SHARE = 4;
-    private static final int PORT_MAX = 65_535;
     private static final Pattern ENDPOINT = Pattern.compile("endpoint=([^|,\\s]+)");
 
     /** Returns the settings of a single node, which runs as a one-member cluster without a network. */
@@ -176,7 +175,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
         }
         final boolean hasPort = bind.lastIndexOf(':') > bind.lastIndexOf(']');
         final String local = hasPort ? bind : Endpoints.of(bind, Endpoints.port(advertised));
-        if (Endpoints.port(local) < 1 || Endpoints.port(local) > PORT_MAX - TransportChannels.PORTS) {
+        if (!TransportChannels.isMemberPort(Endpoints.port(local))) {
             throw new EngineException("cluster.bind=" + bind + " is not a valid address: write HOST or HOST:PORT, with ten free ports from PORT on "
                 + "and an IPv6 address in brackets, such as 0.0.0.0, 0.0.0.0:24000 or [::]");
         }

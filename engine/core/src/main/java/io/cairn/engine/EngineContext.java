@@ -26,9 +26,6 @@ import java.util.regex.Pattern;
  * context to {@link StorageEngine#launch}. A context can be used only once, and is not thread-safe.
  */
 public final class EngineContext {
-    /** Name of the built-in state machine. */
-    static final String KEY_VALUE = NodeSettings.KEY_VALUE_NAME;
-
     /**
      * The id written into the log and snapshot files of every cluster member. It is a constant because a directory is formatted before its cluster is
      * known, and snapshots are copied between members. The real cluster id is in the cluster configuration.
@@ -39,7 +36,7 @@ public final class EngineContext {
     private final ConfigurationBuilder configurationBuilder = EffectiveConfiguration.builder();
     private Path dataDirectory;
     private Supplier<StateMachine> stateMachineSupplier = NodeSettings.KEY_VALUE_MACHINE;
-    private String stateMachineName = KEY_VALUE;
+    private String stateMachineName = NodeSettings.KEY_VALUE_NAME;
     private StorageIo storageIo;
     private EpochClock epochClock = SystemEpochClock.INSTANCE;
     private NanoClock nanoClock = SystemNanoClock.INSTANCE;

@@ -168,7 +168,7 @@ public final class StorageEngine implements AutoCloseable {
             pipeline::takeSnapshot,
             new CompactionService(pipeline::compact, pipeline::compactionStatus),
             new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, storage::digest, pipeline::isLeader),
-            new ChangeService(storage.log()::newCursor, pipeline.positions(), EngineContext.KEY_VALUE.equals(storage.machineName()),
+            new ChangeService(storage.log()::newCursor, pipeline.positions(), NodeSettings.KEY_VALUE_NAME.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
             new VersionService(this::viewForRemoteClient, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
             new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));

@@ -21,6 +21,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
+import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
+
 /** The read set and write set of one transaction attempt on one table. */
 final class TransactionTable implements Transaction {
     private static final long NEVER = Long.MAX_VALUE;
@@ -190,10 +192,6 @@ final class TransactionTable implements Transaction {
     private byte[] copy(final byte[] bytes, final String name) {
         transaction.checkActive();
         return Objects.requireNonNull(bytes, name).clone();
-    }
-
-    private static byte[] valueOf(final Row row) {
-        return row == null ? null : row.value();
     }
 
     int conditionCount() {

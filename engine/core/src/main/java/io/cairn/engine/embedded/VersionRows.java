@@ -1,16 +1,14 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
-import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.versions.Version;
-import io.cairn.fsm.ApplyStatus;
+import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
-import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.key.RangeBounds;
 import org.agrona.ExpandableArrayBuffer;
@@ -128,11 +126,7 @@ final class VersionRows implements RowIterator {
     private static KeyValueTable.Page query(final Version version, final int tableId, final KeyRange part) {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
         final int length = encodeScan(query, tableId, part);
-        final Version.Answer answer = version.query(Arrays.copyOf(query.byteArray(), length));
-        if (answer.status() != ApplyStatus.OK) {
-            throw new KeyValueException(answer.status());
-        }
-        return EmbeddedTable.page(new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity()));
+        return EmbeddedTable.page(VersionScan.query(version, Arrays.copyOf(query.byteArray(), length)));
     }
 
     private static void wrap(final Bytes bound, final byte[] value) {

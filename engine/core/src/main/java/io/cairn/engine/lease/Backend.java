@@ -16,6 +16,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -46,19 +47,11 @@ record Backend(KeyValueStore store, MachineClient machine, Subscriber changes, L
     }
 
     MachineClient.Answer command(final byte[] command) {
-        try {
-            return machine.command(command);
-        } catch (final KeyValueException ex) {
-            throw explained(ex);
-        }
+        return call(machine::command, command);
     }
 
     MachineClient.Answer query(final byte[] query) {
-        try {
-            return machine.query(query);
-        } catch (final KeyValueException ex) {
-            throw explained(ex);
-        }
+        return call(machine::query, query);
     }
 
     /** Sends a linearizable query, whose answer has the index of the last entry that is acknowledged, or a later one. */
@@ -68,8 +61,12 @@ record Backend(KeyValueStore store, MachineClient machine, Subscriber changes, L
     }
 
     /** A member of a release without leases calls their requests malformed. */
-    private static KeyValueException explained(final KeyValueException failure) {
-        return failure.status() == ApplyStatus.MALFORMED ? new KeyValueException(ReplyStatus.UNSUPPORTED) : failure;
+    private static MachineClient.Answer call(final Function<byte[], MachineClient.Answer> method, final byte[] request) {
+        try {
+            return method.apply(request);
+        } catch (final KeyValueException ex) {
+            throw ex.status() == ApplyStatus.MALFORMED ? new KeyValueException(ReplyStatus.UNSUPPORTED) : ex;
+        }
     }
 
     /** Returns true if a call failed because no leader answered, so that it is worth repeating. */

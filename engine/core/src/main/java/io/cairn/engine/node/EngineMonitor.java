@@ -116,7 +116,7 @@ public final class EngineMonitor implements AutoCloseable {
         final int errorLogLength = (int)configuration.sizeBytes(ConfigKeys.ERROR_LOG_SIZE);
         final ErrorWatch errorWatch = new ErrorWatch(events);
         final EngineCounters counters = settings.backgroundThreads() ?
-            countersIn(countersFile(settings), errorLogLength, nodeId, settings.epochClock(), errorWatch) :
+            countersIn(NodeStorage.countersFile(settings), errorLogLength, nodeId, settings.epochClock(), errorWatch) :
             EngineCounters.inMemory(errorLogLength, nodeId, settings.epochClock());
         if (settings.backgroundThreads()) {
             pollRecording(counters, errorWatch);
@@ -138,11 +138,6 @@ public final class EngineMonitor implements AutoCloseable {
             counters.onError(ex);
             errorWatch.onError(ex);
         }
-    }
-
-    private static Path countersFile(final NodeSettings settings) {
-        final EffectiveConfiguration configuration = settings.configuration();
-        return configuration.directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory()).resolve(configuration.text(ConfigKeys.COUNTERS_FILE));
     }
 
     /**
@@ -191,7 +186,7 @@ public final class EngineMonitor implements AutoCloseable {
         }
         LibraryVersions.warnings().forEach(new LifecycleEvents(events)::onDegraded);
         nodeWatch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
-        disk = new DiskSampler(settings, storage, countersFile(settings), pipeline.positions().space.holders, failure);
+        disk = new DiskSampler(settings, storage, NodeStorage.countersFile(settings), pipeline.positions().space.holders, failure);
         storageMetrics = new StorageMetrics(counters, storage, pipeline.positions(), disk, events);
         sampler = Threads.daemon(this::sample, "cairn-monitor");
         sampler.start();

@@ -116,7 +116,7 @@ public final class LogReplay implements AutoCloseable {
     }
 
     private void openAll(final LogReplayContext context) {
-        checkUnused();
+        checkStillUnused();
         final EffectiveConfiguration configuration = context.configuration();
         final Path named = configuration.directory(ConfigKeys.WAL_DIR, dataDirectory.resolve(NodeStorage.WAL_DIRECTORY));
         walDirectory = storageIo.exists(named) ? named : dataDirectory;
@@ -200,18 +200,6 @@ public final class LogReplay implements AutoCloseable {
                     (reader.end() != null ? reader.end() : "the log after it changes too many pages; raise state.cache.size"));
             }
             apply();
-        }
-    }
-
-    private void checkUnused() {
-        if (!storageIo.exists(dataDirectory)) {
-            throw new EngineException("no directory " + dataDirectory + "; name a data directory");
-        }
-        RestoreMarker.check(storageIo, dataDirectory);
-        final String holder = isBackup ? null : storageIo.lockHolder(dataDirectory);
-        if (holder != null) {
-            throw new EngineException(
-                "the directory " + dataDirectory + " is in use by process " + holder + ": stop that process, or replay a copy of a stopped one's");
         }
     }
 
@@ -350,7 +338,15 @@ public final class LogReplay implements AutoCloseable {
 
     /** Throws if a process has opened the directory since the replay began. Every record is verified, but that process may have changed the log. */
     public void checkStillUnused() {
-        checkUnused();
+        if (!storageIo.exists(dataDirectory)) {
+            throw new EngineException("no directory " + dataDirectory + "; name a data directory");
+        }
+        RestoreMarker.check(storageIo, dataDirectory);
+        final String holder = isBackup ? null : storageIo.lockHolder(dataDirectory);
+        if (holder != null) {
+            throw new EngineException(
+                "the directory " + dataDirectory + " is in use by process " + holder + ": stop that process, or replay a copy of a stopped one's");
+        }
     }
 
     /** Returns the index of the last applied entry. */

@@ -1,7 +1,6 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.config.ConfigKeys;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.MappedStorageIo;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
+import static io.cairn.engine.storage.NodeStorage.countersFile;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 /**
@@ -69,11 +69,6 @@ public final class ForeignFiles {
             }
         }
         return !countersFile(settings).toFile().exists();
-    }
-
-    private static Path countersFile(final NodeSettings settings) {
-        return settings.configuration().directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory())
-            .resolve(settings.configuration().text(ConfigKeys.COUNTERS_FILE));
     }
 
     /** Refuses to replace another program's file with a {@link CheckedLine}, in a real directory that holds nothing of Cairn's yet. */

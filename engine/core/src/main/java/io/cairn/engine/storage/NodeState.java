@@ -28,10 +28,7 @@ public final class NodeState implements AutoCloseable {
 
     /** Creates an empty state that has no snapshot. */
     NodeState(final Tables tables) {
-        this.tables = tables;
-        views = new ReadViews(tables);
-        manifest = null;
-        source = SnapshotSource.EMPTY;
+        this(tables, null);
     }
 
     /** Creates a state from tables that were restored, updated by an incremental snapshot, and then published with the given manifest. */

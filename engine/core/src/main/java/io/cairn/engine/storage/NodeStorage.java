@@ -190,6 +190,11 @@ public final class NodeStorage implements AutoCloseable {
         return snapshotDirectory(settings);
     }
 
+    public static Path countersFile(final NodeSettings settings) {
+        final EffectiveConfiguration configuration = settings.configuration();
+        return configuration.directory(ConfigKeys.COUNTERS_DIR, settings.dataDirectory()).resolve(configuration.text(ConfigKeys.COUNTERS_FILE));
+    }
+
     /** Returns an error message, with the remedy, for a node that {@link #needsSnapshot()} but has no peer to get one from. */
     public String describeGap() {
         return recovery.describeGap();

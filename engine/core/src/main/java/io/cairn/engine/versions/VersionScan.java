@@ -69,7 +69,8 @@ public final class VersionScan {
         } while (page.hasMore());
     }
 
-    private static KeyValueReplies query(final Version version, final byte[] query) {
+    /** Runs the query, and throws {@link KeyValueException} unless its status is OK. */
+    public static KeyValueReplies query(final Version version, final byte[] query) {
         final Version.Answer answer = version.query(query);
         if (answer.status() != ApplyStatus.OK) {
             throw new KeyValueException(answer.status());

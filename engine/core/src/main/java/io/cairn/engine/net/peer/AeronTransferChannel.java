@@ -92,7 +92,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         for (int id = 0; id < links.length; id++) {
             final boolean isWanted = (wantedNow & 1L << id) != 0;
             if (links[id] != null && (!isWanted || linkEndFlags.get(id) == ENDED)) {
-                close(id);
+                unlink(id);
                 work++;
             }
             if (isWanted && links[id] == null) {
@@ -111,15 +111,11 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     /** Closes the link to a member whose address has changed; it is reopened if still wanted. Called by the Sequencer. */
     void unlink(final int id) {
         if (links[id] != null) {
-            close(id);
+            publications.set(id, null);
+            links[id].close();
+            links[id] = null;
+            linkEndFlags.set(id, 0);
         }
-    }
-
-    private void close(final int id) {
-        publications.set(id, null);
-        links[id].close();
-        links[id] = null;
-        linkEndFlags.set(id, 0);
     }
 
     @Override
@@ -242,9 +238,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
 
     private void closeLinks() {
         for (int id = 0; id < links.length; id++) {
-            if (links[id] != null) {
-                close(id);
-            }
+            unlink(id);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.wal.LogCursor;
@@ -48,8 +47,7 @@ final class LookAhead {
             return;
         }
         final int length = buffer.getInt(offset) - RecordDescriptor.HEADER_LENGTH;
-        final boolean hasSession = (buffer.getShort(offset + RecordDescriptor.FLAGS_OFFSET) & IngressDescriptor.FLAG_SESSION) != 0;
-        final int skipped = hasSession ? EntryDescriptor.SESSION_HEADER_LENGTH : 0;
+        final int skipped = EntryDescriptor.commandOffset(buffer.getShort(offset + RecordDescriptor.FLAGS_OFFSET));
         if (length >= skipped) {
             machine.expect(buffer, offset + RecordDescriptor.HEADER_LENGTH + skipped, length - skipped);
         }

@@ -17,7 +17,6 @@ import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.raft.Role;
 import io.cairn.engine.storage.NodeState;
-import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -160,8 +159,7 @@ record ClusterPeers(
     private int appendConfiguration(final Membership membership) {
         final ClusterConfiguration configuration = replicator.completeConfiguration(member.configurations.current().withMembership(membership));
         final UnsafeBuffer bytes = new UnsafeBuffer(ConfigurationCodec.encode(configuration));
-        final int crc = Crc32c.compute(bytes, 0, bytes.capacity());
-        if (tail.appendControl(RecordDescriptor.CONFIGURATION, 0, crc, bytes, bytes.capacity()) == 0) {
+        if (tail.appendControl(RecordDescriptor.CONFIGURATION, 0, bytes, bytes.capacity()) == 0) {
             return 0;
         }
         replicator.adoptConfiguration(tail.lastIndex(), configuration);

@@ -11,7 +11,6 @@ import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;
-import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -82,8 +81,7 @@ final class DivergenceEntries {
             return 0;
         }
         majority.encode(payload, 0);
-        final int crc = Crc32c.compute(payload, 0, RangeHash.LENGTH);
-        final int appended = tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MAJORITY, crc, payload, RangeHash.LENGTH);
+        final int appended = tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MAJORITY, payload, RangeHash.LENGTH);
         if (appended > 0) {
             settledMarkIndex = majority.markIndex();
         }

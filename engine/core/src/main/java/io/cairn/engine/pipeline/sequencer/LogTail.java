@@ -129,16 +129,16 @@ final class LogTail {
 
     /** Appends a control entry without a payload. */
     int appendControl(final int type, final int flags) {
-        return appendControl(type, flags, emptyCrc, emptyPayload, 0);
+        return appendControl(type, flags, emptyPayload, 0);
     }
 
     /**
      * Appends and publishes one of the engine's own entries. Returns 1 on success, and otherwise 0. No client waits for such an entry, so it needs no
      * pending slot; that lets a term's first entry be appended before replay has finished.
      */
-    int appendControl(final int type, final int flags, final int crc, final DirectBuffer payload, final int length) {
+    int appendControl(final int type, final int flags, final DirectBuffer payload, final int length) {
         final long index = lastIndex + 1;
-        final long result = log.append(type, flags, index, core.term(), timestampMs, crc, payload, 0, length);
+        final long result = log.append(type, flags, index, core.term(), timestampMs, Crc32c.compute(payload, 0, length), payload, 0, length);
         if (result != index) {
             onRefused(result);
             return 0;

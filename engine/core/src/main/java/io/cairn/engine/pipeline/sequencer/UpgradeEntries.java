@@ -7,7 +7,6 @@ import io.cairn.engine.pipeline.replication.PeerMachines;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;
-import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -89,6 +88,6 @@ final class UpgradeEntries {
 
     private int append(final int type, final int level, final int version) {
         final int length = EntryDescriptor.encodeRules(payload, level, version);
-        return tail.appendControl(type, EntryDescriptor.FLAG_RULES, Crc32c.compute(payload, 0, length), payload, length);
+        return tail.appendControl(type, EntryDescriptor.FLAG_RULES, payload, length);
     }
 }

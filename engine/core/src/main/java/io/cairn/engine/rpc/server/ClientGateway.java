@@ -86,7 +86,6 @@ public final class ClientGateway implements RequestSource {
     private int firstImage;
     private long nowNs;
     private long droppedCount;
-    private long refusedCount;
     private long activityCount;
     private volatile boolean isStopping;
     private volatile boolean isStopped;
@@ -550,8 +549,7 @@ public final class ClientGateway implements RequestSource {
     }
 
     private void onRefused() {
-        refusedCount++;
-        counts.clientConnectionsRefused.set(refusedCount);
+        counts.clientConnectionsRefused.set(counts.clientConnectionsRefused.getPlain() + 1);
     }
 
     @Override
