@@ -119,15 +119,8 @@ public final class SharedSecret implements Authenticator {
     }
 
     private static byte[] trimmed(final byte[] bytes) {
-        int from = 0;
-        int to = bytes.length;
-        while (from < to && bytes[from] <= ' ' && bytes[from] >= 0) {
-            from++;
-        }
-        while (from < to && bytes[to - 1] <= ' ' && bytes[to - 1] >= 0) {
-            to--;
-        }
-        return Arrays.copyOfRange(bytes, from, to);
+        // ISO 8859-1 maps bytes to characters one to one, so binary secrets survive.
+        return new String(bytes, StandardCharsets.ISO_8859_1).trim().getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /**

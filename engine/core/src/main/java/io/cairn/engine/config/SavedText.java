@@ -13,7 +13,6 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -247,13 +246,11 @@ public final class SavedText extends InputStream {
         private final Reader reader;
         private final Charset charset;
         private final char[] chars = new char[HEAD_BYTES];
-        private byte[] bytes = {};
-        private int position;
+        private ByteArrayInputStream pending = new ByteArrayInputStream(new byte[0]);
 
         private Transcoded(final InputStream source, final Charset charset) {
             this.charset = charset;
-            reader = new InputStreamReader(
-                source, charset.newDecoder().onMalformedInput(CodingErrorAction.REPORT).onUnmappableCharacter(CodingErrorAction.REPORT));
+            reader = new InputStreamReader(source, charset.newDecoder());
         }
 
         @Override
@@ -267,13 +264,7 @@ public final class SavedText extends InputStream {
             if (length == 0) {
                 return 0;
             }
-            if (position == bytes.length && !fill()) {
-                return -1;
-            }
-            final int count = Math.min(length, bytes.length - position);
-            System.arraycopy(bytes, position, target, offset, count);
-            position += count;
-            return count;
+            return pending.available() > 0 || fill() ? pending.read(target, offset, length) : -1;
         }
 
         private boolean fill() throws IOException {
@@ -286,8 +277,7 @@ public final class SavedText extends InputStream {
                     // Complete the surrogate pair. The decoder either returns both halves or reports an error.
                     count += Math.max(0, reader.read(chars, count, 1));
                 }
-                bytes = new String(chars, 0, count).getBytes(StandardCharsets.UTF_8);
-                position = 0;
+                pending = new ByteArrayInputStream(new String(chars, 0, count).getBytes(StandardCharsets.UTF_8));
                 return true;
             } catch (final CharacterCodingException ex) {
                 throw new UnreadableException("the rest is not valid " + charset + "; save it as UTF-8");

@@ -2,6 +2,7 @@ package io.cairn.engine.config;
 
 import java.util.Collection;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /** Suggests corrections for misspelled names, by edit distance. */
 final class Spelling {
@@ -35,11 +36,8 @@ final class Spelling {
     }
 
     private static int distance(final String left, final String right) {
-        int[] above = new int[right.length() + 1];
+        int[] above = IntStream.rangeClosed(0, right.length()).toArray();
         int[] row = new int[right.length() + 1];
-        for (int j = 0; j <= right.length(); j++) {
-            above[j] = j;
-        }
         for (int i = 1; i <= left.length(); i++) {
             row[0] = i;
             for (int j = 1; j <= right.length(); j++) {

@@ -3,6 +3,7 @@ package io.cairn.engine.lease;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueTable;
+import org.agrona.CloseHelper;
 
 import java.time.Duration;
 import java.util.Arrays;
@@ -102,8 +103,6 @@ public final class PrefixCache implements AutoCloseable {
     @Override
     public void close() {
         follower.close();
-        if (ownedBackend != null) {
-            ownedBackend.close();
-        }
+        CloseHelper.close(ownedBackend);
     }
 }

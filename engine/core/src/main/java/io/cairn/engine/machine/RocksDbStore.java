@@ -4,6 +4,7 @@ import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.wal.io.FileTrees;
 import io.cairn.wal.lock.LockFile;
+import org.agrona.CloseHelper;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -180,10 +181,8 @@ final class RocksDbStore implements AutoCloseable {
     }
 
     private void closeDatabase() {
-        if (database != null) {
-            database.close();
-            database = null;
-        }
+        CloseHelper.close(database);
+        database = null;
         if (live != null) {
             IN_USE.remove(live.toAbsolutePath());
             live = null;

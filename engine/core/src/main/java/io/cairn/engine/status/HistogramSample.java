@@ -88,9 +88,7 @@ public final class HistogramSample {
             throw new IllegalArgumentException("a sample of " + earlier.histogram.label() + " cannot be subtracted from one of " + histogram.label());
         }
         final long[] added = new long[counts.length];
-        for (int bucket = 0; bucket < added.length; bucket++) {
-            added[bucket] = counts[bucket] - earlier.counts[bucket];
-        }
+        Arrays.setAll(added, bucket -> counts[bucket] - earlier.counts[bucket]);
         return new HistogramSample(histogram, added, sumNs - earlier.sumNs);
     }
 

@@ -4,6 +4,8 @@ import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 
+import java.util.Arrays;
+
 /**
  * What the Hellos of peers say about configurations that this member has not received. A member that is behind, or replays the log from its start,
  * has an old configuration. It would answer a member that has moved at the old address, and so never receive the entry with the new one. A removed
@@ -46,9 +48,7 @@ public final class NewerConfigurations {
     }
 
     public NewerConfigurations() {
-        for (int id = 0; id < addresses.length; id++) {
-            addresses[id] = new Report();
-        }
+        Arrays.setAll(addresses, id -> new Report());
     }
 
     /** @param clusterId this member's cluster, or 0 if it has none yet. */

@@ -6,6 +6,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
@@ -33,7 +34,6 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 public record IncrementalHeader(
     long baseIndex, long index, long term, long timestampMs, int walChain, int nextTableId, long digest, long lengthBytes, int crc,
     String machineName, byte[] configuration, List<Table> tables) {
-
     private static final int MAGIC = 0x434E_4943;
     private static final int VERSION = 1;
     private static final int FIXED_LENGTH = 72;
@@ -63,9 +63,7 @@ public record IncrementalHeader(
             buffer.putLong(offset + 4, table.entries, LITTLE_ENDIAN);
             offset = put(buffer, offset + 12, table.name.getBytes(StandardCharsets.UTF_8));
         }
-        final byte[] bytes = new byte[offset];
-        buffer.getBytes(0, bytes);
-        return bytes;
+        return Arrays.copyOf(buffer.byteArray(), offset);
     }
 
     private static int put(final ExpandableArrayBuffer buffer, final int offset, final byte[] bytes) {
@@ -110,9 +108,7 @@ public record IncrementalHeader(
         check(offset + 4 <= buffer.capacity(), "the header of an incremental snapshot is truncated");
         final int length = buffer.getInt(offset, LITTLE_ENDIAN);
         check(length >= 0 && length <= buffer.capacity() - offset - 4, "the header of an incremental snapshot is truncated");
-        final byte[] bytes = new byte[length];
-        buffer.getBytes(offset + 4, bytes);
-        return bytes;
+        return Arrays.copyOfRange(buffer.byteArray(), offset + 4, offset + 4 + length);
     }
 
     private static void check(final boolean holds, final String message) {

@@ -2,6 +2,7 @@ package io.cairn.engine.cluster.transfer;
 
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
@@ -79,10 +80,8 @@ final class TransferStream implements AutoCloseable {
 
     @Override
     public void close() {
-        if (currentFile != null) {
-            currentFile.close();
-            currentFile = null;
-            currentFileIndex = -1;
-        }
+        CloseHelper.close(currentFile);
+        currentFile = null;
+        currentFileIndex = -1;
     }
 }

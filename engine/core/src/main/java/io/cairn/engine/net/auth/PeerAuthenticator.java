@@ -6,6 +6,7 @@ import org.agrona.DirectBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -73,9 +74,7 @@ public final class PeerAuthenticator {
             lastVerifiedNs = nowNs - NEVER_NS;
             lastWithoutMacNs = lastVerifiedNs;
             lastWrongSecretNs = lastVerifiedNs;
-            for (int i = 0; i < RESPONSES_MAX; i++) {
-                respondedNs[i] = lastVerifiedNs;
-            }
+            Arrays.fill(respondedNs, lastVerifiedNs);
         }
     }
 

@@ -13,6 +13,7 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.platform.OperatingSystem;
+import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.lang.reflect.InaccessibleObjectException;
@@ -128,8 +129,6 @@ final class AllocatedLogs implements LogFactory {
 
     @Override
     public void close() {
-        if (files != null) {
-            files.close();
-        }
+        CloseHelper.close(files);
     }
 }

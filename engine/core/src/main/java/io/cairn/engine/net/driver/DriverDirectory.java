@@ -3,6 +3,7 @@ package io.cairn.engine.net.driver;
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.platform.OperatingSystem;
+import org.agrona.CloseHelper;
 
 import java.io.File;
 import java.nio.charset.StandardCharsets;
@@ -124,10 +125,8 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     /** Deletes the leased directory, if there is one. Call this after the driver has stopped. */
     @Override
     public void close() {
-        if (lease != null) {
-            lease.close();
-            lease = null;
-        }
+        CloseHelper.close(lease);
+        lease = null;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.cairn.engine.net.driver;
 
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -35,9 +36,7 @@ final class NakPolicy {
     private final Gap[] gaps = new Gap[SLOTS];
 
     NakPolicy() {
-        for (int i = 0; i < SLOTS; i++) {
-            gaps[i] = new Gap();
-        }
+        Arrays.setAll(gaps, slot -> new Gap());
     }
 
     /** Returns how many bytes the NAK for this gap should request, or 0 to suppress the NAK. */

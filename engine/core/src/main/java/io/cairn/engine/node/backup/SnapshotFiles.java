@@ -11,6 +11,7 @@ import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -172,12 +173,8 @@ public final class SnapshotFiles implements Version {
 
     static byte[] encode(final byte operation, final long position, final int length, final String path) {
         final byte[] name = path.getBytes(StandardCharsets.UTF_8);
-        final UnsafeBuffer request = new UnsafeBuffer(new byte[HEADER_LENGTH + name.length]);
-        request.putByte(0, operation);
-        request.putLong(1, position, ByteOrder.LITTLE_ENDIAN);
-        request.putInt(1 + Long.BYTES, length, ByteOrder.LITTLE_ENDIAN);
-        request.putBytes(HEADER_LENGTH, name);
-        return request.byteArray();
+        return ByteBuffer.allocate(HEADER_LENGTH + name.length).order(ByteOrder.LITTLE_ENDIAN)
+            .put(operation).putLong(position).putInt(length).put(name).array();
     }
 
     /** Decodes the body of a response as UTF-8 text. */

@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import org.agrona.collections.ArrayUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
@@ -141,9 +142,7 @@ public final class ClientRegistry {
     }
 
     synchronized void addListening(final ClientChannel channel) {
-        final ClientChannel[] more = Arrays.copyOf(listeningChannels, listeningChannels.length + 1);
-        more[listeningChannels.length] = channel;
-        listeningChannels = more;
+        listeningChannels = ArrayUtil.add(listeningChannels, channel);
     }
 
     /** Notifies the listeners of clients with unread replies. Called after a duty cycle, on any thread. */

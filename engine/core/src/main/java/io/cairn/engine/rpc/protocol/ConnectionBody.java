@@ -3,6 +3,7 @@ package io.cairn.engine.rpc.protocol;
 import io.cairn.engine.raft.ClusterConfiguration;
 import org.agrona.DirectBuffer;
 
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -27,12 +28,8 @@ public final class ConnectionBody {
      */
     public static byte[] encode(final byte[] first, final ClusterConfiguration configuration) {
         final byte[] members = members(configuration).getBytes(StandardCharsets.UTF_8);
-        final byte[] body = new byte[LENGTH_BYTES + first.length + members.length];
-        body[0] = (byte)first.length;
-        body[1] = (byte)(first.length >>> Byte.SIZE);
-        System.arraycopy(first, 0, body, LENGTH_BYTES, first.length);
-        System.arraycopy(members, 0, body, LENGTH_BYTES + first.length, members.length);
-        return body;
+        return ByteBuffer.allocate(LENGTH_BYTES + first.length + members.length).order(ByteOrder.LITTLE_ENDIAN)
+            .putShort((short)first.length).put(first).put(members).array();
     }
 
     private static String members(final ClusterConfiguration configuration) {
@@ -68,9 +65,7 @@ public final class ConnectionBody {
         if (from >= body.capacity()) {
             return members;
         }
-        final byte[] bytes = new byte[body.capacity() - from];
-        body.getBytes(from, bytes);
-        for (final String member : new String(bytes, StandardCharsets.UTF_8).split(",")) {
+        for (final String member : body.getStringWithoutLengthUtf8(from, body.capacity() - from).split(",")) {
             final int equals = member.indexOf('=');
             final int id = equals <= 0 ? -1 : parse(member.substring(0, equals));
             if (id >= 0 && id <= MEMBER_ID_MAX) {
