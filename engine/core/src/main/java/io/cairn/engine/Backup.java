@@ -168,7 +168,7 @@ public final class Backup {
                 throw new EngineException(source + " is a backup with writes after its newest snapshot; copy it as ordinary files to keep them");
             }
         }
-        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN));
+        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE));
     }
 
     /**
@@ -324,7 +324,7 @@ public final class Backup {
     }
 
     private SnapshotCopy.Result write(final BackupSource source, final IoBudget budget, final EpochClock wallClock) {
-        final BackupWriter.Outcome outcome = new BackupWriter(options(budget), source).wallClock(wallClock).following(follower).run();
+        final BackupWriter.Outcome outcome = new BackupWriter(options(budget), source, wallClock, follower).run();
         final List<Gap> gaps = outcome.gaps().stream().map(gap -> new Gap(gap.firstIndex(), gap.lastIndex())).toList();
         report = new Report(outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.isCurrent(), gaps, outcome.warnings());
         return outcome.copy();

@@ -239,7 +239,7 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.DURABLE_INDEX, durable);
         set(EngineCounter.SYNC_QUEUE_ENTRIES, Math.max(0, appended - durable));
         set(EngineCounter.APPLY_QUEUE_ENTRIES, Math.max(0, committed - applied));
-        set(EngineCounter.INGRESS_QUEUE_BYTES, pipeline.ingressDepthBytes());
+        set(EngineCounter.INGRESS_QUEUE_BYTES, pipeline.ingress().size());
         set(EngineCounter.QUERY_QUEUE_BYTES, pipeline.queryDepthBytes());
         set(EngineCounter.STATE_PINS, storage.state().tables().arena().pinsHeld());
         set(EngineCounter.REPLY_QUEUE_BYTES, pipeline.clients().replyDepthBytes());

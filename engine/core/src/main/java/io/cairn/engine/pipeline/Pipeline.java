@@ -338,10 +338,6 @@ public final class Pipeline implements AutoCloseable {
         return sequencer.lastAssignedIndex();
     }
 
-    public long ingressDepthBytes() {
-        return path.ingress().size();
-    }
-
     public long queryDepthBytes() {
         return path.queries().size();
     }

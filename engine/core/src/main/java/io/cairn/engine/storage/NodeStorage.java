@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.config.ForceChoice;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
@@ -14,6 +15,7 @@ import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.ForceMethod;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
@@ -116,7 +118,7 @@ public final class NodeStorage implements AutoCloseable {
         MachineIdentity.check(storageIo, dir, settings.stateMachineName());
         bootstrapFile().refuseNewer();
         singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
-        logLocation = new LogLocation(storageIo, dir, walDirectory());
+        logLocation = new LogLocation(storageIo, dir, walDirectory(settings));
         logLocation.check(snapshotDirectory(), settings.member());
         return recovery.open(mayTakeBack);
     }
@@ -162,9 +164,26 @@ public final class NodeStorage implements AutoCloseable {
             .recycledMax(SPARE_SEGMENTS_MAX)
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
             .throttlePreparation(settings.backgroundThreads())
-            .forceMethod(SyncMethods.of(configuration))
+            .forceMethod(forceMethod(configuration))
             .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
             .epochClockMs(settings.epochClock()::time);
+    }
+
+    /**
+     * Maps the setting {@code wal.force.method} to the log's fsync method.
+     *
+     * <p>For {@code auto}, group commit uses pwrite and fdatasync, which is fastest when every command waits for an fsync. At the other durability
+     * levels only the cost of an append matters, so the log writes through its memory mapping and avoids a system call of about a microsecond per
+     * batch.
+     */
+    private static ForceMethod forceMethod(final EffectiveConfiguration configuration) {
+        return switch (configuration.choice(ConfigKeys.WAL_FORCE_METHOD, ForceChoice.class)) {
+            case AUTO -> configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP ?
+                ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE;
+            case MSYNC -> ForceMethod.MSYNC_RANGE;
+            case FDATASYNC -> ForceMethod.FDATASYNC;
+            case PWRITE -> ForceMethod.PWRITE_FDATASYNC;
+        };
     }
 
     /** Returns the component that gradually frees the disk space of removed snapshots. The Snapshotter drives it. */
@@ -175,10 +194,6 @@ public final class NodeStorage implements AutoCloseable {
     /** Returns the log's directory: {@code wal.dir}, or the default within the data directory. */
     public static Path walDirectory(final NodeSettings settings) {
         return settings.configuration().directory(ConfigKeys.WAL_DIR, settings.dataDirectory().resolve(WAL_DIRECTORY));
-    }
-
-    private Path walDirectory() {
-        return walDirectory(settings);
     }
 
     /** Returns the snapshot directory: {@code snapshot.dir}, or the default within the data directory. */

@@ -186,8 +186,8 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             return false;
         }
         final long result = isPlain ?
-            offer(publication, prefix, prefixLength, data, dataOffset, dataLength) :
-            offer(publication, signedPrefix, sign(member, prefix, prefixLength, data, dataOffset, dataLength), data, dataOffset, dataLength);
+            publication.offer(prefix, 0, prefixLength, data, dataOffset, dataLength) :
+            publication.offer(signedPrefix, 0, sign(member, prefix, prefixLength, data, dataOffset, dataLength), data, dataOffset, dataLength);
         if (result == Publication.CLOSED || result == Publication.MAX_POSITION_EXCEEDED) {
             linkEndFlags.set(member, ENDED);
         }
@@ -196,18 +196,6 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
 
     private static boolean isBackPressured(final ExclusivePublication publication) {
         return publication.availableWindow() <= 0 && !publication.isClosed();
-    }
-
-    private static long offer(
-        final ExclusivePublication publication,
-        final DirectBuffer prefix,
-        final int prefixLength,
-        final DirectBuffer data,
-        final int dataOffset,
-        final int dataLength) {
-        return dataLength == 0 ?
-            publication.offer(prefix, 0, prefixLength) :
-            publication.offer(prefix, 0, prefixLength, data, dataOffset, dataLength);
     }
 
     /** Builds the MAC header and the prefix in {@code signedPrefix}, and returns their combined length. */

@@ -123,15 +123,6 @@ final class Authorities extends X509ExtendedTrustManager {
         }
     }
 
-    /** Validates a chain outside a handshake, without a host name. */
-    private void check(final X509Certificate[] chain, final boolean isTlsClient) throws CertificateRefusal {
-        if (isTlsClient) {
-            validate(chain, null, () -> validator.checkClientTrusted(chain, "UNKNOWN"));
-        } else {
-            validate(chain, null, () -> validator.checkServerTrusted(chain, "UNKNOWN"));
-        }
-    }
-
     private void validate(final X509Certificate[] chain, final String host, final Validation validation) throws CertificateRefusal {
         // Check the path first, because the JDK reports some expired chains as having no path to a CA.
         validUntilMs(chain, System.currentTimeMillis());
@@ -164,12 +155,12 @@ final class Authorities extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(final X509Certificate[] chain, final String type) throws CertificateException {
-        check(chain, true);
+        validate(chain, null, () -> validator.checkClientTrusted(chain, "UNKNOWN"));
     }
 
     @Override
     public void checkServerTrusted(final X509Certificate[] chain, final String type) throws CertificateException {
-        check(chain, false);
+        validate(chain, null, () -> validator.checkServerTrusted(chain, "UNKNOWN"));
     }
 
     /** Names no issuers, so that the peer always sends its certificate and a refusal can identify it. */

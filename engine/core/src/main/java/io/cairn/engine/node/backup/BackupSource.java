@@ -21,13 +21,6 @@ public record BackupSource(
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 
-    /** Describes a source that is not running in this process. */
-    public BackupSource(
-        final StorageIo io, final Path snapshots, final LogSource log, final DirectorySource directory, final long indexMin, final long currentAtMs,
-        final long clockOffsetMs) {
-        this(io, snapshots, log, directory, indexMin, currentAtMs, clockOffsetMs, SnapshotCopy.Holds.NONE);
-    }
-
     /**
      * Returns the smallest offset between log time and the wall clock that is consistent with a source's answer, or {@link ClockFile#UNKNOWN}.
      *

@@ -55,28 +55,23 @@ public final class BackupWriter implements SnapshotCopy.Target {
     /** The source's log after the snapshot, as the last attempt found it, or null if that is not copied. */
     private SegmentLogSource.Tail tail;
     private boolean wasDamaged;
-    private EpochClock wallClock;
+    private final EpochClock wallClock;
     /** Null unless this run adds a snapshot to a backup that follows the log. */
-    private LogFollower follower;
+    private final LogFollower follower;
 
-    /** Prepares a backup. No file is touched until {@link #run}. */
-    public BackupWriter(final BackupOptions options, final BackupSource source) {
+    /**
+     * Prepares a backup. No file is touched until {@link #run}.
+     *
+     * @param wallClock the clock against which the last copied entry bounds the clock offset if the source does not know it, or null.
+     * @param follower  the follower that is copying the log meanwhile, or null. Its owner holds the directory's lock.
+     */
+    public BackupWriter(final BackupOptions options, final BackupSource source, final EpochClock wallClock, final LogFollower follower) {
         this.options = options;
         this.source = source;
+        this.wallClock = wallClock;
+        this.follower = follower;
         io = options.io();
         dir = options.directory();
-    }
-
-    /** Sets the wall clock against which the last copied entry bounds the clock offset, if the source does not know it. */
-    public BackupWriter wallClock(final EpochClock value) {
-        wallClock = value;
-        return this;
-    }
-
-    /** Sets the follower that is copying the log meanwhile, or null. Its owner holds the directory's lock. */
-    public BackupWriter following(final LogFollower value) {
-        follower = value;
-        return this;
     }
 
     /** Runs the backup, and returns once all copied files are durable. */

@@ -11,6 +11,7 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotCopy.Holds;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
@@ -55,13 +56,13 @@ public final class DirectorySource implements AutoCloseable {
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
         if (WriteAheadLog.isFormatted(io, logDirectory)) {
-            return new BackupSource(io, snapshots, log, this, 0, io.exists(dir.resolve(BootstrapFile.FILE_NAME)) ? 0 : nowMs, offsetMs);
+            return new BackupSource(io, snapshots, log, this, 0, io.exists(dir.resolve(BootstrapFile.FILE_NAME)) ? 0 : nowMs, offsetMs, Holds.NONE);
         }
         if (!isStaleAllowed) {
             throw new EngineException(logDirectory + ": the log of " + dir + " is not here; mount its disk, or copy only the newest snapshot " +
                 "with --allow-stale");
         }
-        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs);
+        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.pipeline.link.AgentReports;
@@ -458,8 +459,9 @@ public final class ApplierAgent implements Agent {
         if (clientId < 0) {
             localWrites.onApplied(index, reply);
         } else {
-            replies.sendCommandResult(
-                clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length());
+            replies.send(
+                clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length(),
+                ReplyStatus.RESULT_DROPPED);
         }
     }
 

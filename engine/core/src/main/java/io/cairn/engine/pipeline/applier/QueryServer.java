@@ -113,7 +113,7 @@ final class QueryServer implements ControlledMessageHandler {
         if (memory.isDamaged()) {
             return Action.ABORT;
         }
-        replies.sendQueryResult(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length());
+        replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
         reports.counts().queries.set(++queryCount);
         return Action.CONTINUE;
     }

@@ -28,29 +28,13 @@ public final class ReplyPublisher {
         send(clientId, correlationId, -1, status, null, 0, 0, status);
     }
 
-    public void sendCommandResult(
-        final int clientId,
-        final long correlationId,
-        final long index,
-        final int status,
-        final DirectBuffer body,
-        final int offset,
-        final int length) {
-        send(clientId, correlationId, index, status, body, offset, length, ReplyStatus.RESULT_DROPPED);
-    }
-
-    public void sendQueryResult(
-        final int clientId,
-        final long correlationId,
-        final long index,
-        final int status,
-        final DirectBuffer body,
-        final int offset,
-        final int length) {
-        send(clientId, correlationId, index, status, body, offset, length, ReplyStatus.BACK_PRESSURED);
-    }
-
-    private void send(
+    /**
+     * Sends the result of a command or query.
+     *
+     * @param statusWithoutRoom replaces status and body if the body does not fit: {@link ReplyStatus#RESULT_DROPPED} for a command, which has taken
+     *                          effect, and {@link ReplyStatus#BACK_PRESSURED} for a query, which can be repeated.
+     */
+    public void send(
         final int clientId,
         final long correlationId,
         final long index,

@@ -2,6 +2,8 @@ package io.cairn.engine.pipeline.sequencer;
 
 import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
@@ -27,7 +29,6 @@ import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.storage.RecordSizes;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
@@ -48,6 +49,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private static final long ADMITTED = ApplyStatus.OK;
     /** The request cannot be accepted yet and must be offered again. It is no {@code int}, because a state machine may refuse with any status. */
     private static final long WAIT = Long.MIN_VALUE;
+    /** The default of {@code wal.record.max} in releases at the base feature level. A follower rejects records above its own limit. */
+    private static final int BASE_DEFAULT_BYTES = 1536 << 10;
 
     private final RaftCore core;
     private final Configurations configurations;
@@ -103,12 +106,18 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         counts = reports.counts();
         statistics = reports.statistics();
         isMember = settings.member();
-        baseRecordBytesMax = RecordSizes.baseRecordBytesMax(settings.configuration());
+        baseRecordBytesMax = baseRecordBytesMax(settings.configuration());
         storage = member.storage;
         spaceAdmission = new SpaceAdmission(positions, settings.nanoClock());
         cost = new EntryCost(positions.space, storage.state());
         machine = storage.state().machine();
         cachedAppliedIndex = positions.applied.get();
+    }
+
+    /** Returns the largest payload that a member at the base feature level would accept if it had this member's settings. */
+    private static int baseRecordBytesMax(final EffectiveConfiguration configuration) {
+        final boolean isDefault = configuration.setting(ConfigKeys.WAL_RECORD_MAX).layer() == EffectiveConfiguration.Layer.DEFAULT;
+        return isDefault ? BASE_DEFAULT_BYTES : (int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
     }
 
     /** Switches to the state machine of an installed snapshot. */

@@ -1,7 +1,6 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.rpc.protocol.AdminFrames;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -9,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 final class AdminCall implements ClientTask {
     private final RemoteAgent agent;
     private final String target;
-    private final AdminChannel<byte[]> channel;
+    private final AdminChannel channel;
     private final byte[] request;
     private final boolean requiresOwnCluster;
     private final long deadlineNs;
@@ -28,7 +27,7 @@ final class AdminCall implements ClientTask {
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
-        channel = new AdminChannel<>(agent, target, context, body -> AdminFrames.copy(body, body.capacity()));
+        channel = new AdminChannel(agent, target, context);
         explanation = "member " + target + " " + RemoteAgent.NO_RESPONSE_TEXT;
     }
 

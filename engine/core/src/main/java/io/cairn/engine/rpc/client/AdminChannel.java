@@ -1,40 +1,35 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * Sends administrative requests to one member, one at a time, and receives their replies. After a connection is dropped, it reconnects following a
  * pause. Owned by the client's network thread.
- *
- * @param <R> the type of a decoded reply.
  */
-final class AdminChannel<R> implements MemberConnection.Listener {
+final class AdminChannel implements MemberConnection.Listener {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final RemoteAgent agent;
     private final String target;
     private final long context;
-    private final Function<UnsafeBuffer, R> decoder;
     private MemberConnection connection;
     private long disconnectedNs;
     private boolean isPaused;
     private boolean isWaiting;
-    private R reply;
+    private byte[] reply;
 
     /**
      * @param context selects the member's handler: the engine's or the application's.
-     * @param decoder decodes a reply. It must not return null or keep the buffer.
      */
-    AdminChannel(final RemoteAgent agent, final String target, final long context, final Function<UnsafeBuffer, R> decoder) {
+    AdminChannel(final RemoteAgent agent, final String target, final long context) {
         this.agent = agent;
         this.target = target;
         this.context = context;
-        this.decoder = decoder;
     }
 
     /**
@@ -60,8 +55,8 @@ final class AdminChannel<R> implements MemberConnection.Listener {
     }
 
     /** Removes and returns the reply, or null if none has arrived. */
-    R takeReply() {
-        final R taken = reply;
+    byte[] takeReply() {
+        final byte[] taken = reply;
         reply = null;
         isWaiting &= taken == null;
         return taken;
@@ -117,6 +112,6 @@ final class AdminChannel<R> implements MemberConnection.Listener {
 
     @Override
     public void onAdminReply(final long ofContext, final UnsafeBuffer body) {
-        reply = decoder.apply(body);
+        reply = AdminFrames.copy(body, body.capacity());
     }
 }

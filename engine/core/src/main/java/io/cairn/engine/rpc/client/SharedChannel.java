@@ -1,6 +1,5 @@
 package io.cairn.engine.rpc.client;
 
-import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -51,7 +50,7 @@ final class SharedChannel {
     private final ClusterSurvey survey;
     private final String target;
     private final Purpose purpose;
-    private final AdminChannel<DirectBuffer> channel;
+    private final AdminChannel channel;
     private final Deque<Caller> waiting = new ArrayDeque<>();
     private Caller current;
     /** The current caller's request, until the connection has accepted it. */
@@ -63,7 +62,7 @@ final class SharedChannel {
         survey = agent.survey();
         this.target = target;
         this.purpose = purpose;
-        channel = new AdminChannel<>(agent, target, ClientMessage.TO_ENGINE, body -> new UnsafeBuffer(AdminFrames.copy(body, body.capacity())));
+        channel = new AdminChannel(agent, target, ClientMessage.TO_ENGINE);
     }
 
     boolean isFor(final String member, final Purpose use) {
@@ -91,9 +90,9 @@ final class SharedChannel {
     private int exchange(final long nowNs) {
         int work = channel.doWork(nowNs);
         wasOpen |= channel.isOpen();
-        final DirectBuffer reply = channel.takeReply();
+        final byte[] reply = channel.takeReply();
         if (reply != null && current != null) {
-            finishRequest(nowNs).onReply(reply, nowNs);
+            finishRequest(nowNs).onReply(new UnsafeBuffer(reply), nowNs);
         }
         if (channel.isClosed()) {
             if (channel.isDenied() && current != null) {

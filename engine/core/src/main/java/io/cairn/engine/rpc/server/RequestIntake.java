@@ -94,8 +94,13 @@ final class RequestIntake {
         if (needsFirstCommit(client, type) && !sink.servesReads()) {
             return false;
         }
-        if (!offer(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
-            return false;
+        try {
+            if (!sink.take(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
+                return false;
+            }
+        } catch (final RuntimeException ex) {
+            sinkFailure = ex;
+            throw ex;
         }
         client.onRequestAccepted();
         return true;
@@ -119,23 +124,6 @@ final class RequestIntake {
             case IngressDescriptor.QUERY -> IngressDescriptor.FLAG_UNORDERED;
             default -> 0;
         };
-    }
-
-    private boolean offer(
-        final int type,
-        final int clientId,
-        final long correlationId,
-        final int flags,
-        final int crc,
-        final DirectBuffer body,
-        final int offset,
-        final int length) {
-        try {
-            return sink.take(type, clientId, correlationId, flags, crc, body, offset, length);
-        } catch (final RuntimeException ex) {
-            sinkFailure = ex;
-            throw ex;
-        }
     }
 
     private int refusalOf(final ClientConnection client, final int length) {

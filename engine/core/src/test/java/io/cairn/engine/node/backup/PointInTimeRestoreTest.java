@@ -168,7 +168,7 @@ final class PointInTimeRestoreTest {
             try (DirectorySource source = new DirectorySource(lost, DATA)) {
                 final BackupOptions options =
                     new BackupOptions(rig.io, BACKUP, new CopyThrottle(0, null, BACKUP), 0, true, false, (name, done, all) -> { });
-                new BackupWriter(options, source.open(DATA.resolve("snapshots"), false, rig.timeMs)).run();
+                new BackupWriter(options, source.open(DATA.resolve("snapshots"), false, rig.timeMs), null, null).run();
             }
             rig.engine = original;
         }

@@ -36,7 +36,7 @@ final class ReplyRoomTest {
     private long full;
 
     private void answer(final ReplyPublisher publisher, final ClientChannel channel, final long correlationId, final int length) {
-        publisher.sendQueryResult(channel.id(), correlationId, 1, ReplyStatus.OK, body, 0, length);
+        publisher.send(channel.id(), correlationId, 1, ReplyStatus.OK, body, 0, length, ReplyStatus.BACK_PRESSURED);
     }
 
     @Test
