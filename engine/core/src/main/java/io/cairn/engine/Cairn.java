@@ -164,10 +164,6 @@ public final class Cairn implements KeyValueStore {
         }
     }
 
-    Path temporaryDirectory() {
-        return temporaryDirectory;
-    }
-
     /** Returns the underlying engine, for backups, change streams and status. Closing this object closes the engine. */
     public StorageEngine engine() {
         return engine;

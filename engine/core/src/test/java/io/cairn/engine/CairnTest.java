@@ -58,7 +58,7 @@ final class CairnTest {
             cairn.put(KEY, KEY);
             assertNull(other.get(KEY));
             assertEquals(List.of("the system property cairn.directory is not a key of Cairn, and is ignored"), cairn.engine().warnings());
-            directory = cairn.temporaryDirectory();
+            directory = cairn.engine().backupSource().settings().dataDirectory();
             assertTrue(Files.isDirectory(directory.resolve("wal")));
         } finally {
             System.clearProperty("cairn.wal.dir");
@@ -86,7 +86,7 @@ final class CairnTest {
     public static void main(final String[] arguments) {
         final Cairn cairn = Cairn.temporary();
         cairn.put(KEY, KEY);
-        System.exit(Files.exists(cairn.temporaryDirectory()) ? 0 : 1);
+        System.exit(Files.exists(cairn.engine().backupSource().settings().dataDirectory()) ? 0 : 1);
     }
 
     @Test

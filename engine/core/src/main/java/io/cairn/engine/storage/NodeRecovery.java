@@ -92,7 +92,7 @@ final class NodeRecovery {
      */
     List<String> open(final boolean mayTakeBack) {
         try {
-            openLog(settings.dataDirectory());
+            openLog();
         } catch (final WalException ex) {
             // A snapshot that was set aside may cover the log's damage. Any intact one can be reinstated, because a single node's snapshots are never
             // ahead of its log.
@@ -148,9 +148,9 @@ final class NodeRecovery {
      * Opens the log. If it is damaged, restores the newest intact snapshot and opens the log again, ignoring the entries that the snapshot covers. A
      * bad record before a valid snapshot therefore never prevents a start.
      */
-    private void openLog(final Path dir) {
+    private void openLog() {
         if (settings.member()) {
-            openLogOfMember(dir);
+            openLogOfMember();
             return;
         }
         try {
@@ -175,7 +175,7 @@ final class NodeRecovery {
      * Opens a member's log, which may have damaged entries because the member repairs them from its peers. If the hard state is lost, an older copy
      * of the file cannot replace it, and the member must rejoin with an empty directory.
      */
-    private void openLogOfMember(final Path dir) {
+    private void openLogOfMember() {
         try {
             if (WriteAheadLog.isFormatted(storageIo, walDirectory)) {
                 openSnapshots(WriteAheadLog.clusterIdOf(storageIo, walDirectory));

@@ -33,24 +33,16 @@ public interface AeronSource {
     AdmissionControl admission();
 
     /** Returns true if publications can send through {@linkplain SharedSockets shared sockets}, which requires an embedded driver. */
-    default boolean sharesSockets() {
-        return false;
-    }
+    boolean sharesSockets();
 
     /** Returns the record of network paths that drop long datagrams, or null if this source does not detect them. */
-    default PathFaults pathFaults() {
-        return null;
-    }
+    PathFaults pathFaults();
 
     /** Returns the means by which the owning thread can sleep until a datagram arrives, or null if the driver does not run on that thread. */
-    default Sleeper sleeper() {
-        return null;
-    }
+    Sleeper sleeper();
 
     /** Returns the record of streams that a remote port has told to wait, or null unless the current driver is embedded. */
-    default PendingSetups pendingSetups() {
-        return null;
-    }
+    PendingSetups pendingSetups();
 
     /** Wakes the owning thread if it is sleeping on the sockets; otherwise it is polling anyway. Any thread may call this. */
     default void wake() {

@@ -104,11 +104,6 @@ public final class RecordRun implements EntryTerms {
         return offset;
     }
 
-    /** Returns the chain checksum of the record at the given offset. It is the same on every replica. */
-    public int chainAt(final int at) {
-        return RecordDescriptor.chainAt(buffer.addressOffset() + at, segmentState);
-    }
-
     public DirectBuffer buffer() {
         return buffer;
     }

@@ -16,16 +16,13 @@ public interface EngineStatistics {
     void onSnapshotBegun(Reason reason);
 
     /** The Snapshotter has started an automatic compaction. */
-    default void onCompactionBegun(final Reason reason) {
-    }
+    void onCompactionBegun(Reason reason);
 
     /** The Snapshotter has dropped the fallback snapshot for lack of disk space, or has resumed keeping one. */
-    default void onFallback(final boolean isDropped, final long freeBytes) {
-    }
+    void onFallback(boolean isDropped, long freeBytes);
 
     /** The Snapshotter has found the volume full, or no longer full. While it is full, commands that may grow the state are refused. */
-    default void onVolume(final boolean isFull, final long freeBytes, final long reservedBytes) {
-    }
+    void onVolume(boolean isFull, long freeBytes, long reservedBytes);
 
     /**
      * The Snapshotter has published a snapshot.
@@ -46,12 +43,10 @@ public interface EngineStatistics {
      * @param isIncremental true for an incremental snapshot, false for a full one.
      * @param failure why the transfer failed; null if the member installed the snapshot.
      */
-    default void onTransferEnded(final int peer, final long index, final long sentBytes, final boolean isIncremental, final String failure) {
-    }
+    void onTransferEnded(int peer, long index, long sentBytes, boolean isIncremental, String failure);
 
     /** The Snapshotter has installed another member's snapshot, which ends at this index. */
-    default void onSnapshotInstalled(final long index) {
-    }
+    void onSnapshotInstalled(long index);
 
     /**
      * An agent has found data on disk that fails its checksum.
@@ -61,8 +56,7 @@ public interface EngineStatistics {
     void onDamage(Throwable finding);
 
     /** An error has affected one client or one member. The node continues to serve the others. */
-    default void onError(final Throwable cause) {
-    }
+    void onError(Throwable cause);
 
     /** An agent's duty cycle has taken longer than any before it. */
     void onDutyCycleMax(AgentKind agent, long durationNs);

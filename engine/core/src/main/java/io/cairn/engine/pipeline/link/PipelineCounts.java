@@ -24,8 +24,6 @@ public final class PipelineCounts {
     public final Position stalledAppends = new Position(0);
     /** Times that sending entries to a follower had to wait for a disk read. Writer: Sequencer. */
     public final Position readWaits = new Position(0);
-    /** Messages from other members whose entries were corrupted in transit. Writer: Sequencer. */
-    public final Position damagedMessages = new Position(0);
     /** Messages dropped because the sender was not authenticated as a member. Writer: Sequencer. */
     public final Position memberMessagesRefused = new Position(0);
     /** Datagrams that were filtered out before they reached the media driver. */

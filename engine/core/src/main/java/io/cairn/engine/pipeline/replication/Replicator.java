@@ -321,9 +321,7 @@ public final class Replicator implements Transport.Receiver {
         if (position > first) {
             publishAppended(previous, records, first, position, term, termStart);
         }
-        if (damaged) {
-            counts.damagedMessages.set(counts.damagedMessages.getPlain() + 1);
-        } else if (stopped) {
+        if (stopped) {
             core.log().onNoSpace(message);
             counts.stalledAppends.set(counts.stalledAppends.getPlain() + 1);
         }

@@ -28,4 +28,24 @@ public record GivenAeron(Aeron current, MediaDriver driver) implements AeronSour
     public int invoke(final int driverTurns) {
         return current.conductorAgentInvoker().invoke() + driver.sharedAgentInvoker().invoke();
     }
+
+    @Override
+    public boolean sharesSockets() {
+        return false;
+    }
+
+    @Override
+    public PathFaults pathFaults() {
+        return null;
+    }
+
+    @Override
+    public Sleeper sleeper() {
+        return null;
+    }
+
+    @Override
+    public PendingSetups pendingSetups() {
+        return null;
+    }
 }

@@ -138,7 +138,8 @@ public final class MessageFuzz implements FuzzTarget {
             final long address = records.buffer().addressOffset() + at;
             final byte[] record = new byte[RecordDescriptor.CHAINED_LENGTH];
             records.buffer().getBytes(at, record);
-            text.append(' ').append(records.term(i)).append(' ').append(records.chainAt(at)).append(' ').append(length).append(' ')
+            final int chain = RecordDescriptor.chainAt(records.buffer().addressOffset() + at, Crc32c.stateOf(records.segmentId()));
+            text.append(' ').append(records.term(i)).append(' ').append(chain).append(' ').append(length).append(' ')
                 .append(java.util.Arrays.hashCode(record));
             isDamaged |= !RecordDescriptor.isPayloadValid(address);
         }
