@@ -57,4 +57,23 @@ public final class CairnCommand {
     public boolean isJson() {
         return json;
     }
+
+    /** Prints the document with {@code --json}, and otherwise the line. */
+    void print(final Json document, final String line) {
+        console.printLine(json ? document.toString() : line);
+    }
+
+    /** Prints the document, but only with {@code --json}. */
+    void printJson(final Json document) {
+        if (json) {
+            console.printLine(document.toString());
+        }
+    }
+
+    /** Prints the line, except with {@code --json}. */
+    void printText(final String line) {
+        if (!json) {
+            console.printLine(line);
+        }
+    }
 }

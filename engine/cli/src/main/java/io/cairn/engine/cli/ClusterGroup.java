@@ -79,16 +79,11 @@ final class ClusterGroup extends Subcommand {
                 final int id = Long.numberOfTrailingZeros(rest);
                 final String kind = membership.isVoter(id) ? "voter" : "learner";
                 final String endpoint = configuration.endpoint(id);
-                if (root.isJson()) {
-                    json.object().put("id", id).put("endpoint", endpoint).put("kind", kind)
-                        .put("incarnation", Long.toHexString(membership.incarnation(id))).endObject();
-                } else {
-                    root.console().printLine(id + "\t" + endpoint + "\t" + kind);
-                }
+                json.object().put("id", id).put("endpoint", endpoint).put("kind", kind)
+                    .put("incarnation", Long.toHexString(membership.incarnation(id))).endObject();
+                root.printText(id + "\t" + endpoint + "\t" + kind);
             }
-            if (root.isJson()) {
-                root.console().printLine(json.endArray().endObject().toString());
-            }
+            root.printJson(json.endArray().endObject());
         }
     }
 
@@ -163,11 +158,7 @@ final class ClusterGroup extends Subcommand {
                     "cairn cluster abandon gives it up");
             }
             final Membership membership = view.leader().status().configuration().membership();
-            if (root.isJson()) {
-                root.console().printLine(ClusterReport.json(view, Map.of()));
-            } else {
-                root.console().printLine("OK " + membership);
-            }
+            root.console().printLine(root.isJson() ? ClusterReport.json(view, Map.of()) : "OK " + membership);
         }
     }
 
@@ -207,11 +198,7 @@ final class ClusterGroup extends Subcommand {
             if (after == null) {
                 throw new CliFailure("the leadership transfer timed out: cairn cluster status shows the leader");
             }
-            if (root.isJson()) {
-                root.console().printLine(new Json().object().put("leader", after.leader().id()).endObject().toString());
-            } else {
-                root.console().printLine("OK leader=" + after.leader().id());
-            }
+            root.print(new Json().object().put("leader", after.leader().id()).endObject(), "OK leader=" + after.leader().id());
         }
     }
 
@@ -225,16 +212,12 @@ final class ClusterGroup extends Subcommand {
             console.snapshot(view).forEach((endpoint, answer) -> {
                 if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {
                     json.object().put("id", reply.status().id()).put("index", reply.index()).endObject();
-                    if (!root.isJson()) {
-                        root.console().printLine("OK member=" + reply.status().id() + " index=" + reply.index());
-                    }
+                    root.printText("OK member=" + reply.status().id() + " index=" + reply.index());
                 } else {
                     failures.add(endpoint + ": " + (answer instanceof AdminReply reply ? reply.text() : answer));
                 }
             });
-            if (root.isJson()) {
-                root.console().printLine(json.endArray().endObject().toString());
-            }
+            root.printJson(json.endArray().endObject());
             if (!failures.isEmpty()) {
                 throw new CliFailure("no snapshot of " + String.join("; ", failures));
             }
@@ -268,11 +251,8 @@ final class ClusterGroup extends Subcommand {
             throw new CliFailure("nothing was changed");
         }
         final String identity = Long.toHexString(recovery.accept());
-        if (root.isJson()) {
-            root.console().printLine(new Json().object().put("id", recovery.memberId()).put("clusterId", identity).endObject().toString());
-        } else {
-            root.console().printLine("OK member=" + recovery.memberId() + " cluster=" + identity + ": start it, then add members");
-        }
+        root.print(new Json().object().put("id", recovery.memberId()).put("clusterId", identity).endObject(),
+            "OK member=" + recovery.memberId() + " cluster=" + identity + ": start it, then add members");
     }
 
     private boolean isConfirmedByUser() {

@@ -125,17 +125,13 @@ final class CompactCommand extends Subcommand implements Runnable {
                 final Object answer = member.status() == null ? member.failureReason() : compactMember(console, member);
                 if (answer instanceof AdminReply reply && reply.code() == AdminReply.OK) {
                     json.object().put("id", member.id()).put("bytesBefore", reply.index()).put("bytes", reply.digest()).endObject();
-                    if (!root.isJson()) {
-                        root.console().printLine("OK member=" + member.id() + " before=" + reply.index() + " after=" + reply.digest());
-                    }
+                    root.printText("OK member=" + member.id() + " before=" + reply.index() + " after=" + reply.digest());
                 } else {
                     failures.add(member.endpoint() + ": " + (answer instanceof AdminReply reply ? reply.text() : answer));
                 }
             }
         }
-        if (root.isJson()) {
-            root.console().printLine(json.endArray().endObject().toString());
-        }
+        root.printJson(json.endArray().endObject());
         if (!failures.isEmpty()) {
             throw new CliFailure("not compacted: " + String.join("; ", failures));
         }

@@ -62,9 +62,7 @@ final class SnapshotGroup extends DirectoryGroup {
                     String.format(Locale.ROOT, "%.1f", compression(manifest)), oldestNeeded(survey, name));
             }
         }
-        if (root.isJson()) {
-            root.console().printLine(json.endArray().endObject().toString());
-        }
+        root.printJson(json.endArray().endObject());
     }
 
     @Command(name = "show", description = "Shows the manifest of a snapshot and its files.")
@@ -156,9 +154,7 @@ final class SnapshotGroup extends DirectoryGroup {
         }
         json.endArray();
         final List<String> ofLog = argument.positionals().isEmpty() && BackupCatalog.isBackup(io, dir) ? verifyLog(io, dir, json) : List.of();
-        if (root.isJson()) {
-            root.console().printLine(json.put("damaged", damaged).endObject().toString());
-        }
+        root.printJson(json.put("damaged", damaged).endObject());
         if (damaged > 0) {
             throw new CliFailure(damaged + " of " + names.size() + " snapshots in " + dir + " damaged, first finding: " + findings.get(0));
         }
@@ -175,9 +171,7 @@ final class SnapshotGroup extends DirectoryGroup {
         json.array("logFindings");
         findings.forEach(finding -> json.object().put("message", finding).endObject());
         json.endArray();
-        if (!root.isJson()) {
-            findings.forEach(root.console().out()::println);
-        }
+        findings.forEach(root::printText);
         return findings;
     }
 
@@ -202,14 +196,10 @@ final class SnapshotGroup extends DirectoryGroup {
             }
             manifest = manifestOrThrow(taken, node);
         }
-        if (root.isJson()) {
-            final Json json = new Json().object().put("name", manifest.name());
-            members(json, manifest);
-            root.console().printLine(json.endObject().toString());
-        } else {
-            root.console().printLine(manifest.name() + "  index " + manifest.index() + ", term " + manifest.term() + ", " + kind(manifest) + ", " +
-                manifest.storedBytes() + " bytes");
-        }
+        final Json json = new Json().object().put("name", manifest.name());
+        members(json, manifest);
+        root.print(json.endObject(), manifest.name() + "  index " + manifest.index() + ", term " + manifest.term() + ", " + kind(manifest)
+            + ", " + manifest.storedBytes() + " bytes");
     }
 
     private static SnapshotManifest manifestOrThrow(final CompletableFuture<SnapshotManifest> taken, final KvNode node) {
