@@ -35,12 +35,9 @@ import java.util.stream.Collectors;
         "With --follow, a line (or JSON document) with the last entry and the lag is printed every 10 s. SIGINT or SIGTERM copies the last "
             + "writes and stops; after a kill, the same command continues."
     })
-final class BackupCommand extends Subcommand implements Runnable {
+final class BackupCommand extends DirectoryCommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or its snapshot directory.")
     private List<String> positionals;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
-    private Path dataDir;
 
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...", description = "Members of a cluster instead of DIR: a current one is copied.")
     private String cluster;
@@ -98,7 +95,7 @@ final class BackupCommand extends Subcommand implements Runnable {
 
     private void follow(final Backup backup, final FollowReport report) {
         if (cluster == null) {
-            report.run(backup.follow(DirectoryArgument.parse(command(), dataDir, positionals).directory(), snapshotDir));
+            report.run(backup.follow(argument(positionals).directory(), snapshotDir));
             return;
         }
         try (CairnClient client = CairnClient.connect(connection.context(cluster))) {
@@ -137,7 +134,7 @@ final class BackupCommand extends Subcommand implements Runnable {
     }
 
     private SnapshotCopy.Result takeFromDirectory(final Backup backup) {
-        final DirectoryArgument argument = DirectoryArgument.parse(command(), dataDir, positionals);
+        final DirectoryArgument argument = argument(positionals);
         final Path snapshots = argument.subdirectoryOrSelf(NodeStorage.SNAPSHOT_DIRECTORY);
         if (!isStaleAllowed) {
             checkFollowsLeader(snapshots.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) ? snapshots.toAbsolutePath().getParent() : snapshots);

@@ -18,12 +18,9 @@ import java.util.List;
         "On the same file system the snapshot files are hard-linked, which is fast but no protection against a bad disk: use 'cairn backup' for "
             + "that. Pass the --profile, --config and --set that the source runs with."
     })
-final class CheckpointCommand extends Subcommand implements Runnable {
+final class CheckpointCommand extends DirectoryCommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory of the source.")
     private List<String> positionals;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
-    private Path dataDir;
 
     @Option(names = "--to", paramLabel = "TARGET", required = true, description = "Data directory to create; it must be new or empty.")
     private Path target;
@@ -36,7 +33,7 @@ final class CheckpointCommand extends Subcommand implements Runnable {
 
     @Override
     public void run() {
-        final DirectoryArgument source = DirectoryArgument.parse(command(), dataDir, positionals);
+        final DirectoryArgument source = argument(positionals);
         if (!source.positionals().isEmpty()) {
             throw usageError("name the source with DIR or --data-dir, not both");
         }

@@ -28,14 +28,11 @@ import java.util.concurrent.locks.LockSupport;
         "without one, only for the file that is being cleaned. Members compact one after the other while they serve. It can",
         "be interrupted at any time. Prints the bytes that snapshots and log take before and afterwards."
     })
-final class CompactCommand extends Subcommand implements Runnable {
+final class CompactCommand extends DirectoryCommand implements Runnable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory that no other process has open.")
     private List<String> positionals;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
-    private Path dataDir;
 
     @Mixin
     private ConfigurationOptions configuration;
@@ -67,7 +64,7 @@ final class CompactCommand extends Subcommand implements Runnable {
         if (cluster == null) {
             machine.check(command());
             connection.rejectIfGiven(command());
-            compactDirectory(DirectoryArgument.parse(command(), dataDir, positionals).directory());
+            compactDirectory(argument(positionals).directory());
         } else {
             compactCluster();
         }

@@ -26,14 +26,11 @@ import java.util.concurrent.TimeUnit;
         "With --cluster it examines the network to each member instead: reachability, path MTU and socket buffers. Run it on a",
         "member's machine to test the paths between members."
     })
-final class DoctorCommand extends Subcommand implements Runnable {
+final class DoctorCommand extends DirectoryCommand implements Runnable {
     private static final long CLUSTER_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(8);
 
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory whose file system is examined (default: the working directory).")
     private Path positionalDir;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
-    private Path dataDir;
 
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...", description = "Cluster members to examine; the others are discovered.")
     private String cluster;

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionException;
  * node.
  */
 @Command(name = "snapshot", description = "Lists, shows, verifies and takes the snapshots of a node.", synopsisSubcommandLabel = "COMMAND")
-final class SnapshotGroup extends DirectoryGroup {
+final class SnapshotGroup extends DirectoryCommand {
     private static final String SUBDIRECTORY = "snapshots";
     private static final String ROW = "%-46s %14s %6s %-24s %-11s %14s %6s %11s  %s%n";
     private static final String PART = "only a part of newer snapshots, and cannot be restored on its own";

@@ -15,12 +15,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Implements {@code cairn stat}, which shows the live counters of a node in another process, once or periodically. */
 @Command(name = "stat", description = "Shows the live counters and the distinct errors of a node that runs in another process.")
-final class StatCommand extends Subcommand implements Runnable {
+final class StatCommand extends DirectoryCommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory of the node, or its counters file.")
     private Path place;
-
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Same as DIR.")
-    private Path dataDir;
 
     @Option(names = "--watch", arity = "0..1", fallbackValue = "1", paramLabel = "SECONDS",
         description = "Show them again every SECONDS (default: ${FALLBACK-VALUE}), with rates.")

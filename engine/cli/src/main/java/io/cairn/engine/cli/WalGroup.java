@@ -16,7 +16,7 @@ import java.util.List;
 
 /** Implements {@code cairn wal dump|verify|replay}, which read a node's log without modifying it. */
 @Command(name = "wal", description = "Shows, verifies and replays the write-ahead log of a node.", synopsisSubcommandLabel = "COMMAND")
-final class WalGroup extends DirectoryGroup {
+final class WalGroup extends DirectoryCommand {
     private static final String SUBDIRECTORY = "wal";
     private static final String DIR = "Data directory or log directory.";
 
