@@ -96,7 +96,7 @@ final class BatchLine {
             return;
         }
         final UnsafeBuffer key = new UnsafeBuffer(fields.get(1));
-        int problem = KvLimits.checkKeyLength(key.capacity());
+        int problem = KvTarget.checkKeyLength(key.capacity());
         if (problem == ApplyStatus.OK && (verb == Verb.PUT || verb == Verb.CAS)) {
             for (int i = 2; i < fields.size(); i++) {
                 problem = fields.get(i).length > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : problem;
@@ -117,7 +117,7 @@ final class BatchLine {
         };
     }
 
-    private static Bytes bytes(final UnsafeBuffer buffer) {
+    static Bytes bytes(final UnsafeBuffer buffer) {
         return new Bytes().wrap(buffer, 0, buffer.capacity());
     }
 

@@ -149,8 +149,7 @@ final class ClusterConsole implements AutoCloseable {
 
     /** Queries the given endpoints and all other members that they know. A member of another cluster is reported as unreachable. */
     View queryMembers() {
-        final Map<String, Object> answers = new LinkedHashMap<>(
-            sendToAll(new LinkedHashSet<>(targets), AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs));
+        final Map<String, Object> answers = sendToAll(targets, AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs);
         final Map<String, Long> clusterIds = new LinkedHashMap<>();
         answers.forEach((endpoint, answer) -> clusterIds.put(endpoint, clusterIdOf(answer)));
         clusterIds.values().removeIf(id -> id == 0);
@@ -309,7 +308,7 @@ final class ClusterConsole implements AutoCloseable {
         }
     }
 
-    private static String describe(final MemberResult member) {
+    static String describe(final MemberResult member) {
         return member.status() == null ? member.failureReason() : member.status().notice();
     }
 

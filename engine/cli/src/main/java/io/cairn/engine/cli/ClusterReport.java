@@ -203,7 +203,7 @@ final class ClusterReport {
             if (member.status() != null) {
                 text.append(transfers(member.id(), member.status().transfers()));
             }
-            final String remark = member.status() == null ? member.failureReason() : member.status().notice();
+            final String remark = ClusterConsole.describe(member);
             if (!remark.isEmpty()) {
                 text.append("member ").append(member.id() < 0 ? member.endpoint() : member.id()).append(": ").append(remark).append('\n');
             }

@@ -2,6 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.wal.io.FileRefusal;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -29,10 +30,7 @@ final class ErrorMessages {
             return oneLine(Arguments.explainInvalidPath(name));
         }
         final boolean isOfThisHouse = cause.getClass().getName().startsWith("io.cairn.");
-        if (isOfThisHouse && cause.getMessage() != null) {
-            return oneLine(cause.getMessage());
-        }
-        if (cause instanceof java.io.IOException && cause.getMessage() != null) {
+        if ((isOfThisHouse || cause instanceof IOException) && cause.getMessage() != null) {
             return oneLine(cause.getMessage());
         }
         final StackTraceElement[] trace = cause.getStackTrace();

@@ -53,8 +53,6 @@ final class EventLogging {
     }
 
     private static void setDefault(final String key, final Object value) {
-        if (System.getProperty(key) == null) {
-            System.setProperty(key, value.toString());
-        }
+        System.getProperties().putIfAbsent(key, value.toString());
     }
 }

@@ -67,7 +67,7 @@ final class KvCommands implements ReplyHandler {
     void put(final String keyText, final String valueText, final long ttlMs) {
         final UnsafeBuffer key = key(keyText);
         final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
-        call(client -> client.put(tableId, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(value, 0, value.capacity()), ttlMs));
+        call(client -> client.put(tableId, BatchLine.bytes(key), BatchLine.bytes(value), ttlMs));
         printIndex();
     }
 
@@ -117,8 +117,7 @@ final class KvCommands implements ReplyHandler {
         final UnsafeBuffer expected = new UnsafeBuffer(read(expectedText));
         final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
         final int length = encoder.encodeCompareAndSet(
-            scratch, 0, tableId, new Bytes().wrap(key, 0, key.capacity()), new Bytes().wrap(expected, 0, expected.capacity()),
-            new Bytes().wrap(value, 0, value.capacity()), ttlMs);
+            scratch, 0, tableId, BatchLine.bytes(key), BatchLine.bytes(expected), BatchLine.bytes(value), ttlMs);
         call(client -> client.command(scratch, 0, length));
         final boolean isSet = status == ApplyStatus.OK;
         console.printLine(format.isJson() ? new Json().object().put("set", isSet).put("index", index).endObject().toString() :
@@ -181,7 +180,7 @@ final class KvCommands implements ReplyHandler {
 
     private UnsafeBuffer key(final String text) {
         final byte[] key = read(text);
-        final int problem = KvLimits.checkKeyLength(key.length);
+        final int problem = KvTarget.checkKeyLength(key.length);
         if (problem != ApplyStatus.OK) {
             throw new KeyValueException(problem);
         }

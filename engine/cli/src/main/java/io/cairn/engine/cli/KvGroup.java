@@ -14,6 +14,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.TypeConversionException;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -208,7 +209,7 @@ final class KvGroup extends Subcommand {
         @Option(names = "--skip", paramLabel = "N", defaultValue = "0", description = "Skip the first N lines, such as a header.")
         final long skip,
         @Mixin final SortOptions sort,
-        @Mixin final TtlOption ttl) {
+        @Mixin final TtlOption ttl) throws IOException {
         if (isEscaped && cells != null) {
             throw usageError("--cells is for the lines of a spreadsheet, --escaped for those that Cairn writes: leave one of them out");
         }
@@ -216,11 +217,9 @@ final class KvGroup extends Subcommand {
             throw usageError("--skip=" + skip + " is out of bounds; it takes lines from 0");
         }
         final SortedLineWriter.Destination sorted = sort.destination(command(), table);
-        final KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
-        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+        try (KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
+            KvTarget node = open(KvNode.Purpose.WRITE)) {
             load.run(node, tableId(node, true), ttl.ms(), sorted);
-        } finally {
-            load.close();
         }
     }
 

@@ -195,7 +195,7 @@ final class KvLoad implements AutoCloseable {
             keyLength++;
         }
         final int valueOffset = Math.min(length, keyLength + 1);
-        if (KvLimits.checkKeyLength(keyLength) == ApplyStatus.OK && format.input().isText()) {
+        if (KvTarget.checkKeyLength(keyLength) == ApplyStatus.OK && format.input().isText()) {
             formatError = formatCheck.checkLine(keyLength);
             if (formatError != null) {
                 return AMBIGUOUS_LINE;
@@ -252,7 +252,7 @@ final class KvLoad implements AutoCloseable {
     }
 
     private int put(final Bytes key, final Bytes value) {
-        final int problem = KvLimits.checkKeyLength(key.length());
+        final int problem = KvTarget.checkKeyLength(key.length());
         if (problem != ApplyStatus.OK || value.length() > valueBytesMax) {
             return problem != ApplyStatus.OK ? problem : ApplyStatus.VALUE_TOO_LONG;
         }
@@ -268,11 +268,7 @@ final class KvLoad implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        try {
-            lines.close();
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
+    public void close() throws IOException {
+        lines.close();
     }
 }

@@ -3,6 +3,8 @@ package io.cairn.engine.cli;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
@@ -11,6 +13,14 @@ interface KvTarget extends KvSource {
     /** Returns an idle strategy for polling replies, which spins, then yields, then parks for 20 µs at a time. */
     static IdleStrategy newIdleStrategy() {
         return new BackoffIdleStrategy(100, 20, 20_000, 20_000);
+    }
+
+    /** Validates a key length before a command is sent, so that an invalid line cannot block a session. */
+    static int checkKeyLength(final int lengthBytes) {
+        if (lengthBytes == 0) {
+            return ApplyStatus.KEY_EMPTY;
+        }
+        return lengthBytes > Limits.KEY_BYTES_MAX ? ApplyStatus.KEY_TOO_LONG : ApplyStatus.OK;
     }
 
     /** Returns a new asynchronous client, which the caller must close. */

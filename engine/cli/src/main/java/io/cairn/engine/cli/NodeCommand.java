@@ -182,7 +182,7 @@ final class NodeCommand extends Subcommand implements Runnable {
             throw usageError("member " + self + " is not among the members " + list.keySet() + ": list it, with its endpoint");
         }
         enableSelectorPolling();
-        try (RunningEngines watch = new RunningEngines(root.console())) {
+        try (RunningEngines watch = new RunningEngines()) {
             watch.add(launch(self, list, dataDir, bootstrap));
             root.console().printLine(readyLine(self, list));
             watch.awaitSignal();
@@ -194,9 +194,7 @@ final class NodeCommand extends Subcommand implements Runnable {
      * property must be set before the driver's classes load.
      */
     private static void enableSelectorPolling() {
-        if (System.getProperty(TransportPoller.ITERATION_THRESHOLD_PROP_NAME) == null) {
-            System.setProperty(TransportPoller.ITERATION_THRESHOLD_PROP_NAME, "0");
-        }
+        System.getProperties().putIfAbsent(TransportPoller.ITERATION_THRESHOLD_PROP_NAME, "0");
     }
 
     private static String readyLine(final int self, final Map<Integer, String> list) {
@@ -219,7 +217,7 @@ final class NodeCommand extends Subcommand implements Runnable {
         } catch (final IllegalArgumentException ex) {
             throw usageError("--port=" + port + ": " + ex.getMessage());
         }
-        try (RunningEngines watch = new RunningEngines(root.console())) {
+        try (RunningEngines watch = new RunningEngines()) {
             for (final int member : list.keySet()) {
                 watch.add(launch(member, list, dataDir.resolve("member-" + member), true));
                 root.console().printLine(readyLine(member, list));
@@ -244,13 +242,9 @@ final class NodeCommand extends Subcommand implements Runnable {
     }
 
     /** Monitors the running members until a signal arrives or one fails, and then closes them. Not thread-safe. */
-    private static final class RunningEngines implements AutoCloseable {
-        private final Console console;
+    private final class RunningEngines implements AutoCloseable {
+        private final Console console = root.console();
         private final List<StorageEngine> engines = new ArrayList<>();
-
-        private RunningEngines(final Console console) {
-            this.console = console;
-        }
 
         private void add(final StorageEngine engine) {
             engines.add(engine);

@@ -21,10 +21,6 @@ public final class TlsOptions {
     @Option(names = "--key", scope = ScopeType.INHERIT, paramLabel = "FILE", description = "PEM file with the private key of that certificate.")
     Path keyFile;
 
-    /** Creates an instance with no options set, for picocli to fill in. */
-    public TlsOptions() {
-    }
-
     /** Returns the name of the first of these options that was given, or null if none was. */
     public String firstGivenOption() {
         return caFile != null ? "--cacert" : certificateFile != null ? "--cert" : keyFile != null ? "--key" : null;
