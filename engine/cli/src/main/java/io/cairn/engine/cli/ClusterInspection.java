@@ -8,17 +8,9 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /** Implements {@code cairn cluster status} and {@code cairn cluster digest}. Not thread-safe. */
-final class ClusterInspection {
+record ClusterInspection(ClusterConsole console, CairnCommand root) {
     /** By default, the status includes digests only for states up to this size, because computing a digest reads the entire state. */
     private static final long DIGESTED_BYTES_MAX = 16 << 20;
-
-    private final ClusterConsole console;
-    private final CairnCommand root;
-
-    ClusterInspection(final ClusterConsole console, final CairnCommand root) {
-        this.console = console;
-        this.root = root;
-    }
 
     /**
      * Prints the status of every member.

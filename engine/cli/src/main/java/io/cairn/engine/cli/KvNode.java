@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** A local data directory that this process has opened, for the {@code cairn kv}, snapshot and compact commands. Not thread-safe. */
-final class KvNode implements KvTarget {
+record KvNode(StorageEngine engine, long timeoutNs, Interruption interruption) implements KvTarget {
     private static final String CODE_ORIGIN_PREFIX = "code: ";
     private static final List<String> CAIRN_FILE_NAMES = List.of(
         NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, NodeStorage.STATE_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
@@ -33,14 +33,7 @@ final class KvNode implements KvTarget {
         READ, WRITE
     }
 
-    private final StorageEngine engine;
-    private final long timeoutNs;
-    private final Interruption interruption;
-
-    private KvNode(final StorageEngine engine, final long timeoutNs, final Interruption interruption) {
-        this.engine = engine;
-        this.timeoutNs = timeoutNs;
-        this.interruption = interruption;
+    KvNode {
         interruption.deferExit(true);
     }
 
@@ -142,10 +135,6 @@ final class KvNode implements KvTarget {
         return CAIRN_FILE_NAMES.contains(name) || name.contains("lock") || name.startsWith("lost+found");
     }
 
-    StorageEngine engine() {
-        return engine;
-    }
-
     @Override
     public AsyncKeyValue newClient() {
         return engine.newClient();
@@ -179,11 +168,6 @@ final class KvNode implements KvTarget {
     @Override
     public boolean isServing() {
         return engine.isServing();
-    }
-
-    @Override
-    public long timeoutNs() {
-        return timeoutNs;
     }
 
     @Override

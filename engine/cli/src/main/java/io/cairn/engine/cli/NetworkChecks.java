@@ -18,21 +18,14 @@ import java.util.concurrent.Executor;
 /**
  * Checks the network from this machine to each cluster member: reachability, path MTU and socket buffers. For the paths between members, it relies on
  * the problems that the members report.
+ *
+ * @param mtuLength this client's maximum UDP payload, or {@link Datagrams#BY_NETWORK}.
  */
-final class NetworkChecks {
+record NetworkChecks(ClusterConsole console, int mtuLength) {
     /** The largest UDP payload that IPv4 carries over Ethernet without fragmentation. Larger sizes are probed only if they are configured. */
     private static final int ETHERNET_LENGTH = 1_472;
     private static final int MEMBER_PORTS = 3;
     private static final Executor THREAD_PER_TASK = task -> new Thread(task, "cairn-doctor").start();
-
-    private final ClusterConsole console;
-    private final int mtuLength;
-
-    /** @param mtuLength this client's maximum UDP payload, or {@link Datagrams#BY_NETWORK}. */
-    NetworkChecks(final ClusterConsole console, final int mtuLength) {
-        this.console = console;
-        this.mtuLength = mtuLength;
-    }
 
     List<Finding> findings() {
         final ClusterConsole.View view = console.queryMembers();

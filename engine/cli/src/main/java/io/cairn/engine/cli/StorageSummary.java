@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Summarizes a node's counters for snapshots, write stalls and disk usage. Nodes of earlier releases lack these counters, so they get no summary. */
-final class StorageSummary {
+record StorageSummary(List<CounterSample> samples) {
     /**
      * The names of snapshot reasons, indexed by the value of {@link EngineCounter#SNAPSHOT_REASON}. They match the labels of the per-reason counters.
      */
@@ -35,12 +35,6 @@ final class StorageSummary {
             this.label = label;
             this.jsonName = jsonName;
         }
-    }
-
-    private final List<CounterSample> samples;
-
-    StorageSummary(final List<CounterSample> samples) {
-        this.samples = samples;
     }
 
     static String reasonName(final long value) {
