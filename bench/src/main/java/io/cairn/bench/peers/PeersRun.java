@@ -107,7 +107,7 @@ public final class PeersRun {
             }
             Files.createDirectories(own);
             syncFileSystem();
-            final Turn turn = new Turn(plan, own, isSynced, results == null, jitter);
+            final Turn turn = new Turn(plan, own, isSynced, results == null, jitter, new LinkedHashMap<>(), new LinkedHashMap<>());
             final List<Result> measured = runTurn(peer, turn, results == runs.get(runs.size() - 1));
             if (!peer.isStateKept() && !pausedPeers.contains(peer)) {
                 // Delete the data now, so that its dirty pages need not be written back before the next turn.

@@ -23,26 +23,17 @@ import java.util.Map;
  * phase runs once as a warm-up and is then recorded.
  *
  * <p>Owned by the generator thread.
+ *
+ * @param directory an existing directory on the measured disk for this peer's exclusive use.
+ * @param isSynced true if a write must be fsynced (on a majority, in a cluster) before it is acknowledged. Otherwise it need only survive a process
+ *     crash.
+ * @param isWarmUp true for a peer's first turn at each durability. That turn is a short warm-up whose results are discarded.
  */
-public final class Turn {
+public record Turn(
+    PeersPlan plan, Path directory, boolean isSynced, boolean isWarmUp, JitterMeter jitter, Map<String, Long> metrics,
+    Map<String, Exception> skipped) {
     /** Number of operations between clock readings when only throughput is measured. */
     private static final int BURST = 1_000;
-
-    private final PeersPlan plan;
-    private final Path directory;
-    private final boolean isSynced;
-    private final boolean isWarmUp;
-    private final JitterMeter jitter;
-    private final Map<String, Long> metrics = new LinkedHashMap<>();
-    private final Map<String, Exception> skipped = new LinkedHashMap<>();
-
-    Turn(final PeersPlan plan, final Path directory, final boolean isSynced, final boolean isWarmUp, final JitterMeter jitter) {
-        this.plan = plan;
-        this.directory = directory;
-        this.isSynced = isSynced;
-        this.isWarmUp = isWarmUp;
-        this.jitter = jitter;
-    }
 
     /** Runs operations in bulk, for measuring throughput without latencies. */
     @FunctionalInterface
@@ -55,23 +46,6 @@ public final class Turn {
         }
     }
 
-    public PeersPlan plan() {
-        return plan;
-    }
-
-    /** Returns an existing directory on the measured disk for this peer's exclusive use. */
-    public Path directory() {
-        return directory;
-    }
-
-    /**
-     * Returns true if a write must be fsynced (on a majority, in a cluster) before it is acknowledged. Otherwise it need only survive a process
-     * crash.
-     */
-    public boolean isSynced() {
-        return isSynced;
-    }
-
     /** Returns Cairn's name for a durability level: {@code group} with fsync, or {@code os} without. */
     public static String durability(final boolean isSynced) {
         return isSynced ? "group" : "os";
@@ -80,11 +54,6 @@ public final class Turn {
     /** Returns Cairn's default settings at this turn's durability. */
     public EngineSettings cairnSettings() {
         return new EngineSettings(null, isSynced ? Durability.GROUP : Durability.OS, null, Map.of());
-    }
-
-    /** Returns true for a peer's first turn at each durability. That turn is a short warm-up whose results are discarded. */
-    public boolean isWarmUp() {
-        return isWarmUp;
     }
 
     /**
@@ -98,17 +67,9 @@ public final class Turn {
         metrics.put(name, value);
     }
 
-    Map<String, Long> metrics() {
-        return metrics;
-    }
-
     /** Reports that one series could not be measured. The other series of this turn still count. */
     public void skip(final String series, final Exception reason) {
         skipped.put(series, reason);
-    }
-
-    Map<String, Exception> skipped() {
-        return skipped;
     }
 
     /** Creates a busy-spinning load session for the calling thread, and measures that thread's jitter. */

@@ -20,20 +20,12 @@ import java.util.stream.IntStream;
  * Sends admin requests to member processes without interrupting the load: the {@code runLoad} callback runs the load while a reply is pending. Used
  * only by the generator thread.
  */
-final class JoinMembers {
+record JoinMembers(ProcessCluster rig, Runnable runLoad) {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
     /** The counters of snapshot transfers, by their names in the report. */
     private static final List<Map.Entry<String, EngineCounter>> TRANSFER_COUNTERS = List.of(
         Map.entry("snapshotsSent", EngineCounter.SNAPSHOTS_SENT), Map.entry("snapshotBytesSent", EngineCounter.SNAPSHOT_SENT_BYTES),
         Map.entry("incrementsSent", EngineCounter.INCREMENTS_SENT), Map.entry("incrementBytesSent", EngineCounter.INCREMENT_SENT_BYTES));
-
-    private final ProcessCluster rig;
-    private final Runnable runLoad;
-
-    JoinMembers(final ProcessCluster rig, final Runnable runLoad) {
-        this.rig = rig;
-        this.runLoad = runLoad;
-    }
 
     int count() {
         return rig.processes().addresses().size();

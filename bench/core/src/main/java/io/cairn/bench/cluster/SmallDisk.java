@@ -11,16 +11,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /** A small tmpfs for a member's data, used to inject disk-full faults. Requires permission to mount. Not thread-safe. */
-public final class SmallDisk implements AutoCloseable {
+public record SmallDisk(Path directory) implements AutoCloseable {
     private static final int BLOCK = 1 << 16;
-
-    private final Path directory;
-    private final Path filler;
-
-    private SmallDisk(final Path directory) {
-        this.directory = directory;
-        filler = directory.resolve("filler");
-    }
+    private static final String FILLER = "filler";
 
     /**
      * Mounts an empty tmpfs of the given size.
@@ -37,7 +30,7 @@ public final class SmallDisk implements AutoCloseable {
     /** Grows a filler file until at most {@code leaveBytes} are free. */
     public void fill(final long leaveBytes) {
         final ByteBuffer block = ByteBuffer.allocate(BLOCK);
-        try (FileChannel channel = FileChannel.open(filler, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = FileChannel.open(directory.resolve(FILLER), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             long position = channel.size();
             while (Files.getFileStore(directory).getUsableSpace() > leaveBytes) {
                 block.clear().limit((int) Math.min(BLOCK, Math.max(1, Files.getFileStore(directory).getUsableSpace() - leaveBytes)));
@@ -54,7 +47,7 @@ public final class SmallDisk implements AutoCloseable {
     /** Deletes the filler file. */
     public void free() {
         try {
-            Files.deleteIfExists(filler);
+            Files.deleteIfExists(directory.resolve(FILLER));
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }

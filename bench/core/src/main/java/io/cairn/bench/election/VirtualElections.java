@@ -9,24 +9,13 @@ import java.util.stream.LongStream;
  * Runs the election experiment on virtual time. Each trial creates a new cluster whose leader crashes within one heartbeat interval after a
  * heartbeat. The survivors' logs differ in length, so two of the four cannot win. It uses no threads, clocks or files, so the same seed gives the
  * same results.
+ *
+ * @param limitNs the time limit of each trial.
  */
-public final class VirtualElections {
+public record VirtualElections(TimeoutRange range, boolean isPreVote, Delays delays, long limitNs) {
     private static final int ATTEMPTS_MAX = 1_000;
     private static final int STABLE_HEARTBEATS = 3;
     private static final long BOOTSTRAP_NS_MAX = TimeUnit.SECONDS.toNanos(10);
-
-    private final TimeoutRange range;
-    private final boolean isPreVote;
-    private final Delays delays;
-    private final long limitNs;
-
-    /** Configures a series of trials, each with the time limit {@code limitNs}. */
-    public VirtualElections(final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs) {
-        this.range = range;
-        this.isPreVote = isPreVote;
-        this.delays = delays;
-        this.limitNs = limitNs;
-    }
 
     /** Runs one or more trials and returns the times from the leader's crash until all survivors have heard from a new leader. */
     public Distribution run(final int trials, final long seed) {

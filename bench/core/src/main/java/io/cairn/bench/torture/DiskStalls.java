@@ -12,7 +12,7 @@ import java.util.Map;
  * Makes a member's disk hang: a preloaded library holds every fsync, fdatasync and msync of its process while a marker file exists. This needs Linux
  * and a C compiler, but no privileges. Immutable.
  */
-final class DiskStalls {
+record DiskStalls(Path library) {
     private static final String SOURCE = """
         #define _GNU_SOURCE
         #include <stdlib.h>
@@ -23,12 +23,6 @@ final class DiskStalls {
         int fdatasync(int fd) { hold(); return syscall(SYS_fdatasync, fd); }
         int msync(void *address, size_t length, int flags) { hold(); return syscall(SYS_msync, address, length, flags); }
         """;
-
-    private final Path library;
-
-    private DiskStalls(final Path library) {
-        this.library = library;
-    }
 
     /**
      * Compiles the library into an existing directory.
