@@ -14,9 +14,6 @@ public abstract class BenchCommand implements Callable<Integer> {
 
     protected final Progress progress = new Progress();
 
-    protected BenchCommand() {
-    }
-
     /** Returns the standard output, after erasing the progress line. */
     protected PrintWriter out() {
         progress.clear();

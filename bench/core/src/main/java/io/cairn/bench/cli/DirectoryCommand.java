@@ -19,9 +19,6 @@ public abstract class DirectoryCommand extends BenchCommand {
         int run(DataDirectory directory) throws IOException;
     }
 
-    protected DirectoryCommand() {
-    }
-
     /** Opens the directory, runs the measurement, cleans up, and returns the exit code. */
     protected int inDirectory(final Measurement measurement) {
         try (progress; DataDirectory directory = DataDirectory.open(dataDirectory)) {

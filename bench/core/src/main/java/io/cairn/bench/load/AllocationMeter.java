@@ -14,14 +14,10 @@ import java.util.Map;
  * <p>Call both methods from the same thread, outside the timed phase.
  */
 public final class AllocationMeter {
-    private final ThreadMXBean threads;
+    private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private long[] ids = new long[0];
     private long[] before = new long[0];
     private long ownOverheadBytes;
-
-    public AllocationMeter() {
-        threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    }
 
     /** Samples the allocation counters of all live threads. */
     public void begin() {
