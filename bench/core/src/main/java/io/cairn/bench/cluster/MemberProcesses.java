@@ -48,7 +48,12 @@ public final class MemberProcesses implements AutoCloseable {
 
     /** Reads a counter from a member's counters file, which puts no load on the member. It is 0 until the member has written that file. */
     public long counter(final int id, final EngineCounter counter) {
-        final Path file = MemberProcess.dataDirectory(directory, id).resolve("counters.dat");
+        return counter(MemberProcess.dataDirectory(directory, id), counter);
+    }
+
+    /** Reads a counter of the node in a data directory, or returns 0 if it has no counters file. */
+    public static long counter(final Path dataDirectory, final EngineCounter counter) {
+        final Path file = dataDirectory.resolve("counters.dat");
         try (CountersView view = Files.exists(file) ? CountersView.open(file) : null) {
             return view == null ? 0 : view.samples().stream().filter(sample -> sample.counter() == counter).mapToLong(CounterSample::value).sum();
         }

@@ -173,10 +173,7 @@ public final class CapacityRun {
 
     /** Measures the latency of a paced mix in a new JVM, from the moment that the store is open. */
     private void measureStartup() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
-            sendRequest(store, "load");
-            sendRequest(store, "close");
+        try (StoreProcess store = start("create", "load", "close")) {
             store.evictFiles();
         }
         try (StoreProcess store = start()) {
@@ -190,9 +187,8 @@ public final class CapacityRun {
 
     /** Measures one reader directly after a load beyond memory, while the store finishes its background work. */
     private void measureAfterLoad() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
-            recordMetric("after a load, the load, puts/s", load(store, Long.MAX_VALUE));
+        try (StoreProcess store = start("create")) {
+            recordMetric("after a load, the load, puts/s", load(store));
             final long partNs = (plan.sustainNs() > 0 ? plan.sustainNs() : AFTER_LOAD_NS) / AFTER_LOAD_PARTS;
             for (int part = 1; part <= AFTER_LOAD_PARTS; part++) {
                 recordMetric("after a load, gets/s, part " + part + " of " + AFTER_LOAD_PARTS, sendRequest(store, "get uniform 1 " + partNs + " 0"));
@@ -201,8 +197,7 @@ public final class CapacityRun {
     }
 
     private void measureRestart() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             final long startNs = System.nanoTime();
             sendRequest(store, "load");
             recordMetric("restart, random load, puts/s", keys * NS_PER_S / (System.nanoTime() - startNs));
@@ -214,8 +209,7 @@ public final class CapacityRun {
 
     private void measureCompacted() throws IOException {
         keys = NEW_STORE_KEYS;
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             store.startSampling();
             sendRequest(store, "load");
             store.await(Math.min(SETTLE_NS, plan.idleNs()));
@@ -223,8 +217,7 @@ public final class CapacityRun {
         }
         FileTrees.delete(workDirectory.resolve(product));
         keys = plan.keys();
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             final long liveBytes = sendRequest(store, "load");
             sendRequest(store, "compact");
             final long diskBytes = store.diskBytes();
@@ -235,8 +228,7 @@ public final class CapacityRun {
     }
 
     private void measureSteadyState() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             final long liveBytes = sendRequest(store, "load");
             final String name = product + ": " + label;
             new SteadyPhase(store, device(), liveBytes, line -> results.accept(name + "warm-up, " + line))
@@ -251,9 +243,8 @@ public final class CapacityRun {
 
     /** Measures load, get and put rates. The stores do not alternate here, because suspending a process would change when its snapshots are due. */
     private void measureSpeed() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
-            recordMetric("speed, random load, puts/s", load(store, Long.MAX_VALUE));
+        try (StoreProcess store = start("create")) {
+            recordMetric("speed, random load, puts/s", load(store));
             sendRequest(store, "close");
             store.sync();
         }
@@ -268,8 +259,7 @@ public final class CapacityRun {
     }
 
     private void measureSpace() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             store.startSamplingWithMemory();
             long liveBytes = sendRequest(store, "load");
             final long startNs = System.nanoTime();
@@ -346,8 +336,7 @@ public final class CapacityRun {
     /** Measures a load in random order beside a reader. The products that have no sorted load write batches. */
     private void measureBulkLoad() throws IOException {
         final boolean isSorted = ROCKSDB_SST.equals(product) || isCairn(product) && !BASELINE.equals(product);
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             store.sync();
             sendRequest(store, "steady-reader " + BULK_GETS_PER_SECOND);
             recordMetric("bulk load, puts/s", keys * NS_PER_S / measureLoad(store, "bulk load", isSorted ? "bulk" : "load", "steady-stop"));
@@ -407,10 +396,9 @@ public final class CapacityRun {
     }
 
     private void measureLarge() throws IOException {
-        try (StoreProcess store = start()) {
-            sendRequest(store, "create");
+        try (StoreProcess store = start("create")) {
             store.startSampling();
-            recordMetric("large, load in key order, puts/s", load(store, Long.MAX_VALUE));
+            recordMetric("large, load in key order, puts/s", load(store));
             recordMetric("large, peak disk, MiB", store.peakDiskBytes() / MIB);
             sendRequest(store, "close");
         }
@@ -422,9 +410,9 @@ public final class CapacityRun {
         }
     }
 
-    private double load(final StoreProcess store, final long limitNs) throws IOException {
+    private double load(final StoreProcess store) throws IOException {
         final long startNs = System.nanoTime();
-        sendRequest(store, "load " + limitNs);
+        sendRequest(store, "load");
         final long durationNs = System.nanoTime() - startNs;
         return store.sendRequest("loaded") * NS_PER_S / durationNs;
     }
@@ -439,7 +427,7 @@ public final class CapacityRun {
         return store.sendRequest(command);
     }
 
-    private StoreProcess start() throws IOException {
+    private StoreProcess start(final String... firstCommands) throws IOException {
         final Path directory = Files.createDirectories(workDirectory.resolve(product));
         final MemoryLimit limit = memoryLimits.get(product);
         final long memoryBytes = limit != null ? plan.memoryBytes() :
@@ -458,6 +446,9 @@ public final class CapacityRun {
         final StoreProcess store = new StoreProcess(limit == null ? command : limit.wrap(command), directory.toRealPath());
         try {
             store.sendRequest("data " + (isOrdered ? "ordered" : "scattered") + (isJson ? " json" : " random"));
+            for (final String first : firstCommands) {
+                sendRequest(store, first);
+            }
             return store;
         } catch (final IOException ex) {
             store.close();

@@ -1,7 +1,8 @@
 package io.cairn.bench.peers.capacity;
 
+import io.cairn.bench.process.Programs;
+
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,16 +24,11 @@ final class DiskUsage {
             descriptors.filter(descriptor -> isDeletedFileOf(directory, descriptor)).forEach(descriptor -> command.add(descriptor.toString()));
         }
         // Ignore the exit status: du fails if a file vanishes while it runs, but still prints the total of the others.
-        final Process du = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-        try {
-            final List<String> lines = new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-            if (lines.isEmpty()) {
-                throw new IOException("'du -s -c -D -B1 " + directory + "' printed no total: install GNU coreutils");
-            }
-            return Long.parseLong(lines.get(lines.size() - 1).split("\\s")[0]);
-        } finally {
-            du.destroy();
+        final List<String> lines = Programs.read(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD)).text().lines().toList();
+        if (lines.isEmpty()) {
+            throw new IOException("'du -s -c -D -B1 " + directory + "' printed no total: install GNU coreutils");
         }
+        return Long.parseLong(lines.get(lines.size() - 1).split("\\s")[0]);
     }
 
     private static boolean isDeletedFileOf(final Path directory, final Path descriptor) {

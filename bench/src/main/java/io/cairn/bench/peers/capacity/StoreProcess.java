@@ -1,8 +1,7 @@
 package io.cairn.bench.peers.capacity;
 
+import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.peers.service.StoreWorker;
-import io.cairn.engine.status.CounterSample;
-import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
@@ -179,16 +178,9 @@ final class StoreProcess implements AutoCloseable {
 
     /** Returns the size of Cairn's page cache from its counters file, or 0 for other products. */
     private long stateBytes() {
-        final Path counters = directory.resolve("counters.dat");
-        if (!Files.exists(counters)) {
-            return 0;
-        }
-        try (CountersView view = CountersView.open(counters)) {
-            final long bytes =
-                view.samples().stream().filter(sample -> sample.counter() == EngineCounter.CACHE_USED).mapToLong(CounterSample::value).sum();
-            peakStateBytes = Math.max(peakStateBytes, bytes);
-            return bytes;
-        }
+        final long bytes = MemberProcesses.counter(directory, EngineCounter.CACHE_USED);
+        peakStateBytes = Math.max(peakStateBytes, bytes);
+        return bytes;
     }
 
     /** Returns the store's disk use, including deleted files that are still open. */

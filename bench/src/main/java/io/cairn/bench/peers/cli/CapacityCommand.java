@@ -1,12 +1,11 @@
 package io.cairn.bench.peers.cli;
 
+import io.cairn.bench.cli.BenchCommand;
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Converters;
 import io.cairn.bench.cli.DataDirectory;
-import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.cli.Failures;
 import io.cairn.bench.cli.OutputOptions;
-import io.cairn.bench.cli.Progress;
 import io.cairn.bench.peers.capacity.BaselineBuild;
 import io.cairn.bench.peers.capacity.CapacityPlan;
 import io.cairn.bench.peers.capacity.CapacityRun;
@@ -16,9 +15,7 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Spread;
 import io.cairn.engine.config.ConfigKeys;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,7 +25,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
@@ -50,14 +46,11 @@ import java.util.stream.Stream;
             + "order, open, verify and back up under that limit), bulk (the same random load through Cairn's bulk loader, beside 1,000 gets/s of "
             + "cached keys; the others write batches). Minutes each."
     })
-final class CapacityCommand implements Callable<Integer> {
+final class CapacityCommand extends BenchCommand {
     private static final long KEYS_MAX = 1_000_000_000;
     private static final long MEMORY_MIN = 256 << 20;
     private static final int COUNT_MAX = 1_000;
     private static final List<String> VALUES = List.of("random", "json");
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
         description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory and large "
@@ -151,7 +144,6 @@ final class CapacityCommand implements Callable<Integer> {
     public Integer call() {
         final CapacityPlan plan = plan();
         OutputOptions.check("--json", json);
-        final Progress progress = new Progress();
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
             final CapacityRun run = new CapacityRun(plan, Files.createTempDirectory(directory.path(), "capacity-bench"), progress::show, line -> {
                 progress.clear();
@@ -166,7 +158,6 @@ final class CapacityCommand implements Callable<Integer> {
                     }
                 }
             } finally {
-                progress.clear();
                 report(run, directory);
             }
             run.failures().stream().filter(failure -> CapacityRun.isCairn(failure.split(" ")[0])).findFirst().ifPresent(failure -> {
@@ -212,12 +203,8 @@ final class CapacityCommand implements Callable<Integer> {
         return Stream.concat(products.stream(), Stream.ofNullable(baseline).map(given -> CapacityRun.BASELINE)).distinct().toList();
     }
 
-    private void require(final boolean isRight, final String otherwise) {
-        DataOptions.require(spec.commandLine(), isRight, otherwise);
-    }
-
     private void report(final CapacityRun run, final DataDirectory directory) throws IOException {
-        final PrintWriter out = spec.commandLine().getOut();
+        final PrintWriter out = out();
         final String cell = runs == 1 ? " %11s" : " %34s";
         final String head = values.size() == 1 ? "%-48s" : "%-56s";
         final List<String> columns = columns();

@@ -109,6 +109,28 @@ public final class StoreWorker {
      * </ul>
      */
     private long execute(final String[] words) throws Exception {
+        return switch (words[0]) {
+            case "load" -> load(words.length > 1 ? Long.parseLong(words[1]) : Long.MAX_VALUE);
+            case "bulk" -> {
+                final ServiceData data = new ServiceData(++seed, isJson);
+                yield store instanceof SharedCairn cairn ? BulkLoads.load(cairn.engine(), data, keys)
+                    : BulkLoads.ingest(((SharedRocks) store).db(), directory, data, keys);
+            }
+            case "loaded" -> loadedKeys;
+            case "delete" -> delete();
+            case "get", "put", "mix" -> measure(words);
+            case "steady-stop" -> {
+                written = writer.stop();
+                yield written.durationNs();
+            }
+            case "steady-puts" -> writer.calls();
+            case "steady-bytes" -> writer.bytesPut();
+            case "steady-latency" -> written.total("", Map.of()).latency().percentile("p" + words[1]);
+            default -> time(words);
+        };
+    }
+
+    private long time(final String[] words) throws Exception {
         final long startNs = System.nanoTime();
         switch (words[0]) {
             case "data" -> {
@@ -120,43 +142,13 @@ public final class StoreWorker {
                 open(words.length > 1);
                 read(1);
             }
-            case "load" -> {
-                return load(words.length > 1 ? Long.parseLong(words[1]) : Long.MAX_VALUE);
-            }
-            case "bulk" -> {
-                final ServiceData data = new ServiceData(++seed, isJson);
-                return store instanceof SharedCairn cairn ? BulkLoads.load(cairn.engine(), data, keys) :
-                    BulkLoads.ingest(((SharedRocks) store).db(), directory, data, keys);
-            }
             case "steady-reader" -> startReader(words[1]);
-            case "loaded" -> {
-                return loadedKeys;
-            }
-            case "delete" -> {
-                return delete();
-            }
-            case "get", "put", "mix" -> {
-                return measure(words);
-            }
             case "read" -> read(words.length > 1 ? Math.min(keys, Integer.parseInt(words[1])) : keys);
             case "steady" -> writer = WorkloadRunner.start(
                 store, workload("put").withSetting("rate", words[1]).withDurations(0, STEADY_NS_MAX), 1, new SplittableRandom(++seed));
             case "paced" -> written = WorkloadRunner.run(
                 store, workload("mix-fsync").withSetting("rate", words[1]).withDurations(0, Long.parseLong(words[3])), Integer.parseInt(words[2]),
                 new SplittableRandom(++seed));
-            case "steady-stop" -> {
-                written = writer.stop();
-                return written.durationNs();
-            }
-            case "steady-puts" -> {
-                return writer.calls();
-            }
-            case "steady-bytes" -> {
-                return writer.bytesPut();
-            }
-            case "steady-latency" -> {
-                return written.total("", Map.of()).latency().percentile("p" + words[1]);
-            }
             case "finish" -> {
                 store.compact();
                 store.prepareWrites();
