@@ -7,9 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
@@ -131,13 +129,8 @@ public final class DataDirectory implements AutoCloseable {
     private void cleanUpOnExit() {
         final List<ProcessHandle> members = ProcessHandle.current().descendants().toList();
         members.forEach(ProcessHandle::destroyForcibly);
-        for (final ProcessHandle member : members) {
-            try {
-                member.onExit().get(EXIT_TIMEOUT_S, TimeUnit.SECONDS);
-            } catch (final InterruptedException | ExecutionException | TimeoutException ex) {
-                // The process may still be running, so some of its files may be left over.
-            }
-        }
+        // A process may still be running after the timeout, so some of its files may be left over.
+        members.forEach(member -> member.onExit().completeOnTimeout(member, EXIT_TIMEOUT_S, TimeUnit.SECONDS).join());
         deleteQuietly();
     }
 

@@ -32,7 +32,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -116,15 +115,10 @@ final class MicroCommand extends BenchCommand {
     }
 
     private List<String> matching() {
-        final TreeSet<String> names = new TreeSet<>();
-        for (final BenchmarkListEntry entry : BenchmarkList.defaultList().getAll(OutputFormatFactory.createFormatInstance(
-            new PrintStream(OutputStream.nullOutputStream()), VerboseMode.SILENT), List.of())) {
-            final String name = entry.getUsername();
-            if (name.startsWith(PACKAGE) && (filters.isEmpty() || filters.stream().anyMatch(filter -> isMatch(filter, name)))) {
-                names.add(name);
-            }
-        }
-        return List.copyOf(names);
+        final var silent = OutputFormatFactory.createFormatInstance(new PrintStream(OutputStream.nullOutputStream()), VerboseMode.SILENT);
+        return BenchmarkList.defaultList().getAll(silent, List.of()).stream().map(BenchmarkListEntry::getUsername)
+            .filter(name -> name.startsWith(PACKAGE) && (filters.isEmpty() || filters.stream().anyMatch(filter -> isMatch(filter, name))))
+            .distinct().sorted().toList();
     }
 
     private static boolean isMatch(final String filter, final String name) {

@@ -3,9 +3,8 @@ package io.cairn.bench.cluster;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import org.agrona.IoUtil;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,11 +66,7 @@ public final class MemberProcesses implements AutoCloseable {
      * @param timeoutNs how long to wait for each member to become ready.
      */
     public static MemberProcesses start(final int count, final Path directory, final List<String> arguments, final long timeoutNs) {
-        try {
-            Files.createDirectories(directory);
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
+        IoUtil.ensureDirectoryExists(directory.toFile(), "data");
         final MemberProcesses processes = new MemberProcesses(count, directory, arguments);
         try {
             processes.members.forEach(MemberProcess::start);

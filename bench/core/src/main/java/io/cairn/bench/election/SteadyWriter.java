@@ -8,6 +8,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A client that writes one value at a time, and moves to the next member if the current one rejects the write or has crashed.
@@ -30,10 +31,7 @@ final class SteadyWriter implements AutoCloseable {
     private int crashedId = NONE;
 
     SteadyWriter(final StorageEngine[] engines) {
-        clients = new AsyncKeyValue[engines.length];
-        for (int id = 0; id < engines.length; id++) {
-            clients[id] = engines[id].newClient();
-        }
+        clients = Stream.of(engines).map(StorageEngine::newClient).toArray(AsyncKeyValue[]::new);
     }
 
     /** Marks a member as crashed and abandons any write pending on it. Pass -1 after the member has recovered. */

@@ -66,7 +66,7 @@ public record EngineSettings(String profile, Durability durability, ThreadingMod
         return arguments;
     }
 
-    private Map<String, String> values() {
+    public Map<String, String> values() {
         final Map<String, String> values = new LinkedHashMap<>();
         if (durability != null) {
             values.put(ConfigKeys.DURABILITY.name(), Figures.name(durability));

@@ -4,6 +4,7 @@ import com.sun.management.ThreadMXBean;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -17,12 +18,14 @@ public final class AllocationMeter {
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private long[] ids = new long[0];
     private long[] before = new long[0];
+    /** The position of the calling thread in {@link #ids}. */
+    private int own;
     private long ownOverheadBytes;
 
     /** Samples the allocation counters of all live threads. */
     public void begin() {
         ids = threads.getAllThreadIds();
-        final int own = indexOf(Thread.currentThread().getId());
+        own = Arrays.stream(ids).boxed().toList().indexOf(Thread.currentThread().getId());
         final long first = threads.getThreadAllocatedBytes(ids)[own];
         final long second = threads.getThreadAllocatedBytes(ids)[own];
         before = threads.getThreadAllocatedBytes(ids);
@@ -36,24 +39,13 @@ public final class AllocationMeter {
     public Map<String, Long> end() {
         final long[] after = threads.getThreadAllocatedBytes(ids);
         final Map<String, Long> bytes = new LinkedHashMap<>();
-        final long ownId = Thread.currentThread().getId();
-        final int own = indexOf(ownId);
         bytes.put(Thread.currentThread().getName(), Math.max(0, after[own] - before[own] - ownOverheadBytes));
         for (int i = 0; i < ids.length; i++) {
-            final ThreadInfo info = ids[i] == ownId ? null : threads.getThreadInfo(ids[i]);
+            final ThreadInfo info = i == own ? null : threads.getThreadInfo(ids[i]);
             if (info != null && before[i] >= 0 && after[i] > before[i]) {
                 bytes.merge(info.getThreadName(), after[i] - before[i], Long::sum);
             }
         }
         return bytes;
-    }
-
-    private int indexOf(final long id) {
-        for (int i = 0; i < ids.length; i++) {
-            if (ids[i] == id) {
-                return i;
-            }
-        }
-        throw new IllegalStateException("thread " + id + " is not alive");
     }
 }

@@ -159,7 +159,7 @@ public final class HtmlReport {
                 List.of("series", "50 %", "90 %", "99 %", "99.9 %", "99.99 %", "max", "ops/s", "count", "B/op"), rows.append(floorRows))));
     }
 
-    private static List<String> cells(final Latency latency, final String... more) {
+    static List<String> cells(final Latency latency, final String... more) {
         return Stream.concat(
             Latency.KEYS.stream().map(key -> latency == null ? "–" : Figures.nanos(latency.percentile(key))), Stream.of(more)).toList();
     }

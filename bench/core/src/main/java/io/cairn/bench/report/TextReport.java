@@ -65,7 +65,7 @@ public final class TextReport {
     private void baselines(final String prefix, final Document document) {
         for (final Baseline baseline : document.baselines()) {
             name("  " + prefix + baseline.label());
-            figures(baseline.latency());
+            HtmlReport.cells(baseline.latency()).forEach(text -> cell(text, FIGURE_WIDTH));
             out.append('\n');
         }
     }
@@ -271,17 +271,11 @@ public final class TextReport {
 
     private void row(final String label, final Result result) {
         name(label);
-        figures(result.latency());
+        HtmlReport.cells(result.latency()).forEach(text -> cell(text, FIGURE_WIDTH));
         cell(Figures.count(result.achievedRate()), RATE_WIDTH);
         cell(Figures.count(result.count()), COUNT_WIDTH);
         cell(Figures.bytesPerOperation(result.allocatedBytesPerOperation()), BYTES_WIDTH);
         out.append('\n');
-    }
-
-    private void figures(final Latency latency) {
-        for (int i = 0; i < COLUMNS.size(); i++) {
-            cell(latency == null ? "–" : Figures.nanos(latency.percentiles().get(i)), FIGURE_WIDTH);
-        }
     }
 
     private void allocations(final Document document) {

@@ -3,6 +3,7 @@ package io.cairn.bench.timeline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Timeline;
 import jdk.jfr.Recording;
+import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,13 +105,8 @@ public final class TimelineRecorder implements AutoCloseable {
 
     @Override
     public void close() {
-        if (detector != null) {
-            detector.close();
-            detector = null;
-        }
-        if (recording != null) {
-            recording.close();
-            recording = null;
-        }
+        CloseHelper.closeAll(detector, recording);
+        detector = null;
+        recording = null;
     }
 }

@@ -6,11 +6,10 @@ import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.cluster.SmallDisk;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.net.tls.TlsRole;
+import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -49,11 +48,7 @@ final class TortureCluster implements AutoCloseable {
 
     TortureCluster(final Torture.Plan plan) {
         this.plan = plan;
-        try {
-            Files.createDirectories(plan.directory());
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
+        IoUtil.ensureDirectoryExists(plan.directory().toFile(), "data");
         links = new Links(plan.directory().resolve("links"), IDS, port);
         certificates = plan.usesTls() ? new CertificateFiles(plan.directory()) : null;
         stalls = plan.faults().contains(FaultKind.STALL) ? compileStalls() : null;
@@ -250,11 +245,6 @@ final class TortureCluster implements AutoCloseable {
     @Override
     public void close() {
         members.forEach(MemberProcess::close);
-        if (removed != null) {
-            removed.close();
-        }
-        if (disk != null) {
-            disk.close();
-        }
+        CloseHelper.closeAll(removed, disk);
     }
 }

@@ -8,9 +8,9 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Selects the settings and values that are worth trying on this machine, at the given durability and rate. */
 public final class Tunables {
@@ -48,12 +48,7 @@ public final class Tunables {
     private Tunable threading() {
         final ThreadingMode configured = configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class);
         final ThreadingMode current = effectiveMode(configured);
-        final List<String> others = new ArrayList<>();
-        for (final ThreadingMode mode : THREADINGS) {
-            if (effectiveMode(mode) == mode && mode != current) {
-                others.add(Figures.name(mode));
-            }
-        }
+        final List<String> others = THREADINGS.stream().filter(mode -> effectiveMode(mode) == mode && mode != current).map(Figures::name).toList();
         return tunable(ConfigKeys.THREADING_MODE, others,
             current == configured ? "" : configuration.text(ConfigKeys.THREADING_MODE) + " is " + Figures.name(current) + " here");
     }
@@ -108,8 +103,6 @@ public final class Tunables {
     }
 
     private List<String> values(final ConfigKey key, final List<String> candidates) {
-        final List<String> values = new ArrayList<>(List.of(configuration.text(key)));
-        candidates.stream().filter(value -> !values.contains(value)).forEach(values::add);
-        return List.copyOf(values);
+        return Stream.concat(Stream.of(configuration.text(key)), candidates.stream()).distinct().toList();
     }
 }

@@ -3,9 +3,7 @@ package io.cairn.bench.ycsb;
 import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.process.Programs;
-import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Result;
-import io.cairn.engine.config.ConfigKeys;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,14 +41,12 @@ public final class YcsbRunner {
         set(CairnBinding.DIRECTORY, directory);
         set(CairnBinding.PROFILE, settings.profile());
         set(CairnBinding.CONFIG, settings.file());
-        set(CairnBinding.SETTING + ConfigKeys.DURABILITY.name(), settings.durability());
-        set(CairnBinding.SETTING + ConfigKeys.THREADING_MODE.name(), settings.threading());
-        settings.overrides().forEach((key, value) -> set(CairnBinding.SETTING + key, value));
+        settings.values().forEach((key, value) -> set(CairnBinding.SETTING + key, value));
     }
 
     private void set(final String name, final Object value) {
         if (value != null) {
-            common.add(name + '=' + (value instanceof final Enum<?> choice ? Figures.name(choice) : value));
+            common.add(name + '=' + value);
         }
     }
 

@@ -9,10 +9,8 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
+import org.agrona.IoUtil;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,11 +42,7 @@ final class JRaftMember implements AutoCloseable {
         raft.setSync(settings.isSynced());
         raft.setOpenStatistics(false);
         final Path directory = settings.memberDirectory(id);
-        try {
-            Files.createDirectories(directory);
-        } catch (final IOException ex) {
-            throw new UncheckedIOException(ex);
-        }
+        IoUtil.ensureDirectoryExists(directory.toFile(), "data");
         final NodeOptions options = new NodeOptions();
         options.setRaftOptions(raft);
         options.setInitialConf(new Configuration(peers));

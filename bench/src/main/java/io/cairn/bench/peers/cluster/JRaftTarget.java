@@ -12,6 +12,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteBuffer;
 import java.util.Queue;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * A load target that submits tasks directly to the in-process SOFAJRaft leader. Owned by the generator thread; SOFAJRaft's threads deliver the
@@ -32,10 +33,7 @@ final class JRaftTarget implements Target {
         leader = leaders.get();
         this.commands = commands;
         answers = new ManyToOneConcurrentArrayQueue<>(inFlightMax);
-        answerBySlot = new Answer[inFlightMax];
-        for (int slot = 0; slot < inFlightMax; slot++) {
-            answerBySlot[slot] = new Answer(slot);
-        }
+        answerBySlot = IntStream.range(0, inFlightMax).mapToObj(Answer::new).toArray(Answer[]::new);
     }
 
     /** The reusable completion callback for one slot. */

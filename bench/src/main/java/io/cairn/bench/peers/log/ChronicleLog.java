@@ -7,6 +7,7 @@ import net.openhft.chronicle.queue.ChronicleQueue;
 import net.openhft.chronicle.queue.ExcerptAppender;
 import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
@@ -70,10 +71,8 @@ final class ChronicleLog implements RecordLog {
             bytes.releaseLast();
             bytes = null;
         }
-        if (queue != null) {
-            appender.close();
-            queue.close();
-            queue = null;
-        }
+        CloseHelper.closeAll(appender, queue);
+        appender = null;
+        queue = null;
     }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A single-node Kafka broker on the loopback interface, in a child process that is killed when this JVM exits. All turns share it, so that no turn
@@ -78,10 +79,8 @@ final class BrokerProcess {
     }
 
     private void run(final String... program) throws IOException {
-        final List<String> classPath = new ArrayList<>();
-        for (final String entry : System.getProperty("java.class.path").split(":")) {
-            classPath.add(Path.of(entry).toAbsolutePath().toString());
-        }
+        final List<String> classPath =
+            Stream.of(System.getProperty("java.class.path").split(":")).map(entry -> Path.of(entry).toAbsolutePath().toString()).toList();
         final List<String> command = new ArrayList<>(List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx1g", "-Dslf4j.internal.verbosity=ERROR",
             "-cp", String.join(":", classPath)));
