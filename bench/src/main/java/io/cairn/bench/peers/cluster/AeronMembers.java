@@ -28,9 +28,6 @@ final class AeronMembers implements Members {
     private AeronTarget target;
     private long keptAliveNs = System.nanoTime();
 
-    private AeronMembers() {
-    }
-
     static String configuration() {
         return "Aeron Cluster " + LibraryVersion.fromJarName(AeronCluster.class) + " with Cairn's state machine, "
             + "each member with four threads: media driver (SHARED), "
@@ -38,28 +35,19 @@ final class AeronMembers implements Members {
             + "8 KiB; the client's thread runs its media driver as well; forced: fileSyncLevel=1 and catalogFileSyncLevel=1";
     }
 
-    static AeronMembers launch(final MemberSettings settings) {
-        return launch(settings, false);
-    }
-
-    static AeronMembers launchProcesses(final MemberSettings settings) {
-        return launch(settings, true);
-    }
-
-    private static AeronMembers launch(final MemberSettings settings, final boolean isProcesses) {
-        final AeronMembers cluster = new AeronMembers();
+    /** Starts the members, in this JVM or as processes, and connects the client. */
+    AeronMembers(final MemberSettings settings, final boolean isProcesses) {
         try {
             final int basePort = LoopbackPorts.findFree(AeronMember.ports());
             for (int id = 0; id < MemberSettings.COUNT; id++) {
-                cluster.members.add(isProcesses ?
-                    new AeronProcess(id, basePort, settings, cluster.errors) : new AeronMember(id, basePort, settings, cluster.errors));
+                members.add(isProcesses ?
+                    new AeronProcess(id, basePort, settings, errors) : new AeronMember(id, basePort, settings, errors));
             }
-            cluster.connect(settings, basePort);
-            return cluster;
+            connect(settings, basePort);
         } catch (final RuntimeException ex) {
-            try (cluster) {
+            try (this) {
                 // Throw a member's error if there is one, because it is more informative than the client's timeout.
-                cluster.errors.check();
+                errors.check();
             }
             throw ex;
         }

@@ -38,22 +38,11 @@ final class CairnMembers implements Members {
     private CairnClient client;
     private EmbeddedTarget target;
 
-    private CairnMembers() {
-    }
-
-    static CairnMembers launch(final MemberSettings settings) {
-        return new CairnMembers().start(settings, false);
-    }
-
-    static CairnMembers launchProcesses(final MemberSettings settings) {
-        return new CairnMembers().start(settings, true);
-    }
-
-    private CairnMembers start(final MemberSettings settings, final boolean isProcesses) {
+    /** Starts the members, in this JVM or as processes, and connects the client. */
+    CairnMembers(final MemberSettings settings, final boolean isProcesses) {
         try {
             client = isProcesses ? startProcesses(settings) : startEngines(settings);
             target = new EmbeddedTarget(client.newClient(), settings.bytes(), settings.keys(), settings.inFlightMax(), 1);
-            return this;
         } catch (final RuntimeException ex) {
             CloseHelper.quietClose(this);
             throw ex;

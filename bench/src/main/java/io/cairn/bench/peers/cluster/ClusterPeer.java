@@ -75,11 +75,11 @@ public final class ClusterPeer extends Peer {
     public static List<Peer> all(final List<String> selectedRows) {
         final List<String> rows = selectedRows.isEmpty() ? ROWS : selectedRows;
         final List<Peer> commands = !rows.contains(PUT) && !rows.contains(SNAPSHOT) ? List.of() : List.of(
-            new ClusterPeer("cairn", () -> CairnMembers.IN_PROCESS, false, rows, CairnMembers::launch),
-            new ClusterPeer("aeron-cluster", AeronMembers::configuration, false, rows, AeronMembers::launch),
-            new ClusterPeer("jraft", JRaftMembers::configuration, false, rows, JRaftMembers::launch),
-            new ClusterPeer("cairn-processes", () -> CairnMembers.AS_PROCESSES, true, rows, CairnMembers::launchProcesses),
-            new ClusterPeer("aeron-processes", AeronMembers::configuration, true, rows, AeronMembers::launchProcesses));
+            new ClusterPeer("cairn", () -> CairnMembers.IN_PROCESS, false, rows, settings -> new CairnMembers(settings, false)),
+            new ClusterPeer("aeron-cluster", AeronMembers::configuration, false, rows, settings -> new AeronMembers(settings, false)),
+            new ClusterPeer("jraft", JRaftMembers::configuration, false, rows, JRaftMembers::new),
+            new ClusterPeer("cairn-processes", () -> CairnMembers.AS_PROCESSES, true, rows, settings -> new CairnMembers(settings, true)),
+            new ClusterPeer("aeron-processes", AeronMembers::configuration, true, rows, settings -> new AeronMembers(settings, true)));
         return Stream.concat(commands.stream(), rows.contains("service") ? ClusterServicePeer.all().stream() : Stream.empty()).toList();
     }
 

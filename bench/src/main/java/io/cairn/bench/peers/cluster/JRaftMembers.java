@@ -25,9 +25,6 @@ final class JRaftMembers implements Members {
     private final List<JRaftMember> members = new ArrayList<>();
     private JRaftTarget target;
 
-    private JRaftMembers() {
-    }
-
     static String configuration() {
         return "SOFAJRaft " + LibraryVersion.fromJarName(Node.class)
             + ", each member in this process with its default threads, default options without "
@@ -35,20 +32,18 @@ final class JRaftMembers implements Members {
             + "copy-on-write snapshots; forced: sync=true, otherwise false";
     }
 
-    static JRaftMembers launch(final MemberSettings settings) {
+    JRaftMembers(final MemberSettings settings) {
         // Silence the libraries' warnings about a missing logging backend and about inaccessible JDK fields.
         System.setProperty("sofa.middleware.log.internal.level", "ERROR");
         SERIALIZER_LOG.setLevel(Level.OFF);
-        final JRaftMembers cluster = new JRaftMembers();
         try {
             final List<PeerId> peers = LoopbackPorts.findFreeTcp(MemberSettings.COUNT).stream().map(port -> new PeerId(HOST, port)).toList();
             for (int id = 0; id < peers.size(); id++) {
-                cluster.members.add(new JRaftMember(id, peers, settings));
+                members.add(new JRaftMember(id, peers, settings));
             }
-            cluster.target = new JRaftTarget(cluster::awaitLeader, new Commands(settings.bytes()), settings.inFlightMax());
-            return cluster;
+            target = new JRaftTarget(this::awaitLeader, new Commands(settings.bytes()), settings.inFlightMax());
         } catch (final RuntimeException ex) {
-            CloseHelper.quietClose(cluster);
+            CloseHelper.quietClose(this);
             throw ex;
         }
     }

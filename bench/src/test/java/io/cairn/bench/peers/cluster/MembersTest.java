@@ -31,19 +31,19 @@ class MembersTest {
 
     @Test
     void shouldAnswerAndWriteSnapshotsWithAeronCluster() {
-        check(AeronMembers::launch);
+        check(settings -> new AeronMembers(settings, false));
     }
 
     @Test
     void shouldAnswerAndWriteSnapshotsWithJRaft() {
-        check(JRaftMembers::launch);
+        check(JRaftMembers::new);
     }
 
     @Test
     void shouldAnswerAndWriteSnapshotsWithAeronClusterAsThreeProcesses() {
         final long before = ProcessHandle.current().children().count();
         check(settings -> {
-            final Members members = AeronMembers.launchProcesses(settings);
+            final Members members = new AeronMembers(settings, true);
             assertEquals(before + 3, ProcessHandle.current().children().count());
             return members;
         });

@@ -149,7 +149,7 @@ class SnapshotPhaseTest {
 
     @Test
     void shouldHaveEveryMemberOfCairnWriteItsWholeState() {
-        final Result result = new SnapshotPhase(PLAN, directory).measure(CairnMembers::launch);
+        final Result result = new SnapshotPhase(PLAN, directory).measure(settings -> new CairnMembers(settings, false));
         assertTrue(result.count() > 0, result::toString);
         for (int id = 0; id < MemberSettings.COUNT; id++) {
             final long bytes = bytesIn(directory.resolve("member-" + id).resolve("snapshots"));
