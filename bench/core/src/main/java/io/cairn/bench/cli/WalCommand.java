@@ -106,7 +106,6 @@ final class WalCommand extends DirectoryCommand {
         final int segments = Math.toIntExact(burstBytes / LogRig.SEGMENT_BYTES) + 3;
         try (LogRig rig = new LogRig(place, (int) payloadBytes, segments)) {
             final long records = Math.max(1, burstBytes / rig.recordBytes());
-            rig.prepare();
             // Fill every segment once before timing starts.
             rig.append((long) segments * LogRig.SEGMENT_BYTES / rig.recordBytes());
             rig.recycle();
@@ -120,7 +119,6 @@ final class WalCommand extends DirectoryCommand {
     private Result sustained(final Path place) {
         try (LogRig rig = new LogRig(place, (int) payloadBytes, 4)) {
             final long records = Math.max(1, sustainedBytes / rig.recordBytes());
-            rig.prepare();
             rig.startBackground();
             final long startNs = System.nanoTime();
             try {

@@ -44,7 +44,7 @@ public final class LogRig implements AutoCloseable {
     private long stalls;
 
     /**
-     * Opens a new log.
+     * Opens a new log, and preallocates its segments on the calling thread.
      *
      * @param directory an empty directory for the log's exclusive use.
      * @param segmentsAhead how many segments to preallocate, and how many to keep for reuse.
@@ -56,17 +56,13 @@ public final class LogRig implements AutoCloseable {
         log = new WriteAheadLog(context(directory, segmentsAhead).forceMethod(SYNC_METHOD).conclude());
         allocator = new BackgroundLoop("log-allocator", PARK_NS, log.allocator()::doWork);
         index = log.lastIndex();
+        prepare(log);
     }
 
     /** Returns the settings of a benchmark's log, which preallocates and keeps {@code segmentsAhead} segments. */
     public static WalContext context(final Path directory, final int segmentsAhead) {
         return new WalContext().dir(directory).storageIo(new MappedStorageIo()).segmentBytes(SEGMENT_BYTES).segmentsAhead(segmentsAhead)
             .recycledMax(segmentsAhead);
-    }
-
-    /** Preallocates segments on the calling thread. The background threads must be stopped. */
-    public void prepare() {
-        prepare(log);
     }
 
     /** Runs the log's allocator on the calling thread until it has nothing left to do. */
@@ -143,7 +139,7 @@ public final class LogRig implements AutoCloseable {
     public void recycle() {
         syncAll();
         log.releasePrefix(index);
-        prepare();
+        prepare(log);
     }
 
     /** Returns the size of a record in the log, including header and padding. */

@@ -44,7 +44,6 @@ public class LogAppendBenchmark {
     public void open() throws IOException {
         directory = Files.createTempDirectory("cairn-bench-log-");
         rig = new LogRig(directory, payloadBytes, SEGMENTS);
-        rig.prepare();
     }
 
     /** Recycles the segments that the previous shot filled. */

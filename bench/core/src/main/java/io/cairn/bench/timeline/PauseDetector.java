@@ -22,8 +22,9 @@ final class PauseDetector implements AutoCloseable {
     private static final long EVENT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Wakeup wakeup = new Wakeup();
-    private Thread thread;
     private volatile boolean isRunning = true;
+    /** Comes last, because it reads the other fields at once. */
+    private final Thread thread = Threads.startDaemon("pause-detector", this::run);
 
     /** The JFR event for one wake-up of the detector thread. All fields are {@link System#nanoTime} values. */
     @Name(EVENT_NAME)
@@ -33,10 +34,6 @@ final class PauseDetector implements AutoCloseable {
         long wokeNs;
         /** Read between the event's begin and end, so the event's duration bounds the error of the clock mapping. */
         long clockNs;
-    }
-
-    void start() {
-        thread = Threads.startDaemon("pause-detector", this::run);
     }
 
     private void run() {

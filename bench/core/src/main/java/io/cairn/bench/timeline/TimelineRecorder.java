@@ -38,7 +38,6 @@ public final class TimelineRecorder implements AutoCloseable {
             FlightEvents.enable(recorder.recording);
             recorder.recording.start();
             recorder.detector = new PauseDetector();
-            recorder.detector.start();
         } catch (final IllegalStateException | InternalError ex) {
             // One of these is thrown if the JVM has no JFR, or if JFR cannot create its repository.
             recorder.failure = "JFR did not start (" + ex.getMessage() + ')';
