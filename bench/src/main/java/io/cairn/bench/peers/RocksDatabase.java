@@ -74,19 +74,12 @@ public final class RocksDatabase implements AutoCloseable {
     }
 
     /**
-     * Opens or creates a database without compression or a memory limit.
+     * Opens or creates a database with compression and a memory budget. If the data exceeds the budget, memtables are charged to it too, as RocksDB's
+     * manual advises.
      *
      * @param isSynced true if a write returns only after an fsync. Call {@link #recycleLog} before measuring such writes.
      * @param stateBytes the size of the data that will be read, or 0 for use as a log, which needs no cache or filters.
      * @throws RocksDBException if the database cannot be opened.
-     */
-    public RocksDatabase(final Path directory, final boolean isSynced, final long stateBytes) throws RocksDBException {
-        this(directory, isSynced, stateBytes, Long.MAX_VALUE, CompressionType.NO_COMPRESSION, RocksDB::open);
-    }
-
-    /**
-     * Opens or creates a database with compression and a memory budget. If the data exceeds the budget, memtables are charged to it too, as RocksDB's
-     * manual advises.
      */
     public RocksDatabase(
         final Path directory, final boolean isSynced, final long stateBytes, final long cacheBytesMax, final CompressionType compression,

@@ -62,7 +62,8 @@ final class ComparisonTest {
 
     @Test
     void shouldNotCountAsFasterWhatIsSlowerInTheTail() {
-        final Result steady = new Result("put", "closed", null, 1, 1_000, new Latency(2_000, 2_000, 2_000, 2_000, 2_000, 2_000, List.of()), 0.0,
+        final Result steady = new Result("put", "closed", null, 1, 1_000,
+            Latency.of(new long[] {2_000, 2_000, 2_000, 2_000, 2_000, 2_000}, List.of()), 0.0,
             Map.of("inFlight", 1, Result.VARIANT, "steady"));
         final List<String> table = table(runs(put("cairn", 1_500), steady), List.of("cairn"));
         assertEquals("Slower in the tail only:", table.get(1));

@@ -126,10 +126,6 @@ final class Bench implements AutoCloseable {
     }
 
     /** Returns the length of one put's log record, including padding. */
-    int recordBytes() {
-        return recordBytes(data.bytes());
-    }
-
     static int recordBytes(final KeyBytes bytes) {
         final UnsafeBuffer scratch = new UnsafeBuffer(new byte[KeyValueCommands.lengthBound(bytes.keyBytes() + bytes.valueBytes())]);
         final int length = new KeyValueCommands().encodePut(scratch, 0, KeyValueCommands.DEFAULT_TABLE,

@@ -1,12 +1,11 @@
 package io.cairn.bench.cli;
 
-import io.cairn.bench.embedded.EmbeddedTarget;
+import io.cairn.bench.cluster.RigTarget;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OpenLoop;
 import io.cairn.bench.load.OperationMix;
-import io.cairn.bench.load.Target;
 import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
@@ -34,8 +33,7 @@ final class JoinLoad {
     private static final long DRAIN_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PARK_NS = 20_000;
 
-    private final Target target;
-    private final EmbeddedTarget client;
+    private final RigTarget target;
     private final long rate;
     private final int inFlightMax;
     private final LatencyRecorder recorder = new LatencyRecorder();
@@ -43,9 +41,8 @@ final class JoinLoad {
     private OpenLoop loop;
     private long phaseStartNs;
 
-    JoinLoad(final Target target, final EmbeddedTarget client, final long rate, final int inFlightMax) {
+    JoinLoad(final RigTarget target, final long rate, final int inFlightMax) {
         this.target = target;
-        this.client = client;
         this.rate = rate;
         this.inFlightMax = inFlightMax;
     }
@@ -97,7 +94,7 @@ final class JoinLoad {
         final long tookNs = System.nanoTime() - phaseStartNs;
         final Histogram histogram = recorder.histogram(LoadOperation.PUT).copy();
         if (recorder.failedCount() > 0) {
-            throw new BenchException(recorder.failedCount() + " puts were refused: " + ReplyStatus.explain(client.lastFailedStatus()));
+            throw new BenchException(recorder.failedCount() + " puts were refused: " + ReplyStatus.explain(target.target().lastFailedStatus()));
         }
         final Result result = new Result(LoadOperation.name(LoadOperation.PUT), "open", rate, histogram.getTotalCount() * 1e9 / tookNs,
             histogram.getTotalCount(), Latency.fromHistogram(histogram), null, Map.of(Result.VARIANT, variant));

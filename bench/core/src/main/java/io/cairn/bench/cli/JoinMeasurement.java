@@ -68,7 +68,7 @@ final class JoinMeasurement {
         this.warmUpNs = warmUpNs;
         this.progress = progress;
         this.session = session;
-        load = new JoinLoad(new RigTarget(rig, client), client, rate, cluster.inFlightMax());
+        load = new JoinLoad(new RigTarget(rig, client), rate, cluster.inFlightMax());
         members = new JoinMembers(rig, load::doWork);
     }
 

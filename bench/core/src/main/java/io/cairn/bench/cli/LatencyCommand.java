@@ -97,7 +97,7 @@ final class LatencyCommand extends LoadCommand {
     private Measured measure(final Setup setup) {
         final Bench bench = setup.bench();
         final List<Phase> phases = rows.stream().map(row -> phase(bench, row)).toList();
-        try (Baselines meter = new Baselines(setup.directory().path(), bench.recordBytes(), 1, durationNs)) {
+        try (Baselines meter = new Baselines(setup.directory().path(), Bench.recordBytes(data.bytes()), 1, durationNs)) {
             final String durability = Figures.name(setup.engine().durability());
             final List<Result> synced = series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
             synced.forEach(put -> meter.groupCommits().prepare(put.rate(), durationNs));

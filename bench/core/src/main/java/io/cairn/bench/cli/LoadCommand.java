@@ -86,7 +86,7 @@ abstract class LoadCommand extends DirectoryCommand {
                 Bench.checkWindow(engine, inFlightMax);
                 final double loadRate = batch == 1 ? 0 : loadUnbatched(engine);
                 try (Bench bench = new Bench(engine, data, progress, batch);
-                    GroupCommits baseline = new GroupCommits(directory.path(), bench.recordBytes())) {
+                    GroupCommits baseline = new GroupCommits(directory.path(), Bench.recordBytes(data.bytes()))) {
                     groupCommits = baseline;
                     bench.loadRate(batch == 1 ? bench.load() : loadRate);
                     final Measured measured = measurement.apply(new Setup(directory, engine, bench));

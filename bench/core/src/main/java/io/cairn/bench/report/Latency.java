@@ -23,7 +23,6 @@ import java.util.zip.DataFormatException;
  */
 public record Latency(
     long p50, long p90, long p99, long p999, long p9999, long max, List<List<Number>> curve, byte[] encoded, List<Interval> intervals) {
-
     /** The JSON names of the percentiles, in ascending order. */
     public static final List<String> KEYS = List.of("p50", "p90", "p99", "p99.9", "p99.99", "max");
     /** The precision of all histograms of latencies, in significant decimal digits. */
@@ -34,15 +33,9 @@ public record Latency(
     private static final int TICKS_PER_HALF_DISTANCE = 6;
     private static final Histogram RESOLUTION = new Histogram(DIGITS);
 
-    /** Creates a summary of which only the percentiles are known. */
-    public Latency(
-        final long p50, final long p90, final long p99, final long p999, final long p9999, final long max, final List<List<Number>> curve) {
-        this(p50, p90, p99, p999, p9999, max, curve, null, List.of());
-    }
-
     /** Creates a summary from the percentiles in the order of {@link #KEYS}. */
     public static Latency of(final long[] ns, final List<List<Number>> curve) {
-        return new Latency(ns[0], ns[1], ns[2], ns[3], ns[4], ns[5], curve);
+        return new Latency(ns[0], ns[1], ns[2], ns[3], ns[4], ns[5], curve, null, List.of());
     }
 
     /** Summarizes a histogram of nanoseconds. All percentiles are 0 if it is empty. */

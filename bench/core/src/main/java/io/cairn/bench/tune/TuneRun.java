@@ -1,7 +1,5 @@
 package io.cairn.bench.tune;
 
-import io.cairn.engine.config.ConfigKey;
-
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,7 +54,8 @@ public final class TuneRun {
         final Map<String, List<Sample>> samples = new LinkedHashMap<>();
         for (int run = 0; run <= runs; run++) {
             for (final String value : tunable.values()) {
-                final Sample sample = turns.runTurn(tunable, value, settingsWith(tunable.key(), value), run);
+                settings.put(tunable.key().name(), value);
+                final Sample sample = turns.runTurn(tunable, value, new LinkedHashMap<>(settings), run);
                 if (run > 0) {
                     samples.computeIfAbsent(value, ignored -> new ArrayList<>()).add(sample);
                 }
@@ -65,11 +64,5 @@ public final class TuneRun {
         final List<Measurements> evidence = new ArrayList<>();
         samples.forEach((value, seen) -> evidence.add(new Measurements(value, List.copyOf(seen))));
         return Decision.choose(tunable, evidence);
-    }
-
-    private Map<String, String> settingsWith(final ConfigKey key, final String value) {
-        final Map<String, String> all = new LinkedHashMap<>(settings);
-        all.put(key.name(), value);
-        return all;
     }
 }

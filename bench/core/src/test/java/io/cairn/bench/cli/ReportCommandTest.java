@@ -32,7 +32,7 @@ final class ReportCommandTest {
     /** One run for each p99, in microseconds. */
     private String file(final String name, final String operation, final int valueBytes, final double rate, final long... p99s) throws IOException {
         final List<List<Result>> runs = Arrays.stream(p99s).mapToObj(p99 -> List.of(new Result(operation, "closed", null, rate, 1_000,
-            new Latency(1_000, 1_000, p99 * 1_000, 9_000_000, 9_000_000, 9_000_000, List.of()), null, Map.of("cores", 0.5)))).toList();
+            Latency.of(new long[] {1_000, 1_000, p99 * 1_000, 9_000_000, 9_000_000, 9_000_000}, List.of()), null, Map.of("cores", 0.5)))).toList();
         final Document document = new Document("latency", "balanced", "group", Map.of("keys", 5, "valueBytes", valueBytes, "loadRate", p99s[0]),
             Map.of("finishedAt", name), runs.get(0), List.of(), runs, Map.of());
         return Files.writeString(directory.resolve(name + ".json"), Json.write(document.toJson())).toString();

@@ -18,7 +18,7 @@ final class HtmlEscapingTest {
 
     /** A report in which every free name and text is the given one, as it is read from a file. */
     private static Document report(final String name) {
-        final Latency latency = new Latency(1, 2, 3, 4, 5, 6, List.of());
+        final Latency latency = Latency.of(new long[] {1, 2, 3, 4, 5, 6}, List.of());
         final List<Result> results = List.of(new Result(name, name, null, 1, 1, latency, null, Map.of(Result.VARIANT, name)));
         final Map<String, Object> facts = Map.of(name, name, "workload", name, "keys", List.of(name), "finishedAt", name, "method", name,
             "transport", name, "threads", name, "rate", name, "durabilityMeaning", name, "findings", List.of(name));

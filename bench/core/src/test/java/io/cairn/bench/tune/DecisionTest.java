@@ -23,7 +23,7 @@ final class DecisionTest {
     private static final Tunable HUGE = new Tunable(ConfigKeys.STATE_HUGE_PAGES, List.of("false", "true"), 100, "");
 
     private static Sample sample(final long p50Ns, final long p99Ns, final long calls, final double cores) {
-        final Latency latency = new Latency(p50Ns, p50Ns, p99Ns, p99Ns, p99Ns, p99Ns, List.of());
+        final Latency latency = Latency.of(new long[] {p50Ns, p50Ns, p99Ns, p99Ns, p99Ns, p99Ns}, List.of());
         return new Sample(new Result("put", "open", 1L, 1, calls, latency, null, Map.of()), cores);
     }
 

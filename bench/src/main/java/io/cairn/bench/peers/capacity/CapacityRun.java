@@ -3,6 +3,7 @@ package io.cairn.bench.peers.capacity;
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.service.StoreWorker;
+import io.cairn.bench.workload.ServiceData;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.wal.io.FileTrees;
 import org.agrona.CloseHelper;
@@ -106,7 +107,7 @@ public final class CapacityRun {
         label = isNamed ? values + ": " : "";
         final boolean hasTurns = "memory".equals(row) || "load".equals(row) && plan.hasGets();
         final boolean isLimited = List.of("load", "bulk", "after-load", "memory", "large").contains(row);
-        keys = isLimited ? (int) (plan.sizeBytes() / StoreWorker.ENTRY_BYTES) : plan.keys();
+        keys = isLimited ? (int) (plan.sizeBytes() / ServiceData.ENTRY_BYTES) : plan.keys();
         final List<String> names = isOrdered ? products.stream().filter(CapacityRun::isCairn).toList() : products;
         try {
             if (isLimited && plan.memoryBytes() > 0) {
@@ -462,7 +463,7 @@ public final class CapacityRun {
      */
     private long heapMib() {
         final long mibPerGib = isOrdered || isBulk ? HEAP_MIB_PER_GIB * 2 / 3 : HEAP_MIB_PER_GIB;
-        return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * StoreWorker.ENTRY_BYTES >> 30));
+        return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * ServiceData.ENTRY_BYTES >> 30));
     }
 
     private void recordMetric(final String figure, final double value) {

@@ -9,10 +9,10 @@ import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.peers.capacity.BaselineBuild;
 import io.cairn.bench.peers.capacity.CapacityPlan;
 import io.cairn.bench.peers.capacity.CapacityRun;
-import io.cairn.bench.peers.service.StoreWorker;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Spread;
+import io.cairn.bench.workload.ServiceData;
 import io.cairn.engine.config.ConfigKeys;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -184,7 +184,7 @@ final class CapacityCommand extends BenchCommand {
         }
         require(!rows.contains("large") || columns().stream().anyMatch(CapacityRun::isCairn), "--rows large measures only Cairn: add it to --only");
         require(keys <= KEYS_MAX, "--keys " + keys + " is more than 1,000,000,000");
-        require(sizeBytes >= StoreWorker.ENTRY_BYTES && sizeBytes <= 256L << 30, "--size " + sizeBytes + " is not between one row and 256g");
+        require(sizeBytes >= ServiceData.ENTRY_BYTES && sizeBytes <= 256L << 30, "--size " + sizeBytes + " is not between one row and 256g");
         require(memoryBytes >= MEMORY_MIN, "--memory " + memoryBytes + " is less than the 256m that a JVM needs here");
         require(rate <= 1_000_000, "--rate " + rate + " is more than 1,000,000");
         Map.of("--overwrites", overwrites, "--threads", threads, "--runs", runs).forEach((option, count) ->

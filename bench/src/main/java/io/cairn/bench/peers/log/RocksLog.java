@@ -4,6 +4,7 @@ import io.cairn.bench.peers.LibraryVersion;
 import io.cairn.bench.peers.RocksDatabase;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
+import org.rocksdb.CompressionType;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -30,7 +31,7 @@ final class RocksLog implements RecordLog {
 
     @Override
     public void open(final Path directory, final boolean isSynced) throws RocksDBException, IOException {
-        rocks = new RocksDatabase(directory, isSynced, 0);
+        rocks = new RocksDatabase(directory, isSynced, 0, Long.MAX_VALUE, CompressionType.NO_COMPRESSION, RocksDB::open);
         writeOptions = rocks.writeOptions();
         batch = new WriteBatch();
         database = rocks.db();

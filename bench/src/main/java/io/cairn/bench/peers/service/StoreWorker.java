@@ -40,8 +40,6 @@ import java.util.stream.IntStream;
 public final class StoreWorker {
     /** Prefix of every reply line, which distinguishes replies from other output that libraries may print. */
     public static final String REPLY_PREFIX = "answer ";
-    /** Mean combined length of a key and its value. */
-    public static final int ENTRY_BYTES = ServiceData.ENTRY_BYTES;
 
     private static final int BATCH_ROWS = 200;
     private static final long STEADY_NS_MAX = TimeUnit.DAYS.toNanos(365);
@@ -69,7 +67,7 @@ public final class StoreWorker {
      * Creates the product's store. RocksDB's block cache and memtables share a third of the memory, leaving the rest to the JVM and the page cache.
      */
     private static SharedStore store(final String product, final int keys, final long memoryBytes, final Map<String, String> settings) {
-        final long stateBytes = (long) keys * ENTRY_BYTES;
+        final long stateBytes = (long) keys * ServiceData.ENTRY_BYTES;
         return switch (product) {
             case "cairn" -> new SharedCairn(settings);
             case "rocksdb", "rocksdb-sst" -> new SharedRocks(stateBytes, memoryBytes / 3, CompressionType.LZ4_COMPRESSION);
