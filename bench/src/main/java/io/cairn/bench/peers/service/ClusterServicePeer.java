@@ -30,7 +30,7 @@ public final class ClusterServicePeer extends Peer {
     /** Returns the peers to compare: Cairn, and etcd if it is on the PATH. */
     public static List<Peer> all() {
         final Peer cairn = new ClusterServicePeer("cairn-store", new SharedCairnCluster());
-        return EtcdProcesses.find().map(etcd -> List.of(cairn, new ClusterServicePeer("etcd", new SharedEtcd(etcd)))).orElse(List.of(cairn));
+        return SharedEtcd.find().map(etcd -> List.of(cairn, new ClusterServicePeer("etcd", new SharedEtcd(etcd)))).orElse(List.of(cairn));
     }
 
     @Override

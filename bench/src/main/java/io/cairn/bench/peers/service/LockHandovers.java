@@ -35,7 +35,7 @@ public final class LockHandovers implements AutoCloseable {
 
     /** Returns true if {@code etcd} is on the PATH. */
     public static boolean hasEtcd() {
-        return EtcdProcesses.find().isPresent();
+        return SharedEtcd.find().isPresent();
     }
 
     /** Starts Cairn, and returns a description of it. */
@@ -54,7 +54,7 @@ public final class LockHandovers implements AutoCloseable {
 
     /** Starts etcd, and returns a description of it. */
     public String startEtcd(final Path directory, final int count) throws Exception {
-        final SharedEtcd cluster = new SharedEtcd(EtcdProcesses.find().orElseThrow());
+        final SharedEtcd cluster = new SharedEtcd(SharedEtcd.find().orElseThrow());
         resources.add(0, cluster::close);
         cluster.open(directory, true);
         final Client client = cluster.client();
