@@ -131,7 +131,7 @@ final class RunCommandTest {
     @Timeout(240)
     void shouldLeaveTheDataOfAClusterAsItWas() throws IOException {
         final List<String> arguments = List.of("--profile", "small");
-        try (MemberProcesses members = MemberProcesses.start(1, directory, arguments, TimeUnit.MINUTES.toNanos(2));
+        try (MemberProcesses members = new MemberProcesses(1, directory, arguments, TimeUnit.MINUTES.toNanos(2));
             CairnClient client = CairnClient.connect(new CairnClientContext().cluster(members.endpoints()));
             KeyValueStore store = client.keyValueStore()) {
             final byte[] key = new ServiceData(1, false).key(0);

@@ -116,9 +116,9 @@ final class ClusterOptions {
         final EngineSettings settings = new EngineSettings(profile, durability, null, overrides);
         final Path secretFile = hasSecret ? newSecret(directory) : null;
         if (isProcesses) {
-            return ProcessCluster.launch(directory, settings, (int) members, inFlightMax(), secretFile, tls);
+            return new ProcessCluster(directory, settings, (int) members, inFlightMax(), secretFile, tls);
         }
-        return InvokedCluster.launch(directory, settings, (int) members, transport == Transport.IPC, threads > 1, inFlightMax(),
+        return new InvokedCluster(directory, settings, (int) members, transport == Transport.IPC, threads > 1, inFlightMax(),
             (int) configuration.integer(ConfigKeys.CLUSTER_MTU), secretFile, tls);
     }
 

@@ -151,7 +151,7 @@ final class Figure16Command extends DirectoryCommand {
             for (final TimeoutRange range : ranges) {
                 for (final boolean isPreVote : preVotes()) {
                     final Path members = directory.path().resolve(range.label() + (isPreVote ? "" : "-no-prevote"));
-                    try (EngineElections elections = EngineElections.launch(members, range, isPreVote, delays(), limitNs, seed)) {
+                    try (EngineElections elections = new EngineElections(members, range, isPreVote, delays(), limitNs, seed)) {
                         series.add(elections.run(count, done -> progress.show(name(range, isPreVote) + ": trial " + (done + 1) + " of " + count)));
                     }
                 }

@@ -51,16 +51,6 @@ public final class InvokedCluster implements ClusterRig {
     private int nextFollower;
     private volatile boolean isPaused;
 
-    private InvokedCluster(
-        final int memberCount, final boolean isSharedMemory, final boolean isSecondThread, final SharedSecret secret, final TlsOptions tls) {
-        this.tls = tls;
-        this.secret = secret;
-        this.isSharedMemory = isSharedMemory;
-        this.isSecondThread = isSecondThread;
-        addresses = isSharedMemory ? MemberAddresses.startingAt(1, memberCount) : MemberAddresses.findFree(memberCount);
-        driver = new InvokedDriver();
-    }
-
     /**
      * Starts the members, waits for a leader and connects a client. The cluster is returned in idle mode; see {@link #pause}.
      *
@@ -70,7 +60,7 @@ public final class InvokedCluster implements ClusterRig {
      * @param isSecondThread true to drive all members from one separate thread instead of the generator thread.
      * @param secretFile the file with the cluster secret, or null for no authentication.
      */
-    public static InvokedCluster launch(
+    public InvokedCluster(
         final Path directory,
         final EngineSettings settings,
         final int members,
@@ -80,22 +70,25 @@ public final class InvokedCluster implements ClusterRig {
         final int mtuLength,
         final Path secretFile,
         final TlsOptions tls) {
-        final InvokedCluster cluster =
-            new InvokedCluster(members, isSharedMemory, isSecondThread, secretFile == null ? null : SharedSecret.ofFile(secretFile), tls);
+        this.tls = tls;
+        this.isSharedMemory = isSharedMemory;
+        this.isSecondThread = isSecondThread;
+        secret = secretFile == null ? null : SharedSecret.ofFile(secretFile);
+        addresses = isSharedMemory ? MemberAddresses.startingAt(1, members) : MemberAddresses.findFree(members);
+        driver = new InvokedDriver();
         try {
             for (int id = 0; id < members; id++) {
-                cluster.pause();
-                final StorageEngine engine = StorageEngine.launch(cluster.context(directory, settings, id));
-                cluster.background.stop();
-                cluster.engines.add(engine);
-                cluster.invokedEngines = cluster.engines.toArray(new StorageEngine[0]);
+                pause();
+                final StorageEngine engine = StorageEngine.launch(context(directory, settings, id));
+                background.stop();
+                engines.add(engine);
+                invokedEngines = engines.toArray(new StorageEngine[0]);
             }
-            cluster.pause();
-            cluster.awaitLeader();
-            cluster.client = CairnClient.connect(cluster.clientContext(inFlightMax, mtuLength));
-            return cluster;
+            pause();
+            awaitLeader();
+            client = CairnClient.connect(clientContext(inFlightMax, mtuLength));
         } catch (final RuntimeException ex) {
-            CloseHelper.quietClose(cluster);
+            CloseHelper.quietClose(this);
             throw ex;
         }
     }

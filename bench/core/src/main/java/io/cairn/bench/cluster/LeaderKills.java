@@ -108,7 +108,7 @@ public final class LeaderKills {
      * @param results receives the series for each signal and store count as soon as it is complete.
      */
     public void run(final Consumer<Series> results) {
-        try (MemberProcesses processes = MemberProcesses.start(plan.members(), plan.directory(), plan.arguments(), READY_TIMEOUT_NS);
+        try (MemberProcesses processes = new MemberProcesses(plan.members(), plan.directory(), plan.arguments(), READY_TIMEOUT_NS);
             CairnClient client = CairnClient.connect(
                 new CairnClientContext().cluster(processes.endpoints()).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
             CairnClient observer = CairnClient.unconnected(new CairnClientContext().cluster(processes.endpoints()).timeout(REQUEST_TIMEOUT))) {

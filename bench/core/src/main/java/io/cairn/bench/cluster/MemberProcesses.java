@@ -19,11 +19,26 @@ public final class MemberProcesses implements AutoCloseable {
     private final Path directory;
     private final List<String> arguments;
 
-    private MemberProcesses(final int count, final Path directory, final List<String> arguments) {
+    /**
+     * Starts the members and waits until all accept clients. A leader may not have been elected yet.
+     *
+     * @param directory parent of the members' data directories and output files.
+     * @param arguments extra arguments for {@code cairn node}.
+     * @param timeoutNs how long to wait for each member to become ready.
+     */
+    public MemberProcesses(final int count, final Path directory, final List<String> arguments, final long timeoutNs) {
+        IoUtil.ensureDirectoryExists(directory.toFile(), "data");
         this.directory = directory;
         this.arguments = arguments;
         addresses = new ArrayList<>(MemberAddresses.findFree(count).list());
         IntStream.range(0, count).forEach(id -> add(id, true));
+        try {
+            members.forEach(MemberProcess::start);
+            members.forEach(member -> member.awaitReady(timeoutNs));
+        } catch (final RuntimeException ex) {
+            close();
+            throw ex;
+        }
     }
 
     private MemberProcess add(final int id, final boolean bootstraps) {
@@ -55,26 +70,6 @@ public final class MemberProcesses implements AutoCloseable {
         final Path file = dataDirectory.resolve("counters.dat");
         try (CountersView view = Files.exists(file) ? CountersView.open(file) : null) {
             return view == null ? 0 : view.samples().stream().filter(sample -> sample.counter() == counter).mapToLong(CounterSample::value).sum();
-        }
-    }
-
-    /**
-     * Starts the members and waits until all accept clients. A leader may not have been elected yet.
-     *
-     * @param directory parent of the members' data directories and output files.
-     * @param arguments extra arguments for {@code cairn node}.
-     * @param timeoutNs how long to wait for each member to become ready.
-     */
-    public static MemberProcesses start(final int count, final Path directory, final List<String> arguments, final long timeoutNs) {
-        IoUtil.ensureDirectoryExists(directory.toFile(), "data");
-        final MemberProcesses processes = new MemberProcesses(count, directory, arguments);
-        try {
-            processes.members.forEach(MemberProcess::start);
-            processes.members.forEach(member -> member.awaitReady(timeoutNs));
-            return processes;
-        } catch (final RuntimeException ex) {
-            processes.close();
-            throw ex;
         }
     }
 

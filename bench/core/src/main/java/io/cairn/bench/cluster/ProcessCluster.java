@@ -28,36 +28,29 @@ public final class ProcessCluster implements ClusterRig {
     private final CairnClient client;
     private final BackgroundLoop background;
 
-    private ProcessCluster(final MemberProcesses processes, final CairnClient client) {
-        this.processes = processes;
-        this.client = client;
-        background = new BackgroundLoop("client-at-rest", () -> {
-            client.doWork();
-            LockSupport.parkNanos(PARK_NS);
-        });
-    }
-
     /**
      * Starts the members, waits until they accept clients, and connects. The cluster is returned in idle mode; see {@link #pause}.
      *
      * @param directory parent of the members' data directories.
      * @param secretFile the file with the cluster secret, or null for no authentication.
      */
-    public static ProcessCluster launch(
+    public ProcessCluster(
         final Path directory, final EngineSettings settings, final int members, final int inFlightMax, final Path secretFile, final TlsOptions tls) {
         final List<String> arguments = settings.nodeArguments();
         arguments.addAll(tls.arguments());
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
-        final MemberProcesses processes = MemberProcesses.start(members, directory, arguments, READY_TIMEOUT_NS);
+        processes = new MemberProcesses(members, directory, arguments, READY_TIMEOUT_NS);
         try {
-            final CairnClient client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
+            client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
                 .authenticator(secretFile == null ? null : SharedSecret.ofFile(secretFile))
                 .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
-            final ProcessCluster cluster = new ProcessCluster(processes, client);
-            cluster.pause();
-            return cluster;
+            background = new BackgroundLoop("client-at-rest", () -> {
+                client.doWork();
+                LockSupport.parkNanos(PARK_NS);
+            });
+            pause();
         } catch (final RuntimeException ex) {
             processes.close();
             throw ex;

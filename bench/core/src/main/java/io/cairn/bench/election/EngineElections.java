@@ -39,32 +39,27 @@ public final class EngineElections implements AutoCloseable {
     private SteadyWriter writer;
     private int dead = -1;
 
-    private EngineElections(final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs, final long seed) {
-        this.range = range;
-        this.isPreVote = isPreVote;
-        this.delays = delays;
-        this.limitNs = limitNs;
-        random = new Random(seed);
-        network = new DelayedNetwork(random.nextLong());
-    }
-
     /**
      * Starts the five members.
      *
      * @param directory parent of the members' data directories.
      * @param limitNs the time limit of a trial.
      */
-    public static EngineElections launch(
+    public EngineElections(
         final Path directory, final TimeoutRange range, final boolean isPreVote, final Delays delays, final long limitNs, final long seed) {
-        final EngineElections elections = new EngineElections(range, isPreVote, delays, limitNs, seed);
+        this.range = range;
+        this.isPreVote = isPreVote;
+        this.delays = delays;
+        this.limitNs = limitNs;
+        random = new Random(seed);
+        network = new DelayedNetwork(random.nextLong());
         try {
             for (int id = 0; id < MEMBERS; id++) {
-                elections.engines[id] = StorageEngine.launch(elections.context(directory.resolve("member-" + id), id));
+                engines[id] = StorageEngine.launch(context(directory.resolve("member-" + id), id));
             }
-            elections.writer = new SteadyWriter(elections.engines);
-            return elections;
+            writer = new SteadyWriter(engines);
         } catch (final RuntimeException ex) {
-            CloseHelper.quietClose(elections);
+            CloseHelper.quietClose(this);
             throw ex;
         }
     }

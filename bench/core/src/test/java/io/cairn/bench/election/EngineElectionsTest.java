@@ -26,7 +26,7 @@ final class EngineElectionsTest {
         final TimeoutRange range = TimeoutRange.FROM_150_TO_300;
         final List<Integer> told = new ArrayList<>();
         final Delays delays = Delays.onDisk(TimeUnit.MILLISECONDS.toNanos(15));
-        try (EngineElections elections = EngineElections.launch(directory, range, true, delays, LIMIT_NS, 1)) {
+        try (EngineElections elections = new EngineElections(directory, range, true, delays, LIMIT_NS, 1)) {
             final ElectionSeries series = elections.run(TRIALS, told::add);
             assertEquals(List.of(0, 1), told);
             assertEquals(TRIALS, series.leaderless().count());

@@ -51,7 +51,7 @@ final class CairnMembers implements Members {
 
     private CairnClient startProcesses(final MemberSettings settings) {
         processes =
-            ProcessCluster.launch(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null, new TlsOptions());
+            new ProcessCluster(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null, new TlsOptions());
         processes.resume();
         return processes.client();
     }

@@ -29,7 +29,7 @@ final class SharedCairnCluster implements SharedStore {
 
     @Override
     public void open(final Path directory, final boolean isSynced) {
-        processes = MemberProcesses.start(MEMBERS, directory, List.of("--set", "durability=" + Turn.durability(isSynced)), READY_TIMEOUT_NS);
+        processes = new MemberProcesses(MEMBERS, directory, List.of("--set", "durability=" + Turn.durability(isSynced)), READY_TIMEOUT_NS);
         client = CairnClient.connect(new CairnClientContext().cluster(processes.endpoints()));
         store = client.keyValueStore();
     }
