@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
  * On half of the single nodes it writes on its own thread, as {@code callers} mode does. Single-threaded.
  */
 final class VolumeFiller implements ReplyHandler {
-    /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. */
+    /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. One so small is full at about 0.4. */
     private static final double LOADED_SHARE = 0.25;
     private static final double LOADED_SHARE_BESIDE_FALLBACK = 0.1;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
@@ -339,10 +339,10 @@ final class VolumeFiller implements ReplyHandler {
             // from all members.
             isDeletingRanges &= status != ReplyStatus.UNSUPPORTED;
             deletions.add(request);
+        } else if (status == ReplyStatus.NOT_LEADER) {
+            rows.onRefused(request.version(), request.count());
         } else if (status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
-            for (int i = 0; i < request.count(); i++) {
-                rows.onRefused(request.version() + i);
-            }
+            rows.onRefused(request.version(), request.count());
             // Ignore rejections caused by an injected full-disk fault or by the view, because that space comes back later.
             final boolean isFilledHere = status == ReplyStatus.NO_SPACE && view == null && members.stream().noneMatch(SimulatedMember::isFull);
             refusedSinceNs = isFilledHere ? Math.min(refusedSinceNs, timeline.nowNs()) : view == null ? Long.MAX_VALUE : refusedSinceNs;

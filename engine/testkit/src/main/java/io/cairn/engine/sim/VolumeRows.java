@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Tracks the expected rows of a {@link VolumeFiller}. Each row must hold its last acknowledged version or one with an unknown outcome, and never a
@@ -45,8 +46,9 @@ final class VolumeRows {
         acknowledgedBytes += acknowledged.put(row, version) == null ? load.valueBytes(row) : 0;
     }
 
-    void onRefused(final int version) {
-        unansweredWrites.remove(version);
+    /** Records that writes with consecutive versions had no effect, so that they must never be read. */
+    void onRefused(final int firstVersion, final int count) {
+        IntStream.range(firstVersion, firstVersion + count).forEach(unansweredWrites::remove);
     }
 
     void onDeleted(final int row) {
