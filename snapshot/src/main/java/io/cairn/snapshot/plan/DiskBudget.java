@@ -238,7 +238,9 @@ public final class DiskBudget {
     /** Returns how much a snapshot may copy, out of the reserve and {@code extraBytes}. Less headroom gives smaller files, and a smaller reserve. */
     private long cleaningBytes(final long extraBytes) {
         final long changedBytes = use.capturedDirtyBytes + use.nextDirtyBytes;
-        final long fileBytes = Math.max(stepBytesMin(), use.cleaningSpaceBytes / 2) + extraBytes;
+        // Each step has its own overhead, and a file frees nothing until its last step.
+        final boolean fitsTwoSteps = use.copySpaceBytes() - use.overheadBytes > use.cleaningSpaceBytes;
+        final long fileBytes = Math.max(stepBytesMin(), use.cleaningSpaceBytes / (fitsTwoSteps ? 2 : 1)) + extraBytes;
         final long fittingBytes = mustKeepFallback ? Math.max(0, use.copySpaceBytes() - changedBytes) : Long.MAX_VALUE;
         return Math.min(fittingBytes, Math.max(stepBytesMin() / 2, fileBytes - changedBytes));
     }

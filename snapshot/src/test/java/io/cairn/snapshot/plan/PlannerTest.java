@@ -623,6 +623,18 @@ final class PlannerTest {
         assertEquals(Action.SNAPSHOT, actionAt(SECOND, VOLUME));
     }
 
+    @Test
+    void shouldCleanAFileInOneStepWhenTheOverheadOfASecondDoesNotFit() {
+        start(NO_FALLBACK);
+        use.cleaningSpaceBytes = 300 * MIB;
+        use.overheadBytes = 4 * MIB;
+        use.freeBytes = 309 * MIB;
+        assertEquals(150 * MIB, plan().plan.cleaningBytes);
+
+        use.freeBytes = 307 * MIB;
+        assertEquals(300 * MIB, plan().plan.cleaningBytes);
+    }
+
     private void failSnapshot() {
         start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, false, false, false, SECOND, 30 * SECOND));
         use.nextDirtyBytes = 10 * MIB;
