@@ -100,6 +100,7 @@ public final class DiskBudget {
         final long neededBytes = neededBytes();
         takenBytes = neededBytes + ungrantedBytes + divide(use.freeBytes - neededBytes - ungrantedBytes);
         plan.temporaryBytes = Math.max(0, use.freeBytes - takenBytes - margin / 4);
+        plan.incomingBytes = use.freeBytes - use.snapshotBytes() - use.cleaningSpaceBytes;
         plan.scratchBytes = use.freeBytes - takenBytes + neededBytes - use.snapshotBytes();
         plan.deleteReserveBytes = use.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
 

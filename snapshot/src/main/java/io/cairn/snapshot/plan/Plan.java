@@ -40,8 +40,9 @@ public final class Plan {
     public long logMustLeaveBytes;
     /** The space for scratch files with the pages of views, which free deleted snapshots. It includes the cleaning reserve. */
     public long scratchBytes;
-    /** The space for the temporary file of a transfer. */
+    /** The space for the temporary file of a transfer to a peer, and for the file and the pages of an incremental snapshot from one. */
     public long temporaryBytes;
+    public long incomingBytes;
     /** The bytes that may be added to spill files. */
     public long spillBytes;
 

@@ -48,6 +48,11 @@ public final class SnapshotReceiver implements AutoCloseable {
          */
         void onIncremental(IncrementalHeader header, StorageFile file);
 
+        /** Returns the disk space that the file of an incremental snapshot may take. */
+        default long incrementalBytesMax() {
+            return Long.MAX_VALUE;
+        }
+
         /** Called when the received data was unusable and has been discarded. */
         void onFailed(RuntimeException cause);
 
@@ -302,6 +307,10 @@ public final class SnapshotReceiver implements AutoCloseable {
     private void onHeader(final IncrementalHeader header) {
         if (header.lengthBytes() != offer.limit - offer.manifestLength || !isLastItem() || header.index() != offer.index) {
             throw new SnapshotException("the received incremental snapshot does not match what was announced");
+        }
+        if (header.lengthBytes() > host.incrementalBytesMax()) {
+            throw new SnapshotException("the incremental snapshot up to entry " + header.index() + " found no room for " + header.lengthBytes() +
+                " bytes; add space if this repeats");
         }
         try {
             sink = new IncrementalSink(files, header);

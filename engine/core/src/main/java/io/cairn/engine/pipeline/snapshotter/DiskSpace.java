@@ -176,7 +176,7 @@ final class DiskSpace {
         // An exhausted volume aborts the transfers that hold such a lease.
         use.isFreeing = awaitsBackups(nowNs) || isFreeingHeld || isLeased && budget.state().isExhausted() || isFreeing(nowNs) || awaitsFollowers;
         followQuota(snapshots.takeFailure(), nowNs);
-        sampleIfDue(nowNs);
+        sampleIfDue(nowNs, isReceiving);
         use.cleaningSpaceBytes = isSpaceLow() ? maintenance.cleaningRoomBytes() : use.liveStoredBytes;
         use.cycleSpaceBytesMin = isSpaceLow() ? maintenance.roomBesideFallbackBytes() : 2 * use.liveStoredBytes;
     }
@@ -292,13 +292,13 @@ final class DiskSpace {
     }
 
     /** Samples the free space, which is not polled while the node is idle and has enough. */
-    private void sampleIfDue(final long nowNs) {
+    private void sampleIfDue(final long nowNs, final boolean isReceiving) {
         final long index = positions.appended.get();
         final boolean isActive = index != sampledIndex || input.isWriting || maintenance.isRewriting() || use.isFreeing || use.isLogFull;
         final boolean isPolling = isActive || budget.state().isShort() || use.isFallbackDropped || use.isSpilling ||
             ledger.holders.deletedOpenBytes > 0;
         final boolean isPollDue = isPolling && nowNs - sampledNs >= (isActive && isSpaceLow() ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS);
-        if (!isSampleDue && !isPollDue && log.diskBytes() == use.logUsedBytes && use.commandBytes == 0 && use.entryBytes == 0) {
+        if (!isSampleDue && !isPollDue && !isReceiving && log.diskBytes() == use.logUsedBytes && use.commandBytes == 0 && use.entryBytes == 0) {
             return;
         }
         isSampleDue = false;

@@ -113,9 +113,10 @@ final class IncrementalSnapshotAssembly {
     /**
      * Performs one slice of work, and returns the amount done.
      *
+     * @param roomBytes the disk space that is left for the pages that this slice changes.
      * @throws RuntimeException if the assembly fails. The caller must then close it.
      */
-    int doWork(final long nowNs) {
+    int doWork(final long nowNs, final long roomBytes) {
         if (step == Step.WRITING) {
             return write(nowNs);
         }
@@ -123,8 +124,9 @@ final class IncrementalSnapshotAssembly {
             return 0;
         }
         if (step == Step.APPLYING) {
+            final long diskBytesMax = storage.cache().dirtyBytes(tables.arena()) + roomBytes;
             rate.spent((long)reader.doWork(ENTRIES_PER_SLICE) * ENTRY_BYTES, nowNs);
-            checkFitsCache();
+            checkFits(diskBytesMax);
             if (reader.isDone()) {
                 tables.freeze();
                 pin = tables.pinNewest();
@@ -142,10 +144,13 @@ final class IncrementalSnapshotAssembly {
 
     /**
      * Rejects changes that would not fit into the cache, where they must stay until the end. The sender then sends a full snapshot, which is written
-     * straight to disk.
+     * straight to disk. The same holds for changes that would take the space for cleaning, because they lengthen this member's own chain.
      */
-    private void checkFitsCache() {
+    private void checkFits(final long diskBytesMax) {
         final PageCache cache = storage.cache();
+        if (cache.dirtyBytes(tables.arena()) > diskBytesMax) {
+            throw new SnapshotException("it changes more pages than the disk has room for; add space if this repeats");
+        }
         if (cache.dirtyBytes(tables.arena()) > Math.max(DIRTY_BYTES_MIN, cache.capacityBytes() / 2)) {
             throw new SnapshotException("it changes more pages than half of state.cache.size holds");
         }

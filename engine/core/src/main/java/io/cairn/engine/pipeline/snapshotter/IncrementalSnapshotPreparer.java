@@ -49,7 +49,7 @@ final class IncrementalSnapshotPreparer {
     private final IncrementalFiles files;
     /** For each peer, true if preparing an incremental snapshot has failed since its last transfer ended. */
     private final boolean[] needsFullNext = new boolean[Membership.MEMBERS_MAX];
-    /** For each peer, true from its rejection of an incremental snapshot until a transfer to it succeeds. */
+    /** For each peer, true from its rejection of an incremental snapshot until it accepts or rejects a full one. */
     private final boolean[] hasRejected = new boolean[Membership.MEMBERS_MAX];
     private final TransferMessage outgoing = new TransferMessage();
     private final UnsafeBuffer noData = new UnsafeBuffer(0, 0);
@@ -259,10 +259,10 @@ final class IncrementalSnapshotPreparer {
 
     /**
      * Records the end of a transfer. The next one tries an incremental snapshot again, because the peer may have a snapshot or be reachable by then.
-     * After a rejection, however, only full snapshots are sent until one succeeds.
+     * After a rejection, however, the other kind is sent, since either may be the only one for which the peer has room.
      */
-    void onTransferEnded(final int member, final boolean isDone, final boolean wasRejected) {
-        hasRejected[member] = !isDone && (hasRejected[member] || wasRejected);
+    void onTransferEnded(final int member, final boolean isDone, final boolean wasRejected, final boolean wasIncremental) {
+        hasRejected[member] = wasRejected ? wasIncremental : hasRejected[member] && !isDone;
         needsFullNext[member] = false;
     }
 

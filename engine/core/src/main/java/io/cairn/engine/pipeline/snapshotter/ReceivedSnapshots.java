@@ -39,6 +39,9 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         /** Returns the size of the log if it does not continue the state and shares a volume with the snapshots, and otherwise 0. */
         long discardableLogBytes();
 
+        /** Returns the space that an incremental snapshot may still take, beyond what it had taken when the current duty cycle was planned. */
+        long incomingBytesMax();
+
         long term();
 
         void requestSnapshot();
@@ -169,6 +172,11 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     }
 
     @Override
+    public long incrementalBytesMax() {
+        return owner.incomingBytesMax();
+    }
+
+    @Override
     public void onIncremental(final IncrementalHeader header, final StorageFile file) {
         owner.onArrived();
         owner.syncOutcomes();
@@ -182,7 +190,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
 
     private int assemble(final long nowNs) {
         try {
-            final int work = assembly.doWork(nowNs);
+            final int work = assembly.doWork(nowNs, owner.incomingBytesMax());
             if (assembly.state() != null) {
                 installs.offer(assembly.state());
                 assembly = null;

@@ -12,7 +12,6 @@ import io.cairn.engine.pipeline.link.BackgroundPark;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.OutcomeWriter;
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.SnapshotHandover;
 import io.cairn.engine.pipeline.link.SyncerRequests;
@@ -123,7 +122,6 @@ public final class SnapshotterAgent implements Agent {
         wakeup = positions.space.snapshotterWakeup;
         handover = applier.snapshot();
         incrementalHandover = applier.incremental();
-        final PipelineCounts counts = reports.counts();
         statistics = reports.statistics();
         failure = reports.failure();
         store = storage.snapshots();
@@ -136,7 +134,7 @@ public final class SnapshotterAgent implements Agent {
         nextMaintenanceNs = nanoClock.nanoTime();
         scrubber = new Scrubber(
             log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
-        suspendDetector = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, counts.sleptNs) : null;
+        suspendDetector = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, reports.counts().sleptNs) : null;
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
@@ -254,10 +252,8 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private boolean isExchangingSnapshots() {
-        if (received.isActive() || hasLogGap || hasTransferred) {
-            return true;
-        }
-        return transfers != null && transfers.isActive();
+        final boolean isTransferring = transfers != null && transfers.isActive();
+        return isTransferring || received.isActive() || hasLogGap || hasTransferred;
     }
 
     private boolean isReclaimingSpace() {
@@ -451,9 +447,7 @@ public final class SnapshotterAgent implements Agent {
             outcomes.close();
             CloseHelper.close(suspendDetector);
             received.dropAssembly();
-            if (transfers != null) {
-                transfers.close();
-            }
+            CloseHelper.close(transfers);
             localSnapshots.cancel();
         } finally {
             localSnapshots.requests.fail(endCause("the snapshot was published"));
@@ -500,6 +494,11 @@ public final class SnapshotterAgent implements Agent {
         @Override
         public long discardableLogBytes() {
             return hasLogGap && !planner.budget.use.isLogOnOtherVolume ? log.diskBytes() : 0;
+        }
+
+        @Override
+        public long incomingBytesMax() {
+            return plan.incomingBytes;
         }
 
         @Override

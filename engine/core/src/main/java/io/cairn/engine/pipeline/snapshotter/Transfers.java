@@ -35,7 +35,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>Runs on the Snapshotter. Any thread may read the counters.
  */
-final class Transfers implements TransferOutlet {
+final class Transfers implements TransferOutlet, AutoCloseable {
     private static final int SENDERS_MAX = 2;
     private static final int POLL_LIMIT = 256;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -219,7 +219,7 @@ final class Transfers implements TransferOutlet {
         senders[peer] = null;
         senderCount--;
         final boolean isDone = sender.state() == SnapshotSender.State.DONE;
-        incrementals.onTransferEnded(peer, isDone, sender.isIncremental() && sender.isRefused());
+        incrementals.onTransferEnded(peer, isDone, sender.isRefused(), sender.isIncremental());
         notBeforeNs[peer] = nowNs + RETRY_NS;
         logNeededIndex[peer] = sender.index() + 1;
         logNeededUntilNs[peer] = nowNs + LOG_KEPT_NS;
@@ -397,7 +397,8 @@ final class Transfers implements TransferOutlet {
         return from;
     }
 
-    void close() {
+    @Override
+    public void close() {
         receiver.close();
         incrementals.close();
         for (final SnapshotSender sender : senders) {

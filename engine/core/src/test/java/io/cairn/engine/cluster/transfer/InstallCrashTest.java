@@ -7,14 +7,17 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.MemoryNetwork;
+import io.cairn.engine.pipeline.link.TransferCounts;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
+import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -190,7 +193,55 @@ final class InstallCrashTest {
         stopEverywhere(losesPower);
     }
 
-    private void stopEverywhere(final boolean losesPower) {
+    /** The changes have 150 KiB. With the smaller volume their file does not fit, and with the larger one their pages. */
+    @ParameterizedTest
+    @ValueSource(ints = {64, 256})
+    void shouldRefuseAnIncrementThatWouldTakeTheReserve(final int spareKib) {
+        increments = true;
+        final int away = leaveOneBehind();
+        launch(away);
+        final SnapshotUpkeep snapshots = EngineAccess.snapshots(members[away]).upkeep();
+        final int leader = EngineAccess.control(leader()).status().id();
+        // Another program takes whatever the member frees.
+        driveUntil("no increment was sent", () -> {
+            leaveFree(disks[away], snapshots.overheadBytes() + snapshots.cleaningRoomBytes() + (spareKib << 10));
+            return transfers(leader).incrementBytesSent() > 0;
+        });
+
+        awaitEqualStates();
+
+        driveUntil("no snapshot was installed", () -> transfers(away).snapshotsInstalled() + transfers(away).incrementsInstalled() > 0);
+        assertEquals(0, transfers(away).incrementsInstalled());
+    }
+
+    @Test
+    void shouldOfferAnIncrementAgainWhenAFullSnapshotDoesNotFitEither() {
+        increments = true;
+        final int away = leaveOneBehind();
+        final int leader = EngineAccess.control(leader()).status().id();
+        launch(away);
+        leaveFree(disks[away], 64 << 10);
+        driveUntil("no full snapshot was offered", () -> transfers(leader).snapshotBytesSent() > 0);
+        final long sentBytes = transfers(leader).incrementBytesSent();
+        assertTrue(sentBytes > 0);
+
+        driveUntil("no further increment was offered", () -> transfers(leader).incrementBytesSent() > sentBytes);
+        leaveFree(disks[away], 64 << 20);
+        awaitEqualStates();
+    }
+
+    private TransferCounts transfers(final int id) {
+        return EngineAccess.control(members[id]).status().transfers();
+    }
+
+    private static void leaveFree(final SimulatedStorageIo disk, final long freeBytes) {
+        final long ampleBytes = 1L << 30;
+        disk.capacityBytes(ampleBytes);
+        disk.capacityBytes(ampleBytes - disk.usableSpaceBytes(DATA) + freeBytes);
+    }
+
+    /** Returns a stopped member whose next entry the leader has compacted. */
+    private int leaveOneBehind() {
         for (int id = 0; id < MEMBERS; id++) {
             disks[id] = new SimulatedStorageIo(id);
             launch(id);
@@ -206,10 +257,14 @@ final class InstallCrashTest {
         final long held = members[away].appendedIndex();
         members[away].close();
         members[away] = null;
-        final SimulatedStorageIo before = disks[away];
         put(350);
         driveUntil("the log is not released", () -> leader().firstIndex() > held + 1);
+        return away;
+    }
 
+    private void stopEverywhere(final boolean losesPower) {
+        final int away = leaveOneBehind();
+        final SimulatedStorageIo before = disks[away];
         final long operations = install(away, before.afterProcessCrash(), Long.MAX_VALUE, losesPower);
         assertTrue(operations > 50, "the installation did not go by the disk");
         for (int run = 0; run < RUNS; run++) {
