@@ -28,27 +28,17 @@ final class SectorSurvival {
     }
 
     boolean survives() {
-        switch (mode) {
-            case 0:
-                return false;
-            case 1:
-                return true;
-            case 2:
-                return random.nextBoolean();
-            case 3:
-                return random.nextInt(10) == 0;
-            case 4:
-                return random.nextInt(10) != 0;
-            case 5:
-                isKeepingSectors &= random.nextInt(4) != 0;
-                return isKeepingSectors;
-            case 6:
-                isKeepingSectors |= random.nextInt(4) == 0;
-                return isKeepingSectors;
-            default:
-                isKeepingSectors ^= random.nextInt(3) == 0;
-                return isKeepingSectors;
-        }
+        isKeepingSectors = switch (mode) {
+            case 0 -> false;
+            case 1 -> true;
+            case 2 -> random.nextBoolean();
+            case 3 -> random.nextInt(10) == 0;
+            case 4 -> random.nextInt(10) != 0;
+            case 5 -> random.nextInt(4) != 0 && isKeepingSectors;
+            case 6 -> random.nextInt(4) == 0 || isKeepingSectors;
+            default -> random.nextInt(3) == 0 ^ isKeepingSectors;
+        };
+        return isKeepingSectors;
     }
 
     private void drawMode() {

@@ -198,10 +198,6 @@ final class SimulatedContent {
         }
     }
 
-    void sync() {
-        sync(0, size);
-    }
-
     /** Simulates a failed fsync: a random subset of the sectors reaches the disk, and all pages of the range are marked clean. */
     void onSyncFailed(final long from, final long to, final SplittableRandom random) {
         writeBack(random, 2, from, to);
@@ -275,15 +271,13 @@ final class SimulatedContent {
         if (size == durableSize && minSize >= size) {
             return size;
         }
-        final int choice = random.nextInt(4);
-        if (choice == 0) {
-            return durableSize;
-        }
-        if (choice == 1) {
-            return Math.min(minSize, size);
-        }
         final long low = Math.min(minSize, size);
-        return choice == 2 ? size : Math.max(low, (low + random.nextLong(size - low + 1)) / SECTOR * SECTOR);
+        return switch (random.nextInt(4)) {
+            case 0 -> durableSize;
+            case 1 -> low;
+            case 2 -> size;
+            default -> Math.max(low, (low + random.nextLong(size - low + 1)) / SECTOR * SECTOR);
+        };
     }
 
     /** Counts the dirty sectors, each of which a power loss may keep or lose. */

@@ -202,7 +202,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     public void damageSize(final Path path, final long sizeBytes) {
         final SimulatedContent content = tree.file(path).content();
         content.resize(sizeBytes);
-        content.sync();
+        content.sync(0, sizeBytes);
     }
 
     /** Injects damage by durably removing a file. This does not count as an operation. */
@@ -313,7 +313,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     /** Returns this disk's memory to the pool for other disks. The disk and its handles must not be used afterwards. */
     @Override
     public void close() {
-        tree.freeMemory();
+        tree.forEachContent(SimulatedContent::freeMemory);
         tree = new SimulatedTree();
         processGeneration++;
     }
@@ -530,14 +530,13 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     private void takeStateFrom(final SimulatedStorageIo other) {
-        tree.freeMemory();
+        close();
         tree = other.tree;
         locks = new HashMap<>();
         bootCount = other.bootCount;
         powerLossAt = NEVER;
         openFiles.clear();
         openRegions = 0;
-        processGeneration++;
     }
 
     private void writeBack() {

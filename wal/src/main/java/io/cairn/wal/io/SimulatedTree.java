@@ -2,12 +2,12 @@ package io.cairn.wal.io;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 
 /** The directory tree of a simulated disk, and the ordered list of directory changes that are not durable yet. */
 final class SimulatedTree {
@@ -111,18 +111,13 @@ final class SimulatedTree {
 
     /** Simulates an fsync of a directory: its pending changes become durable, along with the earlier changes that they depend on. */
     void commit(final SimulatedInode directory) {
-        final boolean[] chosen = new boolean[pending.size()];
-        for (int i = 0; i < chosen.length; i++) {
-            chosen[i] = pending.get(i).changesDirectory(directory);
-        }
-        commit(chosen);
+        commit(i -> pending.get(i).changesDirectory(directory));
     }
 
     /** Makes a random prefix of the pending changes durable, as a periodic journal commit would. */
     void commitPrefix(final SplittableRandom draw) {
-        final boolean[] chosen = new boolean[pending.size()];
-        Arrays.fill(chosen, 0, draw.nextInt(chosen.length + 1), true);
-        commit(chosen);
+        final int count = draw.nextInt(pending.size() + 1);
+        commit(i -> i < count);
     }
 
     /** Returns a deep copy of the tree, including file contents and pending changes. */
@@ -158,10 +153,6 @@ final class SimulatedTree {
     long usedBytes(final Path dir) {
         final SimulatedInode inode = find(dir);
         return inode == null ? 0 : usedBytes(inode, new IdentityHashMap<>());
-    }
-
-    void freeMemory() {
-        forEachContent(SimulatedContent::freeMemory);
     }
 
     /** Runs an action once for each file that has a directory entry, whether visible to the process or only on disk. */
@@ -208,16 +199,16 @@ final class SimulatedTree {
     private void commitRandomChanges(final SplittableRandom draw) {
         if (draw.nextBoolean()) {
             commitPrefix(draw);
-            return;
+        } else {
+            commit(i -> draw.nextInt(3) == 0);
         }
-        final boolean[] chosen = new boolean[pending.size()];
-        for (int i = 0; i < chosen.length; i++) {
-            chosen[i] = draw.nextInt(3) == 0;
-        }
-        commit(chosen);
     }
 
-    private void commit(final boolean[] chosen) {
+    private void commit(final IntPredicate isChosen) {
+        final boolean[] chosen = new boolean[pending.size()];
+        for (int i = 0; i < chosen.length; i++) {
+            chosen[i] = isChosen.test(i);
+        }
         final DirectoryChange[] changes = pending.toArray(new DirectoryChange[0]);
         int first = chosen.length;
         for (int i = chosen.length - 1; i >= 0; i--) {
