@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -200,31 +201,26 @@ final class StoreSnapshots {
 
     /** Blocks until the requested state is in a snapshot. The caller must not hold the lock of the {@link StorePages}. */
     void save(final StorePages.SnapshotMode need) {
-        runLocked(() -> {
-            finish();
-            if (begin(need)) {
-                finish();
-            }
-        });
+        saveIf(() -> true, need);
     }
 
     /** Finishes any snapshot in progress, then snapshots the current state if the cache is still full. */
     void saveIfFull() {
-        runLocked(() -> {
-            finish();
-            if (SharedCache.isFull() && begin(StorePages.SnapshotMode.CURRENT)) {
-                finish();
-            }
-        });
+        saveIf(SharedCache::isFull, StorePages.SnapshotMode.CURRENT);
     }
 
-    private void runLocked(final Runnable work) {
+    private void saveIf(final BooleanSupplier isNeeded, final StorePages.SnapshotMode need) {
         // Clear the interrupt flag for now, because it would close the file channel being written.
         final boolean isInterrupted = Thread.interrupted();
         lock.lock();
         try {
             if (!isClosed) {
-                runDespiteDamage(work);
+                runDespiteDamage(() -> {
+                    finish();
+                    if (isNeeded.getAsBoolean() && begin(need)) {
+                        finish();
+                    }
+                });
             }
         } catch (final RuntimeException ex) {
             throw new ProcessorStateException("Store " + pages.name() + " cannot write a snapshot: " + ex.getMessage(), ex);
