@@ -251,46 +251,28 @@ public final class CairnStores {
         }
     }
 
-    private static class Session implements SessionBytesStoreSupplier {
-        private final String name;
-        private final Layout layout;
-        private final long retentionMs;
+    private interface SessionSupplier extends SessionBytesStoreSupplier {
+        Layout layout();
 
-        Session(final String name, final Layout layout, final long retentionMs) {
-            this.name = name;
-            this.layout = layout;
-            this.retentionMs = retentionMs;
+        @Override
+        default SessionStore<Bytes, byte[]> get() {
+            return CairnSessionStore.create(name(), layout(), retentionPeriod());
         }
 
         @Override
-        public String name() {
-            return name;
+        default long segmentIntervalMs() {
+            return layout().intervalMs();
         }
 
         @Override
-        public SessionStore<Bytes, byte[]> get() {
-            return CairnSessionStore.create(name, layout, retentionMs);
-        }
-
-        @Override
-        public long segmentIntervalMs() {
-            return layout.intervalMs();
-        }
-
-        @Override
-        public long retentionPeriod() {
-            return retentionMs;
-        }
-
-        @Override
-        public String metricsScope() {
+        default String metricsScope() {
             return SESSION_SCOPE;
         }
     }
 
-    private static final class SessionWithHeaders extends Session implements HeadersBytesStoreSupplier {
-        SessionWithHeaders(final String name, final Layout layout, final long retentionMs) {
-            super(name, layout, retentionMs);
-        }
+    private record Session(String name, Layout layout, long retentionPeriod) implements SessionSupplier {
+    }
+
+    private record SessionWithHeaders(String name, Layout layout, long retentionPeriod) implements SessionSupplier, HeadersBytesStoreSupplier {
     }
 }

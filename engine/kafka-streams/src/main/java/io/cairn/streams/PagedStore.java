@@ -121,7 +121,7 @@ abstract class PagedStore implements StateStore {
         settings = StreamsSettings.fromConfig(context.appConfigs());
         changelogTopic = context instanceof InternalProcessorContext<?, ?> internal ? internal.changelogFor(name) : null;
         try {
-            snapshots = new StoreOpener(this, context.stateDir(), settings, changelogTopic).open();
+            snapshots = new StoreOpener(this, new StoreDirectory(context.stateDir().toPath(), name), settings, changelogTopic).open();
         } catch (final IOException | RuntimeException ex) {
             throw new ProcessorStateException("Store " + name + " cannot be opened: " + ex.getMessage(), ex);
         }

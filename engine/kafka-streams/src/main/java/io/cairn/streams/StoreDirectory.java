@@ -13,20 +13,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** Manages one store's files in its task directory, including files that a RocksDB store of the same name left there. */
-final class StoreDirectory {
-    private final StorageIo io = new MappedStorageIo();
-    private final Path taskDir;
-    private final String name;
-    private final Path storeDir;
-
+record StoreDirectory(StorageIo io, Path taskDir, String name, Path storeDir) {
     StoreDirectory(final Path taskDir, final String name) {
-        this.taskDir = taskDir;
-        this.name = name;
-        storeDir = taskDir.resolve("cairn").resolve(name);
-    }
-
-    StorageIo io() {
-        return io;
+        this(new MappedStorageIo(), taskDir, name, taskDir.resolve("cairn").resolve(name));
     }
 
     Path snapshots() {

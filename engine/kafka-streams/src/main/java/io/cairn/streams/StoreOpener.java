@@ -3,7 +3,6 @@ package io.cairn.streams;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,31 +10,18 @@ import java.util.List;
 /**
  * Opens a store and decides whether to use, migrate or discard its existing files. After a discard, Kafka Streams restores from the changelog. A
  * store without a changelog has no other copy, so its files are discarded only if they may contain an aborted transaction.
+ *
+ * @param changelogTopic null if the store has no changelog, or if its context does not expose the topic.
  */
-final class StoreOpener {
+record StoreOpener(PagedStore store, StoreDirectory directory, StreamsSettings settings, String changelogTopic) {
     private static final Logger LOG = LoggerFactory.getLogger(StoreOpener.class);
-
-    private final PagedStore store;
-    private final File taskDirectory;
-    private final StreamsSettings settings;
-    private final String changelogTopic;
-    private final StoreDirectory directory;
-
-    /** @param changelogTopic null if the store has no changelog, or if its context does not expose the topic. */
-    StoreOpener(final PagedStore store, final File taskDirectory, final StreamsSettings settings, final String changelogTopic) {
-        this.store = store;
-        this.taskDirectory = taskDirectory;
-        this.settings = settings;
-        this.changelogTopic = changelogTopic;
-        directory = new StoreDirectory(taskDirectory.toPath(), store.name());
-    }
 
     StoreSnapshots open() throws IOException {
         directory.deleteLeftovers();
         final List<Path> rocksDbFiles = directory.rocksDbFiles();
         if (changelogTopic != null) {
             // Remove the checkpointed offset before the data, so that a crash cannot leave an offset without its data.
-            CheckpointFile.removeEntries(taskDirectory, changelogTopic);
+            CheckpointFile.removeEntries(directory.taskDir().toFile(), changelogTopic);
             if (!rocksDbFiles.isEmpty()) {
                 LOG.info("Store {} was last kept in RocksDB: removing {} and restoring from the changelog", store.name(), rocksDbFiles);
                 directory.takeOverFromRocksDb(rocksDbFiles);
