@@ -36,6 +36,7 @@ final class RandomStreams {
         current = main;
     }
 
+    /** Returns the number of scheduled faults that fell due, including skipped ones. */
     int scheduledCount() {
         return scheduledCount;
     }

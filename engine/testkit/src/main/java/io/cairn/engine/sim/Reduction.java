@@ -1,11 +1,10 @@
 package io.cairn.engine.sim;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -43,18 +42,14 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
 
     private static Set<String> kindsOf(final Class<?> mix) {
         final Set<String> kinds = new LinkedHashSet<>();
-        addKinds(mix, kinds);
-        return kinds;
-    }
-
-    private static void addKinds(final Class<?> mix, final Set<String> kinds) {
         for (final RecordComponent component : mix.getRecordComponents()) {
             if (component.getType().isRecord()) {
-                addKinds(component.getType(), kinds);
+                kinds.addAll(kindsOf(component.getType()));
             } else if (!SHAPE_COMPONENTS.contains(component.getName())) {
                 kinds.add(kind(component.getName()));
             }
         }
+        return kinds;
     }
 
     /** Derives a fault kind's name from a record component; for example, {@code diskFaultMeanNs} becomes {@code disk-fault}. */
@@ -98,13 +93,8 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
         if (SHAPE_COMPONENTS.contains(component.getName()) || !without.contains(kind(component.getName()))) {
             return value;
         }
-        if (value instanceof Double) {
-            return 0.0;
-        }
-        if (value instanceof Long) {
-            return 0L;
-        }
-        return value instanceof Integer ? (Object)0 : (Object)false;
+        // The element of a new array is the zero of its type.
+        return Array.get(Array.newInstance(component.getType(), 1), 0);
     }
 
     /** Returns true if the scheduled fault with this number should be injected. */
@@ -158,26 +148,15 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     private String ranges() {
-        final List<String> ranges = new ArrayList<>();
-        int from = -1;
-        int last = -1;
+        final StringBuilder text = new StringBuilder();
         for (final int number : new TreeSet<>(skipped)) {
-            if (from >= 0 && number == last + 1) {
-                last = number;
-                continue;
+            if (!skipped.contains(number - 1)) {
+                text.append(text.isEmpty() ? "" : ",").append(number);
+            } else if (!skipped.contains(number + 1)) {
+                text.append('-').append(number);
             }
-            if (from >= 0) {
-                ranges.add(range(from, last));
-            }
-            from = number;
-            last = number;
         }
-        ranges.add(range(from, last));
-        return String.join(",", ranges);
-    }
-
-    private static String range(final int from, final int last) {
-        return from == last ? Integer.toString(from) : from + "-" + last;
+        return text.toString();
     }
 
     /**

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 
 /**
  * Shrinks a failing run to a minimal one that violates the same invariant. It removes kinds of fault, then clients, then time, then individual
@@ -117,10 +118,7 @@ final class Shrinker {
 
     private void shrinkClients() {
         int clients = 1;
-        while (clients < failure.clients && !isTimedOut()) {
-            if (shrinkTo(smallest.clients(clients))) {
-                return;
-            }
+        while (clients < failure.clients && !shrinkTo(smallest.clients(clients))) {
             clients *= 2;
         }
     }
@@ -135,12 +133,7 @@ final class Shrinker {
     }
 
     private void shrinkEvents() {
-        final List<Integer> there = new ArrayList<>();
-        for (int number = 1; number <= failure.events; number++) {
-            if (!smallest.skipped().contains(number)) {
-                there.add(number);
-            }
-        }
+        final List<Integer> there = IntStream.rangeClosed(1, failure.events).filter(number -> !smallest.skipped().contains(number)).boxed().toList();
         reduce(there, removed -> {
             final Set<Integer> skipped = new LinkedHashSet<>(smallest.skipped());
             skipped.addAll(removed);

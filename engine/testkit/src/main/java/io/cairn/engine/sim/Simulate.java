@@ -55,8 +55,7 @@ public final class Simulate {
 
     /** Runs one seed like {@link #failure(long)}, with the given kinds of fault disabled. */
     static String failure(final long seed, final Set<String> without) {
-        final AssertionError failure = new Simulation(seed, Reduction.NONE.withoutKinds(without)).tryRun();
-        return failure == null ? null : failure.getMessage();
+        return new Simulation(seed, Reduction.NONE.withoutKinds(without)).outcome().failure();
     }
 
     /** Injects each defect whose name matches, or all if the pattern is null, and prints the results. Returns true if each was caught. */

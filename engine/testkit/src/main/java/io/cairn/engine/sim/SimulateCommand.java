@@ -138,7 +138,7 @@ public final class SimulateCommand implements Callable<Integer> {
             simulation.simulatedNs() / 1e9, simulation.operationCount(), simulation.stepCount(), simulation.coverage());
         Reduction least = reduction;
         if (failure != null && shrinkSeconds > 0) {
-            final Shrinker shrinker = new Shrinker(less -> outcome(new Simulation(seed, less)), System::nanoTime, (long)(shrinkSeconds * 1e9));
+            final Shrinker shrinker = new Shrinker(less -> new Simulation(seed, less).outcome(), System::nanoTime, (long)(shrinkSeconds * 1e9));
             least = shrinker.shrink(reduction);
             out.println("reduced in " + shrinker.runCount() + " runs to\n  " + replay(seed, least) + "\n" + shrinker.failure());
         }
@@ -157,13 +157,6 @@ public final class SimulateCommand implements Callable<Integer> {
     /** Returns the command line that reproduces a run. */
     static String replay(final long seed, final Reduction reduction) {
         return "bench/bin/cairn-bench simulate --seed " + seed + reduction.options();
-    }
-
-    /** Runs a simulation and returns its result for the {@link Shrinker}. */
-    static Shrinker.Outcome outcome(final Simulation simulation) {
-        final AssertionError failure = simulation.tryRun();
-        final String message = failure == null ? null : failure.getMessage();
-        return new Shrinker.Outcome(message, simulation.simulatedNs(), simulation.scheduledCount(), simulation.clientCount());
     }
 
     private int runMany(final Reduction reduction) throws IOException, InterruptedException {

@@ -87,6 +87,12 @@ final class Simulation implements FeatureScenario.Host {
         }
     }
 
+    /** Runs the simulation for the {@link Shrinker}. */
+    Shrinker.Outcome outcome() {
+        final AssertionError failure = tryRun();
+        return new Shrinker.Outcome(failure == null ? null : failure.getMessage(), simulatedNs(), random.scheduledCount(), clients.size());
+    }
+
     private void runHistory(final long faultsNs) {
         faults.begin(cluster);
         final long untilNs = Math.min(timeline.nowNs() + cluster.mix.variant().shorten(faultsNs), reduction.untilNs());
@@ -187,15 +193,6 @@ final class Simulation implements FeatureScenario.Host {
     @Override
     public long simulatedNs() {
         return timeline.nowNs();
-    }
-
-    /** Returns the number of scheduled faults that fell due, including skipped ones. */
-    int scheduledCount() {
-        return random.scheduledCount();
-    }
-
-    int clientCount() {
-        return clients.size();
     }
 
     long stepCount() {

@@ -100,6 +100,6 @@ final class ShrinkerTest {
             }
         }).commands(random -> new byte[] {
             (byte)random.nextInt(Bank.ACCOUNTS), (byte)random.nextInt(Bank.ACCOUNTS), (byte)random.nextInt(50)});
-        return SimulateCommand.outcome(new Simulation(seed, new UserMachineUnderTest<>(bank), reduction));
+        return new Simulation(seed, new UserMachineUnderTest<>(bank), reduction).outcome();
     }
 }
