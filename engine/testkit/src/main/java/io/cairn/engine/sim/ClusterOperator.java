@@ -12,20 +12,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /** Changes the members of a healed cluster step by step, and runs the cluster while it waits. Single-threaded. */
-final class ClusterOperator {
+record ClusterOperator(SimulatedCluster cluster, List<SimulatedMember> members, Timeline timeline) {
     static final long STEP_MAX_NS = 5_000 * Timeline.MS;
 
     private static final int UNANSWERED = Integer.MIN_VALUE;
-
-    private final SimulatedCluster cluster;
-    private final List<SimulatedMember> members;
-    private final Timeline timeline;
-
-    ClusterOperator(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
-        this.cluster = cluster;
-        members = shared.members();
-        timeline = shared.timeline();
-    }
 
     /** Returns the members other than the leader that may leave the cluster; none if a member is damaged or gone. */
     List<SimulatedMember> removableMembers() {

@@ -34,16 +34,11 @@ import javax.tools.ToolProvider;
 /**
  * Mutation testing for the simulator. It compiles the source file that a {@link Defect} modifies in memory, loads the product with the mutated
  * classes in a new class loader, and runs seeds until one catches the defect. Production code needs no switches or hooks for this.
+ *
+ * @param root the repository's root directory, from which the sources are read.
  */
-final class Defects {
+record Defects(Path root) {
     private static final int THREADS = 2;
-
-    private final Path root;
-
-    /** @param root the repository's root directory, from which the sources are read. */
-    Defects(final Path root) {
-        this.root = root;
-    }
 
     /** A file manager that keeps the compiler's class files in memory. */
     private static final class Output extends ForwardingJavaFileManager<JavaFileManager> {

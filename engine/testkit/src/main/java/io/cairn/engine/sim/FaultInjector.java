@@ -36,7 +36,8 @@ final class FaultInjector {
     private final Bytes key = new Bytes();
     private final Bytes value = new Bytes();
     private boolean isStopped;
-    private long quietUntilNs;
+    /** Message-triggered faults are suppressed until this time. */
+    private final long quietUntilNs;
     private int pendingCrashId = NONE;
     private String pendingCrashReason;
     private boolean isPowerLossDue;
@@ -48,7 +49,9 @@ final class FaultInjector {
     private long healAtNs = Long.MAX_VALUE;
 
     FaultInjector(
-        final SimulatedCluster.Shared shared, final SimulatedCluster cluster, final SimulatedNetwork network, final SplittableRandom random) {
+        final SimulatedCluster.Shared shared, final SimulatedCluster cluster, final SimulatedNetwork network, final SplittableRandom random,
+        final long quietUntilNs) {
+        this.quietUntilNs = quietUntilNs;
         this.cluster = cluster;
         this.network = network;
         this.random = random;
@@ -72,11 +75,6 @@ final class FaultInjector {
 
     private boolean shouldInject(final double probability) {
         return !isStopped && pendingCrashId == NONE && probability > 0 && timeline.readClock() >= quietUntilNs && random.nextDouble() < probability;
-    }
-
-    /** Suppresses message-triggered faults until the given time. */
-    void quietUntil(final long ns) {
-        quietUntilNs = ns;
     }
 
     /**

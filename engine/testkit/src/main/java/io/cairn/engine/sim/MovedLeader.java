@@ -22,7 +22,7 @@ final class MovedLeader {
 
     MovedLeader(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
         this.cluster = cluster;
-        operator = new ClusterOperator(shared, cluster);
+        operator = new ClusterOperator(cluster, shared.members(), shared.timeline());
         members = shared.members();
         random = shared.random().current().split();
         coverage = shared.coverage();

@@ -24,7 +24,7 @@ final class SickLearner {
     private SimulatedMember learner;
 
     SickLearner(final SimulatedCluster.Shared shared, final SimulatedCluster cluster) {
-        operator = new ClusterOperator(shared, cluster);
+        operator = new ClusterOperator(cluster, shared.members(), shared.timeline());
         members = shared.members();
         timeline = shared.timeline();
         random = shared.random().current().split();

@@ -62,8 +62,7 @@ final class SimulatedCluster {
         invariants = new ClusterInvariants(members, mix, coverage);
         network = new SimulatedNetwork(all, mix, random.current().split(), timeline::readClock, coverage, this::onSent);
         network.quietUntil(reduction.fromNs());
-        injector = new FaultInjector(shared, this, network, random.current().split());
-        injector.quietUntil(reduction.fromNs());
+        injector = new FaultInjector(shared, this, network, random.current().split(), reduction.fromNs());
         partitions = new Partitions(members, network, mix, coverage, timeline::event);
         restartNs = new long[all];
         for (int id = 0; id < all; id++) {
