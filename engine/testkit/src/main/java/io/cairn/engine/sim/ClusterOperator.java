@@ -2,7 +2,6 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.cluster.membership.MemberChange;
-import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
@@ -72,19 +71,14 @@ record ClusterOperator(SimulatedCluster cluster, List<SimulatedMember> members, 
 
     /** Returns a member that believes it leads, or null. */
     SimulatedMember leader() {
-        for (final SimulatedMember member : members) {
-            if (member.isUp() && member.engine().isLeader()) {
-                return member;
-            }
-        }
-        return null;
+        return members.stream().filter(member -> member.isUp() && member.engine().isLeader()).findFirst().orElse(null);
     }
 
     Membership membership() {
-        return status(leader()).configuration().membership();
+        return membershipOf(leader());
     }
 
-    static MemberStatus status(final SimulatedMember member) {
-        return EngineAccess.control(member.engine()).status();
+    static Membership membershipOf(final SimulatedMember member) {
+        return EngineAccess.control(member.engine()).status().configuration().membership();
     }
 }

@@ -5,8 +5,8 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.raft.Membership;
 import io.cairn.fsm.page.DamagedPageException;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -46,30 +46,29 @@ final class FinalChecks {
     boolean runUntilSettled() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
         begin();
-        final long[] goal = new long[clients.size()];
-        for (int i = 0; i < goal.length; i++) {
-            goal[i] = clients.get(i).acknowledgedCount() + 5;
-        }
-        boolean isInTime = true;
-        while (isInTime && !haveClientsReached(goal)) {
-            isInTime = stepWithin(deadlineNs, "clients get no answers");
-        }
+        final long[] goal = clients.stream().mapToLong(client -> client.acknowledgedCount() + 5).toArray();
+        boolean isInTime = stepUntil(() -> haveClientsReached(goal), deadlineNs, "clients get no answers");
         clients.forEach(SimulatedClient::stop);
-        while (isInTime && !clients.stream().allMatch(SimulatedClient::isIdle)) {
-            isInTime = stepWithin(deadlineNs, "clients get no answers");
-        }
+        isInTime = isInTime && stepUntil(() -> clients.stream().allMatch(SimulatedClient::isIdle), deadlineNs, "clients get no answers");
         final long settledNs = deadlineNs + cluster.mix.replicationNs(logLagMax());
-        while (isInTime && !isSettled()) {
-            isInTime = stepWithin(settledNs, "members do not come to the same index and version");
-        }
+        isInTime = isInTime && stepUntil(this::isSettled, settledNs, "members do not come to the same index and version");
         // Restart in half of the runs: transient errors that harmed files show only after a restart, and those that harmed in-memory state show only
         // without one.
         if (isInTime && members.stream().anyMatch(member -> member.errors().hasHitDisk()) && shared.random().current().nextBoolean()) {
             restart(TransientErrors::hasHitDisk, Coverage.Event.RESTART_AFTER_ERRORS);
-            final long restartedNs = timeline.nowNs() + PROGRESS_MAX_NS;
-            do {
-                isInTime = stepWithin(restartedNs, "members do not recover from a restart after passing errors");
-            } while (isInTime && !isSettled());
+            return settleAgain(timeline.nowNs() + PROGRESS_MAX_NS, "members do not recover from a restart after passing errors");
+        }
+        return isInTime;
+    }
+
+    private boolean settleAgain(final long deadlineNs, final String otherwise) {
+        return stepWithin(deadlineNs, otherwise) && stepUntil(this::isSettled, deadlineNs, otherwise);
+    }
+
+    private boolean stepUntil(final BooleanSupplier isDone, final long deadlineNs, final String otherwise) {
+        boolean isInTime = true;
+        while (isInTime && !isDone.getAsBoolean()) {
+            isInTime = stepWithin(deadlineNs, otherwise);
         }
         return isInTime;
     }
@@ -141,16 +140,11 @@ final class FinalChecks {
     /** Returns the members that must converge: those in the leader's configuration that are not permanently down. */
     private List<SimulatedMember> survivors() {
         final SimulatedMember leading = members.get(cluster.leader());
-        final List<SimulatedMember> survivors = new ArrayList<>();
-        if (leading.isUp() && leading.engine().isLeader()) {
-            final Membership membership = EngineAccess.control(leading.engine()).status().configuration().membership();
-            for (final SimulatedMember member : members) {
-                if (membership.isMember(member.id()) && !cluster.isPermanentlyDown(member.id())) {
-                    survivors.add(member);
-                }
-            }
+        if (!leading.isUp() || !leading.engine().isLeader()) {
+            return List.of();
         }
-        return survivors;
+        final Membership membership = ClusterOperator.membershipOf(leading);
+        return members.stream().filter(member -> membership.isMember(member.id()) && !cluster.isPermanentlyDown(member.id())).toList();
     }
 
     private boolean isSettled() {
@@ -178,8 +172,7 @@ final class FinalChecks {
      */
     void verify() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
-        boolean isInTime = true;
-        while (isInTime) {
+        do {
             try {
                 compareStates();
                 return;
@@ -187,10 +180,7 @@ final class FinalChecks {
                 members.stream().filter(member -> member.isUp() && EngineAccess.isRebuilding(member.engine())).findFirst().orElseThrow(() -> ex)
                     .requireExplained(ex);
             }
-            do {
-                isInTime = stepWithin(deadlineNs, "a member does not recover from a damaged page");
-            } while (isInTime && !isSettled());
-        }
+        } while (settleAgain(deadlineNs, "a member does not recover from a damaged page"));
     }
 
     private static int leakedPages(final SimulatedMember member) {
@@ -234,7 +224,7 @@ final class FinalChecks {
                     throw new AssertionError("member " + member.id() + " has " + leaked + " live pages that nothing reaches");
                 }
                 timeline.runBlocking(member::closeAndVerify);
-                final int handles = member.openHandleCount();
+                final int handles = member.disk().openHandles();
                 if (handles != 0) {
                     throw new AssertionError("member " + member.id() + " closed and left " + handles + " files, regions and locks open");
                 }

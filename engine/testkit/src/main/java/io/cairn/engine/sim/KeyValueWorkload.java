@@ -41,9 +41,6 @@ final class KeyValueWorkload implements Workload {
     private final KeyValueCommands commands = new KeyValueCommands();
     private final KeyValueReplies replies = new KeyValueReplies();
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[16]);
-    private final Bytes keyBytes = new Bytes();
-    private final Bytes expectedBytes = new Bytes();
-    private final Bytes valueBytes = new Bytes();
 
     private boolean isOnExpiringKey;
     private Operation.Kind kind;
@@ -121,17 +118,10 @@ final class KeyValueWorkload implements Workload {
     public int encode(final MutableDirectBuffer command) {
         final int keyLength = key.putStringWithoutLengthAscii(0, keyText);
         return switch (kind) {
-            case PUT -> {
-                final UnsafeBuffer bytes = bytes(value);
-                yield commands.encodePut(command, 0, 0, key, 0, keyLength, bytes, 0, bytes.capacity(), isOnExpiringKey ? expiringKey.ttlMs() : 0);
-            }
-            case CAS -> {
-                keyBytes.wrap(key, 0, keyLength);
-                final UnsafeBuffer from = bytes(expected);
-                final UnsafeBuffer to = bytes(value);
-                yield commands.encodeCompareAndSet(command, 0, 0, keyBytes, expectedBytes.wrap(from, 0, from.capacity()),
-                    valueBytes.wrap(to, 0, to.capacity()), 0);
-            }
+            case PUT ->
+                commands.encodePut(command, 0, 0, key, 0, keyLength, bytes(value), 0, value.length(), isOnExpiringKey ? expiringKey.ttlMs() : 0);
+            case CAS -> commands.encodeCompareAndSet(command, 0, 0, new Bytes().wrap(key, 0, keyLength),
+                new Bytes().wrap(bytes(expected), 0, expected.length()), new Bytes().wrap(bytes(value), 0, value.length()), 0);
             case DELETE -> commands.encodeDelete(command, 0, 0, key, 0, keyLength);
             case INCR -> commands.encodeIncrement(command, 0, 0, key, 0, keyLength, 1);
             default -> commands.encodeGet(command, 0, 0, key, 0, keyLength);
@@ -163,8 +153,7 @@ final class KeyValueWorkload implements Workload {
                 lastSeen = keyText.startsWith("k") && result != null ? result : lastSeen;
             }
             case INCR -> result = Long.toString(replies.wrap(buffer, offset, length).number());
-            case CAS -> success = status == ApplyStatus.OK;
-            case DELETE -> success = status == ApplyStatus.OK;
+            case CAS, DELETE -> success = status == ApplyStatus.OK;
             default -> {
                 lastSeen = keyText.startsWith("k") ? value : lastSeen;
                 isWritten = keyText.startsWith("o");

@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -99,7 +98,7 @@ final class ReaderChecker {
         final String context = "; a writable open " + writer + "; after a crash" + (damage == null ? "" : ", " + damage);
 
         final boolean isLogDamaged = writer.warnings.stream().anyMatch(warning -> warning.startsWith(WAL.toString())) ||
-            Stream.iterate(writer.refusal, Objects::nonNull, Throwable::getCause).anyMatch(WalException.class::isInstance);
+            SimulatedMember.hasCause(writer.refusal, WalException.class::isInstance);
         if (isLogDamaged ? verification.isGood() : isSound && !verification.isGood()) {
             throw new AssertionError("a reader differs from a writable open: wal verify finds " + verification.findings() + context);
         }

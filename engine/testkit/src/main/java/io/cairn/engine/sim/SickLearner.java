@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.cluster.membership.MemberChange;
 
 import java.util.List;
@@ -108,7 +109,7 @@ final class SickLearner {
     }
 
     private long term() {
-        return ClusterOperator.status(operator.leader()).term();
+        return EngineAccess.control(operator.leader().engine()).status().term();
     }
 
     private boolean isVoter() {

@@ -65,7 +65,7 @@ final class SickMinority {
     /** Runs the check. Returns false if no member can be spared; otherwise the caller must let the cluster converge again. */
     boolean check() {
         final SimulatedMember leader = members.get(cluster.leader());
-        final Membership membership = membershipOf(leader);
+        final Membership membership = ClusterOperator.membershipOf(leader);
         for (int i = 0; i < members.size(); i++) {
             final int id = i == 0 && random.nextInt(4) > 0 ? leader.id() : random.nextInt(members.size());
             if (membership.isMember(id) && members.get(id).isUp() && !isSick(id) && hasHealthyMajority(membership, sickMask | 1L << id)) {
@@ -217,13 +217,9 @@ final class SickMinority {
     }
 
     private Membership newestMembership() {
-        return membershipOf(members.stream().filter(SimulatedMember::isUp).max(
+        return ClusterOperator.membershipOf(members.stream().filter(SimulatedMember::isUp).max(
             Comparator.comparingLong((final SimulatedMember member) -> EngineAccess.log(member.engine()).lastTerm())
                 .thenComparingLong(member -> member.engine().appendedIndex())).orElseThrow());
-    }
-
-    private static Membership membershipOf(final SimulatedMember member) {
-        return EngineAccess.control(member.engine()).status().configuration().membership();
     }
 
     /**

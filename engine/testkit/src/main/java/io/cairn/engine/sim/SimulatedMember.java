@@ -10,7 +10,6 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.ClockFile;
-import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.FaultPlan;
@@ -24,6 +23,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * One simulated member: the production engine on a simulated disk with simulated clocks, and the faults that can be injected into it.
@@ -189,8 +189,8 @@ final class SimulatedMember {
         coverage.add(Coverage.Event.DAMAGE_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
     }
 
-    /** Rethrows the exception unless injected damage or read errors explain it. In that case the member is now rebuilding its state. */
-    void requireExplained(final DamagedPageException failure) {
+    /** Rethrows the exception unless injected damage or read errors explain it. After a damaged page, the member is now rebuilding its state. */
+    void requireExplained(final RuntimeException failure) {
         if (!isDamaged && !errors.hasHitProcess()) {
             throw failure;
         }
@@ -380,12 +380,8 @@ final class SimulatedMember {
 
     /** Returns true if the member stopped because it detected injected disk damage. The simulated operator then replaces the disk. */
     private boolean isStopOnDamage(final Throwable failure) {
-        for (Throwable cause = failure; mayStopOnDamage() && cause != null; cause = cause.getCause()) {
-            if (cause instanceof WalException || cause instanceof SnapshotException || cause instanceof StorageException) {
-                return true;
-            }
-        }
-        return false;
+        return mayStopOnDamage() &&
+            hasCause(failure, cause -> cause instanceof WalException || cause instanceof SnapshotException || cause instanceof StorageException);
     }
 
     /** Runs one duty cycle of one agent, and returns the amount of work done. */
@@ -444,9 +440,7 @@ final class SimulatedMember {
                 stream = engine.subscribe(engine.firstIndex());
             }
         } catch (final WalException | EngineException ex) {
-            if (!isDamaged && !errors.hasHitProcess()) {
-                throw ex;
-            }
+            requireExplained(ex);
             // The stream was the first to read a damaged entry. Resume after that entry.
             final long next = stream.nextIndex() + 1;
             stream.close();
@@ -465,13 +459,12 @@ final class SimulatedMember {
     }
 
     private boolean isExpected(final Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            final boolean isInjectedDiskError = mayFail && (cause instanceof StorageException || isFullDisk(cause));
-            if (cause instanceof SimulatedCrash || isInjectedDiskError) {
-                return true;
-            }
-        }
-        return errors.explains(failure);
+        final boolean isInjectedDiskError = mayFail && hasCause(failure, cause -> cause instanceof StorageException || isFullDisk(cause));
+        return isInjectedDiskError || hasCause(failure, SimulatedCrash.class::isInstance) || errors.explains(failure);
+    }
+
+    static boolean hasCause(final Throwable failure, final Predicate<Throwable> test) {
+        return failure != null && (test.test(failure) || hasCause(failure.getCause(), test));
     }
 
     /** Returns true if startup failed because a full disk had no room for the log's first segment. The member is restarted later. */
@@ -498,9 +491,7 @@ final class SimulatedMember {
     /** Shuts the member down cleanly, although an injected fault may still interrupt the shutdown. */
     void close() {
         final StorageEngine closing = engine;
-        readCounters();
-        engine = null;
-        stream = null;
+        abandon();
         try {
             runWithIoErrors(closing::close);
             coverage.add(Coverage.Event.ORDERLY_CLOSE);
@@ -522,16 +513,14 @@ final class SimulatedMember {
 
     void crashNow() {
         coverage.add(Coverage.Event.CRASH_DURING_CLEANING, engine != null && EngineAccess.snapshots(engine).upkeep().copyingBytes() > 0 ? 1 : 0);
-        readCounters();
-        engine = null;
-        stream = null;
+        abandon();
         network.disconnect(id);
         coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS : Coverage.Event.PROCESS_CRASH);
         coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS_ON_A_FULL_VOLUME : Coverage.Event.CRASH_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
         replaceDisk();
     }
 
-    /** Drops the engine at the end of a simulation. It runs no checks, so that a second failure cannot hide the first. */
+    /** Drops the engine. It runs no checks, so that at the end of a simulation a second failure cannot hide the first. */
     void abandon() {
         readCounters();
         engine = null;
@@ -566,7 +555,7 @@ final class SimulatedMember {
         final boolean isFullNow = random.nextBoolean();
         final int[] seen = new int[1];
         mayFail = true;
-        final FaultPlan plan = (number, operation, path) -> {
+        diskFault = (number, operation, path) -> {
             final boolean isSync = operation == SimulatedOperation.FORCE || operation == SimulatedOperation.FORCE_RANGE;
             final boolean isIt = switch (choice) {
                 case 0 -> isSync;
@@ -586,7 +575,6 @@ final class SimulatedMember {
             }
             return isFullNow ? StorageException.Kind.NO_SPACE : StorageException.Kind.IO;
         };
-        diskFault = plan;
     }
 
     /** Shrinks the disk so that almost no free space remains, until {@link #freeDisk} is called. */
@@ -667,11 +655,6 @@ final class SimulatedMember {
 
     SimulatedStorageIo disk() {
         return disk;
-    }
-
-    /** Returns the number of files, mappings and locks that are still open on the member's disk. */
-    int openHandleCount() {
-        return disk.openHandles();
     }
 
     /** Ends all disk faults of this member. Existing damage remains. */
