@@ -21,16 +21,16 @@ final class FaultSchedule {
     private final SplittableRandom schedule;
     private SimulatedCluster cluster;
     private FaultMix mix;
-    private long partitionAtNs;
-    private long crashAtNs;
-    private long pauseAtNs;
-    private long clockFaultAtNs;
-    private long diskFaultAtNs;
-    private long diskFullAtNs;
-    private long memberChangeAtNs;
-    private long errorsAtNs;
-    private long hangAtNs;
-    private long upgradeAtNs;
+    private final Timer partitionTimer = new Timer();
+    private final Timer crashTimer = new Timer();
+    private final Timer pauseTimer = new Timer();
+    private final Timer clockFaultTimer = new Timer();
+    private final Timer diskFaultTimer = new Timer();
+    private final Timer diskFullTimer = new Timer();
+    private final Timer memberChangeTimer = new Timer();
+    private final Timer errorsTimer = new Timer();
+    private final Timer hangTimer = new Timer();
+    private final Timer upgradeTimer = new Timer();
     private long moveAtNs;
     private long snapshotMessages;
 
@@ -46,47 +46,34 @@ final class FaultSchedule {
     void begin(final SimulatedCluster target) {
         cluster = target;
         mix = target.mix;
-        partitionAtNs = nextFaultNs(mix.partitionMeanNs());
-        crashAtNs = nextFaultNs(mix.crashMeanNs());
-        pauseAtNs = nextFaultNs(mix.pauseMeanNs());
-        clockFaultAtNs = nextFaultNs(mix.clockMeanNs());
-        diskFaultAtNs = nextFaultNs(mix.diskFaultMeanNs());
-        diskFullAtNs = nextFaultNs(mix.fullMeanNs());
-        memberChangeAtNs = nextFaultNs(mix.changeMeanNs());
-        errorsAtNs = nextFaultNs(mix.variant().passingErrorMeanNs());
-        hangAtNs = nextFaultNs(mix.variant().isSickDisk() ? HANG_MEAN_NS : 0);
-        upgradeAtNs = nextFaultNs(mix.variant().isUpgrade() ? UPGRADE_MEAN_NS : 0);
+        partitionTimer.schedule(mix.partitionMeanNs());
+        crashTimer.schedule(mix.crashMeanNs());
+        pauseTimer.schedule(mix.pauseMeanNs());
+        clockFaultTimer.schedule(mix.clockMeanNs());
+        diskFaultTimer.schedule(mix.diskFaultMeanNs());
+        diskFullTimer.schedule(mix.fullMeanNs());
+        memberChangeTimer.schedule(mix.changeMeanNs());
+        errorsTimer.schedule(mix.variant().passingErrorMeanNs());
+        hangTimer.schedule(mix.variant().isSickDisk() ? HANG_MEAN_NS : 0);
+        upgradeTimer.schedule(mix.variant().isUpgrade() ? UPGRADE_MEAN_NS : 0);
         moveAtNs = mix.variant().isMoving() && mix.changeMeanNs() > 0 ? timeline.nowNs() : Long.MAX_VALUE;
     }
 
     void injectDueFaults() {
-        if (timeline.nowNs() >= partitionAtNs) {
-            partitionAtNs = nextFaultNs(mix.partitionMeanNs());
-            if (cluster.beginFault()) {
-                partitionAtNs = Math.max(partitionAtNs, timeline.nowNs() + cluster.partitions.repartition(random.current(), cluster::leader));
-            }
+        if (partitionTimer.fires(mix.partitionMeanNs()) && cluster.beginFault()) {
+            partitionTimer.atNs = Math.max(partitionTimer.atNs, timeline.nowNs() + cluster.partitions.repartition(random.current(), cluster::leader));
         }
-        if (timeline.nowNs() >= crashAtNs) {
-            crashAtNs = nextFaultNs(mix.crashMeanNs());
-            if (cluster.beginFault()) {
-                crash();
-            }
+        if (crashTimer.fires(mix.crashMeanNs()) && cluster.beginFault()) {
+            crash();
         }
-        if (timeline.nowNs() >= pauseAtNs) {
-            pauseAtNs = nextFaultNs(mix.pauseMeanNs());
-            if (cluster.beginFault()) {
-                pause();
-            }
+        if (pauseTimer.fires(mix.pauseMeanNs()) && cluster.beginFault()) {
+            pause();
         }
-        if (timeline.nowNs() >= clockFaultAtNs) {
-            clockFaultAtNs = nextFaultNs(mix.clockMeanNs());
-            if (cluster.beginFault()) {
-                final long byMs = Math.max(1, mix.clocks().wallStep());
-                randomMember().clocks().step(random.current().nextLong(-byMs, byMs));
-            }
+        if (clockFaultTimer.fires(mix.clockMeanNs()) && cluster.beginFault()) {
+            final long byMs = Math.max(1, mix.clocks().wallStep());
+            randomMember().clocks().step(random.current().nextLong(-byMs, byMs));
         }
-        if (timeline.nowNs() >= diskFaultAtNs) {
-            diskFaultAtNs = nextFaultNs(mix.diskFaultMeanNs());
+        if (diskFaultTimer.fires(mix.diskFaultMeanNs())) {
             final boolean isDue = cluster.beginFault();
             final int id = random.current().nextInt(members.size());
             if (isDue && members.get(id).isUp()) {
@@ -111,30 +98,21 @@ final class FaultSchedule {
     }
 
     private void injectFaultsOfVariant() {
-        if (timeline.nowNs() >= errorsAtNs) {
-            errorsAtNs = nextFaultNs(mix.variant().passingErrorMeanNs());
-            if (cluster.beginFault()) {
-                beginErrors(random.current());
-            }
+        if (errorsTimer.fires(mix.variant().passingErrorMeanNs()) && cluster.beginFault()) {
+            beginErrors(random.current());
         }
-        if (timeline.nowNs() >= upgradeAtNs) {
-            upgradeAtNs = nextFaultNs(UPGRADE_MEAN_NS / members.size());
-            if (cluster.beginFault()) {
-                cluster.upgrade(randomMember());
-            }
+        if (upgradeTimer.fires(UPGRADE_MEAN_NS / members.size()) && cluster.beginFault()) {
+            cluster.upgrade(randomMember());
         }
         if (timeline.nowNs() >= moveAtNs) {
             moveAtNs = timeline.nowNs() + MOVE_INTERVAL_NS;
             moveRemovedMember();
         }
-        if (timeline.nowNs() >= hangAtNs) {
-            hangAtNs = nextFaultNs(HANG_MEAN_NS);
-            if (cluster.beginFault()) {
-                final int id = victim();
-                final long forNs = random.current().nextLong(2 * HANG_MEAN_NS);
-                members.get(id).hooks().block(random.current().nextBoolean() ? MemberHooks.SYNCER : MemberHooks.WRITING_AGENTS, forNs);
-                timeline.event("the disk of member " + id + " hangs for " + forNs / Timeline.MS + " ms");
-            }
+        if (hangTimer.fires(HANG_MEAN_NS) && cluster.beginFault()) {
+            final int id = victim();
+            final long forNs = random.current().nextLong(2 * HANG_MEAN_NS);
+            members.get(id).hooks().block(random.current().nextBoolean() ? MemberHooks.SYNCER : MemberHooks.WRITING_AGENTS, forNs);
+            timeline.event("the disk of member " + id + " hangs for " + forNs / Timeline.MS + " ms");
         }
     }
 
@@ -169,14 +147,10 @@ final class FaultSchedule {
 
     private void fillDisksAndChangeMembers() {
         cluster.checkBootstrap();
-        if (timeline.nowNs() >= diskFullAtNs) {
-            diskFullAtNs = nextFaultNs(mix.fullMeanNs());
-            if (cluster.beginFault()) {
-                toggleFullDisk(randomMember());
-            }
+        if (diskFullTimer.fires(mix.fullMeanNs()) && cluster.beginFault()) {
+            toggleFullDisk(randomMember());
         }
-        if (timeline.nowNs() >= memberChangeAtNs) {
-            memberChangeAtNs = nextFaultNs(mix.changeMeanNs());
+        if (memberChangeTimer.fires(mix.changeMeanNs())) {
             final boolean isDue = cluster.beginFault();
             final int id = cluster.leader();
             if (isDue && cluster.isBootstrapped() && members.get(id).isAwake() && members.get(id).engine().isServing()) {
@@ -228,7 +202,20 @@ final class FaultSchedule {
         }
     }
 
-    private long nextFaultNs(final long meanNs) {
-        return meanNs == 0 ? Long.MAX_VALUE : timeline.nowNs() + 1 + schedule.nextLong(2 * meanNs);
+    /** The time of the next fault of one kind. A mean interval of 0 disables it. */
+    private final class Timer {
+        private long atNs;
+
+        void schedule(final long meanNs) {
+            atNs = meanNs == 0 ? Long.MAX_VALUE : timeline.nowNs() + 1 + schedule.nextLong(2 * meanNs);
+        }
+
+        boolean fires(final long nextMeanNs) {
+            final boolean isDue = timeline.nowNs() >= atNs;
+            if (isDue) {
+                schedule(nextMeanNs);
+            }
+            return isDue;
+        }
     }
 }
