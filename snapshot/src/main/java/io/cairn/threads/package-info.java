@@ -1,2 +1,2 @@
-/** Keeps virtual threads from blocking the engine. Internal. */
+/** Creating and awaiting background threads, and pinning virtual threads. This package is internal. */
 package io.cairn.threads;

@@ -7,8 +7,7 @@ import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.events.ApiEvents;
-import io.cairn.engine.pipeline.link.ThreadEnd;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import io.cairn.wal.io.DirectoryLock;
 import org.agrona.CloseHelper;
 
@@ -198,8 +197,8 @@ public final class BackupFollower implements AutoCloseable {
         // An interrupt would close the file channels.
         boolean isInterrupted = Thread.interrupted();
         try {
-            ThreadEnd.await(snapshotThread);
-            ThreadEnd.await(logThread);
+            Threads.joinUninterruptibly(snapshotThread);
+            Threads.joinUninterruptibly(logThread);
             isInterrupted |= Thread.interrupted();
             if (failure == null) {
                 follower.catchUp(this::addSnapshot);

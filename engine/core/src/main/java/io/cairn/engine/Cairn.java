@@ -20,7 +20,7 @@ import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.NodeSettings;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 

@@ -1,6 +1,6 @@
 package io.cairn.engine;
 
-import io.cairn.engine.pipeline.link.ThreadEnd;
+import io.cairn.threads.Threads;
 import io.cairn.wal.io.PosixMemory;
 
 import java.io.IOException;
@@ -65,6 +65,6 @@ final class ClassPreloader extends Thread {
     /** Ends the thread after its current class, so that it does not outlive the launch. */
     void stopLoading() {
         isStopped = true;
-        ThreadEnd.await(this);
+        Threads.joinUninterruptibly(this);
     }
 }

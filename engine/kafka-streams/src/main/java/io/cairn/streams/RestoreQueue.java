@@ -1,5 +1,6 @@
 package io.cairn.streams;
 
+import io.cairn.threads.Threads;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 
 import java.time.Duration;
@@ -23,7 +24,7 @@ final class RestoreQueue {
     private static final int BATCHES_MAX = 2;
     private static final int THREADS_MAX = Runtime.getRuntime().availableProcessors() - 1;
     private static final Executor THREADS = THREADS_MAX == 0 ? Runnable::run :
-        new ThreadPoolExecutor(0, THREADS_MAX, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), RestoreQueue::newThread);
+        new ThreadPoolExecutor(0, THREADS_MAX, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), work -> Threads.daemon(work, "cairn-streams-restore"));
 
     /** The unfinished batches. The head of the queue is the batch being applied. */
     private final Queue<Runnable> batches = new ArrayDeque<>();
@@ -35,12 +36,6 @@ final class RestoreQueue {
     RestoreQueue(final String store, final Duration waitMax) {
         this.store = store;
         this.waitMax = waitMax;
-    }
-
-    private static Thread newThread(final Runnable work) {
-        final Thread thread = new Thread(work, "cairn-streams-restore");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** Queues a batch, blocking while the queue is full. The batch must not throw. */
@@ -96,9 +91,7 @@ final class RestoreQueue {
                 isInterrupted = true;
             }
         }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.keepInterrupt(isInterrupted);
         if (applied < count) {
             throw new ProcessorStateException(
                 "Store " + store + " has not applied its restored records within " + waitMax.toSeconds() + " s: check the disk of state.dir");

@@ -1,5 +1,7 @@
 package io.cairn.streams;
 
+import io.cairn.threads.Threads;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,9 +27,7 @@ final class SnapshotThread implements Runnable {
     static void add(final StoreSnapshots store) {
         synchronized (STORES) {
             if (!isRunning) {
-                final Thread thread = new Thread(new SnapshotThread(), "cairn-streams-snapshots");
-                thread.setDaemon(true);
-                thread.start();
+                Threads.daemon(new SnapshotThread(), "cairn-streams-snapshots").start();
                 isRunning = true;
             }
             STORES.add(store);

@@ -9,6 +9,7 @@ import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.threads.Threads;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -226,9 +227,7 @@ final class StoreSnapshots {
             throw new ProcessorStateException("Store " + pages.name() + " cannot write a snapshot: " + ex.getMessage(), ex);
         } finally {
             lock.unlock();
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.keepInterrupt(isInterrupted);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.threads.Threads;
 import io.cairn.threads.VirtualThreads;
 
 import java.util.concurrent.TimeUnit;
@@ -79,8 +80,6 @@ final class MissThrottle {
             isInterrupted |= Thread.interrupted();
             LockSupport.parkNanos(this, pauseNs);
         }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Threads.keepInterrupt(isInterrupted);
     }
 }

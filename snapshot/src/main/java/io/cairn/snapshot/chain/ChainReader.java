@@ -3,12 +3,14 @@ package io.cairn.snapshot.chain;
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageRecord;
+import io.cairn.threads.Threads;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import org.agrona.BufferUtil;
 import org.agrona.LangUtil;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
@@ -68,14 +70,13 @@ public final class ChainReader {
         for (int i = 0; i < others.length; i++) {
             final int from = (int)((long)pageCount * (i + 1) / threads);
             final int to = (int)((long)pageCount * (i + 2) / threads);
-            others[i] = new Thread(() -> {
+            others[i] = Threads.daemon(() -> {
                 try {
                     readPart(element, from, to);
                 } catch (final RuntimeException | Error e) {
                     failure.compareAndSet(null, e);
                 }
             }, "cairn-snapshot-reader-" + (i + 1));
-            others[i].setDaemon(true);
         }
         try {
             for (final Thread other : others) {
@@ -83,27 +84,11 @@ public final class ChainReader {
             }
             readPart(element, 0, (int)((long)pageCount / threads));
         } finally {
-            join(others);
+            // The threads write to the arena until they end.
+            Arrays.stream(others).forEach(Threads::joinUninterruptibly);
         }
         if (failure.get() != null) {
             LangUtil.rethrowUnchecked(failure.get());
-        }
-    }
-
-    /** Waits for all threads even if interrupted, because they are still writing to the arena. */
-    private static void join(final Thread[] threads) {
-        boolean interrupted = false;
-        for (final Thread thread : threads) {
-            while (thread.isAlive()) {
-                try {
-                    thread.join();
-                } catch (final InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.sort;
 
+import io.cairn.threads.Threads;
 import org.agrona.LangUtil;
 
 import java.util.ArrayDeque;
@@ -21,11 +22,8 @@ final class TaskQueue {
     private final ArrayDeque<CompletableFuture<Void>> tasks = new ArrayDeque<>();
 
     TaskQueue(final String threadName, final boolean hasThread) {
-        executor = !hasThread ? null : new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), work -> {
-            final Thread thread = new Thread(work, threadName);
-            thread.setDaemon(true);
-            return thread;
-        });
+        executor = !hasThread ? null :
+            new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), work -> Threads.daemon(work, threadName));
     }
 
     void add(final Runnable task) {

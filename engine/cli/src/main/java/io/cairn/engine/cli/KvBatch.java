@@ -8,6 +8,7 @@ import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.SessionIdentity;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
+import io.cairn.threads.Threads;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.concurrent.IdleStrategy;
@@ -89,9 +90,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
     }
 
     void run() {
-        final Thread reader = new Thread(this::read, "cairn-batch-input");
-        reader.setDaemon(true);
-        reader.start();
+        Threads.daemon(this::read, "cairn-batch-input").start();
         while (!isInputEnded || head < tail) {
             isInterrupted = console.interruption().isRequested();
             isInputEnded |= isInterrupted;

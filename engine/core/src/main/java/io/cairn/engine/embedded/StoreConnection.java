@@ -4,6 +4,7 @@ import io.cairn.engine.pipeline.link.Backoff;
 import io.cairn.engine.pipeline.link.CycleArbiter;
 import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.fsm.jit.Outlined;
+import io.cairn.threads.Threads;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -246,9 +247,7 @@ final class StoreConnection {
             }
             return !isInterrupted;
         } finally {
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+            Threads.keepInterrupt(isInterrupted);
             if (isInterrupted && call.isBlocking()) {
                 client.wakeEngine();
             }

@@ -1,6 +1,6 @@
 package io.cairn.engine.lease;
 
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;

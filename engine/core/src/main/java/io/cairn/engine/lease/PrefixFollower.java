@@ -7,7 +7,7 @@ import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.RowIterator;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,10 +4,9 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.link.DiskHolders;
 import io.cairn.engine.pipeline.link.EngineFailure;
-import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import io.cairn.wal.io.MappedStorageIo;
 
 import java.nio.file.Path;
@@ -71,7 +70,7 @@ final class DiskSampler {
         if (thread != null) {
             isRunning = false;
             LockSupport.unpark(thread);
-            ThreadEnd.await(thread);
+            Threads.joinUninterruptibly(thread);
             thread = null;
         }
     }

@@ -16,7 +16,6 @@ import io.cairn.engine.pipeline.clock.ClockNotice;
 import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PipelineCounts;
-import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.status.AgentKind;
 import io.cairn.engine.status.EngineCounter;
@@ -29,7 +28,6 @@ import io.cairn.engine.status.layout.HistogramRegion;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.thread.Threads;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
@@ -39,6 +37,7 @@ import io.cairn.snapshot.plan.Reason;
 import io.cairn.telemetry.FlightRecording;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.MissTimes;
+import io.cairn.threads.Threads;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
@@ -426,7 +425,7 @@ public final class EngineMonitor implements AutoCloseable {
     private void stopSampler() {
         if (sampler != null) {
             LockSupport.unpark(sampler);
-            ThreadEnd.await(sampler);
+            Threads.joinUninterruptibly(sampler);
             // Drop the reference, because a terminated thread still retains its context class loader. This also keeps a second close from writing to
             // the unmapped counters.
             sampler = null;

@@ -2,7 +2,7 @@ package io.cairn.engine.pipeline;
 
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.EngineFailure;
-import io.cairn.engine.pipeline.link.ThreadEnd;
+import io.cairn.threads.Threads;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;
 import org.agrona.concurrent.IdleStrategy;
@@ -45,7 +45,7 @@ final class AgentThread implements Runnable {
         thread.setName(agent.roleName());
         thread.setPriority(priority);
         // Returns at once, as the thread has not started. It loads the class that stop() needs, which would fail on a full heap.
-        ThreadEnd.await(thread);
+        Threads.joinUninterruptibly(thread);
         thread.start();
     }
 
@@ -90,7 +90,7 @@ final class AgentThread implements Runnable {
     void stop() {
         isStopping = true;
         LockSupport.unpark(thread);
-        ThreadEnd.await(thread);
+        Threads.joinUninterruptibly(thread);
     }
 
     boolean isCurrent() {

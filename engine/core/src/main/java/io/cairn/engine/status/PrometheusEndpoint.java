@@ -1,6 +1,6 @@
 package io.cairn.engine.status;
 
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.status.CountersReader;
 

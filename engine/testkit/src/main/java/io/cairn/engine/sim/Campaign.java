@@ -1,5 +1,7 @@
 package io.cairn.engine.sim;
 
+import io.cairn.threads.Threads;
+
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -73,8 +75,7 @@ final class Campaign {
     Campaign run(final Runnable progress) throws InterruptedException {
         final List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < workers; i++) {
-            final Thread thread = new Thread(this::work, "simulation-" + i);
-            thread.setDaemon(true);
+            final Thread thread = Threads.daemon(this::work, "simulation-" + i);
             threads.add(thread);
             thread.start();
         }

@@ -12,7 +12,7 @@ import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.AdmissionControl;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;

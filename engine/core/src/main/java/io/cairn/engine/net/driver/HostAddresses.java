@@ -1,7 +1,7 @@
 package io.cairn.engine.net.driver;
 
 import io.cairn.engine.net.Endpoints;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import org.agrona.concurrent.NanoClock;
 
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.cairn.engine.net.tls;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import org.agrona.concurrent.EpochClock;
 
 import java.security.cert.X509Certificate;

@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.link;
 
-import io.cairn.engine.thread.Threads;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.threads.Threads;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

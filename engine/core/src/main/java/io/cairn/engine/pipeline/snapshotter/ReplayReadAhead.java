@@ -3,7 +3,6 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.ThreadEnd;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.storage.NodeSettings;
@@ -13,6 +12,7 @@ import io.cairn.fsm.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
+import io.cairn.threads.Threads;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WalException;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -250,7 +250,7 @@ final class ReplayReadAhead implements AutoCloseable {
         isClosed = true;
         for (final Thread thread : threads) {
             if (thread != null) {
-                ThreadEnd.await(thread);
+                Threads.joinUninterruptibly(thread);
             }
         }
     }

@@ -9,7 +9,7 @@ import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.ChangesWriter;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import io.cairn.wal.LogCursor;
 
 import java.util.ArrayList;

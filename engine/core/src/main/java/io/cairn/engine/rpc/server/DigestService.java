@@ -2,8 +2,8 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.rpc.protocol.AdminFrames;
-import io.cairn.engine.thread.Threads;
 import io.cairn.fsm.ReadView;
+import io.cairn.threads.Threads;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,7 +2,7 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.rpc.protocol.ReplyEntry;
-import io.cairn.engine.thread.Threads;
+import io.cairn.threads.Threads;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;

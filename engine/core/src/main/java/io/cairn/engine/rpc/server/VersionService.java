@@ -2,10 +2,10 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
-import io.cairn.engine.thread.Threads;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
+import io.cairn.threads.Threads;
 
 import java.security.SecureRandom;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
-package io.cairn.engine.thread;
+package io.cairn.threads;
 
-/** Creates and awaits the background threads of nodes and clients. */
+/** Creates and awaits background threads. */
 public final class Threads {
     private Threads() {
     }
@@ -19,6 +19,19 @@ public final class Threads {
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Waits until the thread has ended, even if the caller is interrupted, so that the memory it uses can be freed afterwards. */
+    public static void joinUninterruptibly(final Thread thread) {
+        boolean wasInterrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (final InterruptedException ex) {
+                wasInterrupted = true;
+            }
+        }
+        keepInterrupt(wasInterrupted);
     }
 
     /** Restores the interrupt status. Callers clear it while they wait, or open or close files, because an interrupt closes file channels. */

@@ -1,2 +1,0 @@
-/** Creating and awaiting background threads. Depends on no other package. */
-package io.cairn.engine.thread;
