@@ -26,17 +26,10 @@ import java.util.List;
 /**
  * Restores a snapshot chain into an empty arena. Metadata and state machine files are verified first, and pages are verified as they are read. An
  * arena of a {@link PageCache} receives only the page locations, unless it is preloaded. Used by the restoring thread only.
+ *
+ * @param pace is told of each read. A throttled reader uses only the calling thread.
  */
-final class SnapshotReader {
-    private final SnapshotContext context;
-    private final ReadPace pace;
-
-    /** Creates a reader that reports to {@code pace}. A throttled reader uses only the calling thread. */
-    SnapshotReader(final SnapshotContext context, final ReadPace pace) {
-        this.pace = pace;
-        this.context = context;
-    }
-
+record SnapshotReader(SnapshotContext context, ReadPace pace) {
     /** Rejects a snapshot of another cluster, another state machine, or a newer version of the state machine. */
     static void checkOwner(final SnapshotContext context, final SnapshotManifest manifest) {
         final String where = "the snapshot " + manifest.name() + " in " + context.dir();

@@ -7,19 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Restores snapshots into new arenas, and quarantines those that turn out to be damaged. Runs on the store's thread. */
-final class StoreRestores {
-    private final SnapshotContext context;
-    private final SnapshotInventory inventory;
-    private final SnapshotUpkeep maintenance;
-    private final CachedArenas cached;
-
-    StoreRestores(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance, final CachedArenas cached) {
-        this.context = context;
-        this.inventory = inventory;
-        this.maintenance = maintenance;
-        this.cached = cached;
-    }
-
+record StoreRestores(SnapshotContext context, SnapshotInventory inventory, SnapshotUpkeep maintenance, CachedArenas cached) {
     RestoreReport restoreNewest(final ArenaFactory factory, final CatalogReader catalogReader) {
         final SnapshotChoice choice = new SnapshotChoice(context, inventory, catalogReader);
         final LoadedSnapshot loaded = choice.restore(this::checkedNewest, factory);

@@ -13,19 +13,10 @@ import java.util.function.Consumer;
 /**
  * Names, quarantines and deletes snapshot directories. After a crash at any step, each directory either holds a complete snapshot or has a name that
  * is never read as one. Runs on the Snapshotter.
+ *
+ * @param deletion deletes each file of a snapshot that is no longer needed.
  */
-public final class SnapshotDirectory {
-    private final StorageIo io;
-    private final Consumer<Path> deletion;
-    private final Path dir;
-
-    /** @param deletion deletes each file of a snapshot that is no longer needed. */
-    public SnapshotDirectory(final StorageIo io, final Consumer<Path> deletion, final Path dir) {
-        this.io = io;
-        this.deletion = deletion;
-        this.dir = dir;
-    }
-
+public record SnapshotDirectory(StorageIo io, Consumer<Path> deletion, Path dir) {
     public boolean contains(final String name) {
         return io.exists(dir.resolve(name));
     }

@@ -25,22 +25,12 @@ import java.util.stream.Collectors;
  *
  * <p>A snapshot without such files has no index.
  */
-public final class MachineFiles implements SnapshotSource {
+public record MachineFiles(StorageIo io, Path dir, List<StoredFile> files) implements SnapshotSource {
     public static final String DIRECTORY = "machine";
     static final String INDEX_NAME = "machine.idx";
     static final int BLOCK_LENGTH = 64 << 10;
     private static final long MAGIC = 0x31454C464E524143L; // "CARNFLE1"
     private static final int HEAD_LENGTH = 40;
-
-    private final StorageIo io;
-    private final Path dir;
-    private final List<StoredFile> files;
-
-    private MachineFiles(final StorageIo io, final Path dir, final List<StoredFile> files) {
-        this.io = io;
-        this.dir = dir;
-        this.files = files;
-    }
 
     /** Returns the path of a state machine's file relative to the snapshot's directory. */
     public static String relativePath(final String name) {

@@ -18,15 +18,10 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /** A data directory that this process has opened read-only. Not thread-safe. */
-final class KvReadOnly implements KvSource {
+record KvReadOnly(StoppedNode node, Interruption interruption) implements KvSource {
     private static final Set<WalException.Kind> DAMAGE = Set.of(WalException.Kind.CORRUPT, WalException.Kind.LOST);
 
-    private final StoppedNode node;
-    private final Interruption interruption;
-
-    private KvReadOnly(final StoppedNode node, final Interruption interruption) {
-        this.node = node;
-        this.interruption = interruption;
+    KvReadOnly {
         interruption.deferExit(true);
     }
 

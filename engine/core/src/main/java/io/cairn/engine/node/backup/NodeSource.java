@@ -23,18 +23,9 @@ import java.util.concurrent.locks.LockSupport;
  * A running node as the source of backups. Thread-safe, but the methods that wait must not run on an agent's thread. They call {@code pause} between
  * polls, which parks the thread in production and steps the cluster in a simulation.
  */
-public final class NodeSource {
+public record NodeSource(NodeSettings settings, Pipeline pipeline) {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
-
-    private final NodeSettings settings;
-    private final Pipeline pipeline;
-
-    /** Creates a source that holds no resources, and so needs no closing. */
-    public NodeSource(final NodeSettings settings, final Pipeline pipeline) {
-        this.settings = settings;
-        this.pipeline = pipeline;
-    }
 
     /** Parks the calling thread for a millisecond, or throws if it is interrupted. This is the {@code pause} used in production. */
     public static void park() {
@@ -159,9 +150,5 @@ public final class NodeSource {
         final SnapshotContext context = new SnapshotContext().dir(NodeStorage.snapshotDirectory(settings)).storageIo(settings.storageIo());
         return new SnapshotArchive(context.conclude()).list().stream().filter(manifest -> manifest.index() >= index)
             .mapToLong(SnapshotManifest::timestampMs).max().orElse(ClockFile.UNKNOWN);
-    }
-
-    public NodeSettings settings() {
-        return settings;
     }
 }
