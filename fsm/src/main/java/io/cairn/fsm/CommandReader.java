@@ -160,38 +160,27 @@ public final class CommandReader {
 
     private int body(
         final int templateId, final DirectBuffer buffer, final int block, final int blockLength, final int valueBytesMax) {
-        switch (templateId) {
-            case PutDecoder.TEMPLATE_ID:
-                return blockLength < PutDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : put(buffer, block, valueBytesMax);
-            case PutIfAbsentDecoder.TEMPLATE_ID:
-                return blockLength < PutIfAbsentDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : put(buffer, block, valueBytesMax);
-            case GetDecoder.TEMPLATE_ID:
-                return blockLength < GetDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : readKeyCommand(buffer, block);
-            case DeleteDecoder.TEMPLATE_ID:
-                return blockLength < DeleteDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : readKeyCommand(buffer, block);
-            case IncrementDecoder.TEMPLATE_ID:
-                return blockLength < IncrementDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : increment(buffer, block);
-            case CompareAndSetDecoder.TEMPLATE_ID:
-                return blockLength < CompareAndSetDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : compareAndSet(buffer, block, valueBytesMax);
-            case DeleteRangeDecoder.TEMPLATE_ID:
-                return blockLength < DeleteRangeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : deleteRange(buffer, block);
-            case BatchDecoder.TEMPLATE_ID:
-                return batch(buffer, valueBytesMax);
-            case EstimateSizeDecoder.TEMPLATE_ID:
-                return blockLength < EstimateSizeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : estimateSize(buffer, block);
-            case ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID:
-                return blockLength < ScanDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : scan(buffer, block);
-            case CreateTableDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, TableByNameDecoder.TEMPLATE_ID:
-                return name();
-            case ListTablesDecoder.TEMPLATE_ID:
-                return blockLength < ListTablesDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : listTables(buffer, block);
-            case GetManyDecoder.TEMPLATE_ID:
-                return blockLength < GetManyDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : getMany(buffer, block);
-            case CountDecoder.TEMPLATE_ID:
-                return blockLength < CountDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : count(buffer, block);
-            default:
-                return lease.read(templateId, buffer, block, blockLength);
-        }
+        return switch (templateId) {
+            case PutDecoder.TEMPLATE_ID -> blockLength < PutDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : put(buffer, block, valueBytesMax);
+            case PutIfAbsentDecoder.TEMPLATE_ID ->
+                blockLength < PutIfAbsentDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : put(buffer, block, valueBytesMax);
+            case GetDecoder.TEMPLATE_ID -> blockLength < GetDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : readKeyCommand(buffer, block);
+            case DeleteDecoder.TEMPLATE_ID -> blockLength < DeleteDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : readKeyCommand(buffer, block);
+            case IncrementDecoder.TEMPLATE_ID -> blockLength < IncrementDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : increment(buffer, block);
+            case CompareAndSetDecoder.TEMPLATE_ID ->
+                blockLength < CompareAndSetDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : compareAndSet(buffer, block, valueBytesMax);
+            case DeleteRangeDecoder.TEMPLATE_ID -> blockLength < DeleteRangeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : deleteRange(buffer, block);
+            case BatchDecoder.TEMPLATE_ID -> batch(buffer, valueBytesMax);
+            case EstimateSizeDecoder.TEMPLATE_ID ->
+                blockLength < EstimateSizeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : estimateSize(buffer, block);
+            case ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID ->
+                blockLength < ScanDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : scan(buffer, block);
+            case CreateTableDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, TableByNameDecoder.TEMPLATE_ID -> name();
+            case ListTablesDecoder.TEMPLATE_ID -> blockLength < ListTablesDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : listTables(buffer, block);
+            case GetManyDecoder.TEMPLATE_ID -> blockLength < GetManyDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : getMany(buffer, block);
+            case CountDecoder.TEMPLATE_ID -> blockLength < CountDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : count(buffer, block);
+            default -> lease.read(templateId, buffer, block, blockLength);
+        };
     }
 
     /** Decodes a put or a put-if-absent, which have the same layout. */

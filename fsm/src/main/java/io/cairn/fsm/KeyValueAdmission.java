@@ -68,21 +68,15 @@ final class KeyValueAdmission {
      */
     int pagesBound(final DirectBuffer command, final int offset, final int length) {
         final int templateId = command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
-        switch (templateId) {
-            case DeleteDecoder.TEMPLATE_ID:
-                return -(leafPages(firstLength(command, offset)) + OVERHEAD_PAGES);
-            case DeleteRangeDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID:
-                return -PAGES_PER_RANGE;
-            case GrantLeaseDecoder.TEMPLATE_ID:
-                return PAGES_PER_LEASE;
-            case RenewLeaseDecoder.TEMPLATE_ID:
-                // A renewal adds nothing. It counts as a delete, so that leases outlast a full state or disk.
-                return -PAGES_PER_LEASE;
-            case BatchDecoder.TEMPLATE_ID:
-                return reader.read(command, offset, length, valueBytesMax) < 0 ? 0 : batchPages(reader.batch());
-            default:
-                return keyPages(firstLength(command, offset)) + valuePages(length) + OVERHEAD_PAGES;
-        }
+        return switch (templateId) {
+            case DeleteDecoder.TEMPLATE_ID -> -(leafPages(firstLength(command, offset)) + OVERHEAD_PAGES);
+            case DeleteRangeDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID -> -PAGES_PER_RANGE;
+            case GrantLeaseDecoder.TEMPLATE_ID -> PAGES_PER_LEASE;
+            // A renewal adds nothing. It counts as a delete, so that leases outlast a full state or disk.
+            case RenewLeaseDecoder.TEMPLATE_ID -> -PAGES_PER_LEASE;
+            case BatchDecoder.TEMPLATE_ID -> reader.read(command, offset, length, valueBytesMax) < 0 ? 0 : batchPages(reader.batch());
+            default -> keyPages(firstLength(command, offset)) + valuePages(length) + OVERHEAD_PAGES;
+        };
     }
 
     /**
