@@ -9,6 +9,7 @@ import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.BufferUtil;
+import org.agrona.CloseHelper;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -577,9 +578,7 @@ final class Segment {
 
     /** Unmaps the segment and closes its file. No cursor may have it pinned. */
     void close() {
-        if (region != null) {
-            region.close();
-        }
+        CloseHelper.close(region);
         file.close();
     }
 }

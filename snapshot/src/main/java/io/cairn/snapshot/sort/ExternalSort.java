@@ -3,6 +3,7 @@ package io.cairn.snapshot.sort;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 
@@ -207,9 +208,7 @@ public final class ExternalSort implements AutoCloseable {
         file = null;
         runs.clear();
         spillBytes = 0;
-        if (closing != null) {
-            closing.close();
-        }
+        CloseHelper.close(closing);
     }
 
     /** Discards the remaining rows, and frees the memory and the spill file. It waits for the work in progress, so make the sink throw first. */

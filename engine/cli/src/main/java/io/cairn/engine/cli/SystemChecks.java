@@ -114,12 +114,8 @@ final class SystemChecks {
     }
 
     private OptionalLong meminfo(final String name) {
-        for (final String line : readText("proc/meminfo").orElse("").split("\n")) {
-            if (line.startsWith(name + ":")) {
-                return OptionalLong.of(Long.parseLong(line.replaceAll("[^0-9]", "")) << 10);
-            }
-        }
-        return OptionalLong.empty();
+        return readText("proc/meminfo").orElse("").lines().filter(line -> line.startsWith(name + ":"))
+            .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) << 10).findFirst();
     }
 
     private void checkHugePages() {

@@ -12,6 +12,7 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseRules;
+import org.agrona.CloseHelper;
 
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -112,9 +113,7 @@ final class OptimisticTransaction {
         } finally {
             isEnded = true;
             CURRENT.set(outer);
-            if (pinned != null) {
-                pinned.close();
-            }
+            CloseHelper.close(pinned);
         }
     }
 

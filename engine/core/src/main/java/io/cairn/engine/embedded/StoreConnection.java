@@ -20,7 +20,7 @@ import java.util.function.IntSupplier;
  * one after writing replies. If no round is in progress, the requesting thread runs it for all callers. Otherwise the thread that is already running
  * does another round. While it waits for its result, a caller runs the engine if the threading mode allows, or spins briefly, and then parks.
  */
-final class StoreConnection {
+final class StoreConnection implements AutoCloseable {
     private static final int IDLE = 0;
     private static final int RUNNING = 1;
     private static final int RUN_AGAIN = 2;
@@ -331,7 +331,8 @@ final class StoreConnection {
     }
 
     /** Closes the client as soon as nothing is in flight. Later calls fail with {@code CLOSED}. */
-    void close() {
+    @Override
+    public void close() {
         isClosing = true;
         combine();
     }

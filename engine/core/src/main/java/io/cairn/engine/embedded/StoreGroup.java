@@ -7,6 +7,7 @@ import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.load.StoreLoader;
 import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.versions.Version;
+import org.agrona.CloseHelper;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -248,12 +249,8 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     private synchronized void closeConnections() {
-        if (commands != null) {
-            commands.close();
-        }
-        if (queries != null) {
-            queries.close();
-        }
+        CloseHelper.close(commands);
+        CloseHelper.close(queries);
         queries = commands;
         callbacks.close();
     }

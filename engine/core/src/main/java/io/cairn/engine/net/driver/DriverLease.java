@@ -3,6 +3,7 @@ package io.cairn.engine.net.driver;
 import io.cairn.wal.io.FileTrees;
 import io.cairn.wal.lock.LockFile;
 import io.cairn.wal.platform.OperatingSystem;
+import org.agrona.CloseHelper;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -86,9 +87,7 @@ public final class DriverLease implements AutoCloseable {
     private static void release(final Path file, final LockFile lock) {
         try {
             Files.deleteIfExists(file);
-            if (lock != null) {
-                lock.close();
-            }
+            CloseHelper.close(lock);
         } catch (final IOException ignore) {
             // The lock is released when the process exits.
         }

@@ -7,6 +7,7 @@ import io.cairn.engine.net.tls.TlsCause;
 import io.cairn.engine.net.tls.TlsEnd;
 import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.net.tls.TlsSession;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -217,10 +218,8 @@ final class TlsReceiver {
         }
 
         private void end() {
-            if (session != null) {
-                session.close();
-                session = null;
-            }
+            CloseHelper.close(session);
+            session = null;
         }
     }
 }

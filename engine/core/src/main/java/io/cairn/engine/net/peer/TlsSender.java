@@ -6,6 +6,7 @@ import io.cairn.engine.net.tls.TlsEnd;
 import io.cairn.engine.net.tls.TlsFailure;
 import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.net.tls.TlsSession;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.nio.charset.StandardCharsets;
@@ -94,10 +95,8 @@ final class TlsSender {
 
     /** Ends the current session, if any, and schedules the next one for the given time. */
     void restart(final long atNs) {
-        if (session != null) {
-            session.close();
-            session = null;
-        }
+        CloseHelper.close(session);
+        session = null;
         frames = new TlsFrame(TlsEnd.SENDER, stream.selfId(), member, stream.id(), SESSION_IDS.nextLong());
         isConfirmed = false;
         isRefused = false;

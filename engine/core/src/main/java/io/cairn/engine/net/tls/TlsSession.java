@@ -17,7 +17,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>Owned by one thread. Until the session is open, the {@link TlsService} borrows the engine for each step of the handshake.
  */
-public final class TlsSession {
+public final class TlsSession implements AutoCloseable {
     /** Bytes that TLS adds to a message that fits in one record: frame header, length prefix, record header, padding and tag. */
     public static final int OVERHEAD = TlsFrame.HEADER_LENGTH + Integer.BYTES + 38;
     /** Maximum message length of a session, the same as Aeron's. */
@@ -252,6 +252,7 @@ public final class TlsSession {
     }
 
     /** Makes the service forget this session. */
+    @Override
     public void close() {
         handshake.abandon();
     }

@@ -207,14 +207,8 @@ final class LogArchive {
 
     /** Returns the last entry up to {@code toIndex} and at or before {@code timestampMs} that can be reached from {@code from} without a gap. */
     LogPoint lastContiguousUntil(final LogPoint from, final long toIndex, final long timestampMs) {
-        return read(() -> {
-            for (final LogFile file : filesAfter(from, toIndex)) {
-                if (file.last().timestampMs() > timestampMs) {
-                    return scan(file, toIndex, entry -> entry.timestampMs() <= timestampMs);
-                }
-            }
-            return lastContiguous(from, toIndex);
-        });
+        return read(() -> filesAfter(from, toIndex).stream().filter(file -> file.last().timestampMs() > timestampMs).findFirst()
+            .map(file -> scan(file, toIndex, entry -> entry.timestampMs() <= timestampMs)).orElseGet(() -> lastContiguous(from, toIndex)));
     }
 
     /** Scans a file like {@link LogFile#scan}, but throws if the file is damaged. */

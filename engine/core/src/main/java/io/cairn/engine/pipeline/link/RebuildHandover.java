@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.storage.NodeState;
+import org.agrona.CloseHelper;
 
 /**
  * Passes a state restored from an older snapshot to the Applier, to replace a state with a damaged page. One rebuild runs at a time, and each write
@@ -56,10 +57,8 @@ public final class RebuildHandover {
 
     /** Closes the state that is not in use. Called by the Snapshotter, or by the closing thread after all agents have stopped. */
     public void finish() {
-        if (unusedState != null) {
-            unusedState.close();
-            unusedState = null;
-        }
+        CloseHelper.close(unusedState);
+        unusedState = null;
         state.set(IDLE);
     }
 }

@@ -14,6 +14,7 @@ import io.cairn.wal.LogRepair;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -172,8 +173,6 @@ final class Repairer {
     }
 
     void close() {
-        if (cursor != null) {
-            cursor.close();
-        }
+        CloseHelper.close(cursor);
     }
 }

@@ -25,6 +25,7 @@ import io.cairn.wal.LogCursor;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 /**
@@ -567,9 +568,7 @@ public final class Replicator implements Transport.Receiver {
 
     public void close() {
         for (final LogCursor cursor : cursors) {
-            if (cursor != null) {
-                cursor.close();
-            }
+            CloseHelper.close(cursor);
         }
         repairer.close();
         transport.close();

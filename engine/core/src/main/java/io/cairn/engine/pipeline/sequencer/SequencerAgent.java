@@ -32,6 +32,7 @@ import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
@@ -401,9 +402,7 @@ public final class SequencerAgent implements Agent {
     @Override
     public void onClose() {
         control.end();
-        if (remoteClients != null) {
-            remoteClients.close();
-        }
+        CloseHelper.close(remoteClients);
         peers.close();
     }
 

@@ -15,6 +15,7 @@ import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotStore;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -273,10 +274,8 @@ final class IncrementalSnapshotPreparer {
     }
 
     private void closeWriter() {
-        if (writer != null) {
-            writer.close();
-            writer = null;
-        }
+        CloseHelper.close(writer);
+        writer = null;
     }
 
     void close() {

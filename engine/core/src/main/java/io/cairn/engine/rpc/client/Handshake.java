@@ -10,6 +10,7 @@ import io.cairn.engine.net.tls.TlsPeer;
 import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.rpc.protocol.AuthenticatedCodec;
 import io.cairn.engine.rpc.protocol.MessageWriter;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.util.List;
@@ -117,8 +118,6 @@ final class Handshake {
     }
 
     void close() {
-        if (tls != null) {
-            tls.close();
-        }
+        CloseHelper.close(tls);
     }
 }
