@@ -1,18 +1,14 @@
 package io.cairn.engine.client;
 
-import java.util.AbstractSet;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Spliterator;
 
 /** The keys of a {@link TableMap}. */
-final class TableKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
-    private final TableMap<K, ?> map;
-
-    TableKeySet(final TableMap<K, ?> map) {
-        this.map = map;
+final class TableKeySet<K, V> extends TableMapViews.SetView<K, V, K> implements NavigableSet<K> {
+    TableKeySet(final TableMap<K, V> map) {
+        super(map);
     }
 
     private static <K> K keyOf(final Map.Entry<K, ?> entry) {
@@ -30,21 +26,6 @@ final class TableKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
     }
 
     @Override
-    public Spliterator<K> spliterator() {
-        return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
-    }
-
-    @Override
-    public int size() {
-        return map.size();
-    }
-
-    @Override
-    public boolean isEmpty() {
-        return map.isEmpty();
-    }
-
-    @Override
     public boolean contains(final Object key) {
         return map.containsKey(key);
     }
@@ -52,11 +33,6 @@ final class TableKeySet<K> extends AbstractSet<K> implements NavigableSet<K> {
     @Override
     public boolean remove(final Object key) {
         return map.delete(key);
-    }
-
-    @Override
-    public void clear() {
-        map.clear();
     }
 
     @Override

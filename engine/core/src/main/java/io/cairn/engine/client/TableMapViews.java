@@ -69,21 +69,43 @@ final class TableMapViews {
         }
     }
 
-    static final class Entries<K, V> extends AbstractSet<Map.Entry<K, V>> {
-        private final TableMap<K, V> map;
+    /** A set with one element for each row of the map. */
+    abstract static class SetView<K, V, E> extends AbstractSet<E> {
+        final TableMap<K, V> map;
 
-        Entries(final TableMap<K, V> map) {
+        SetView(final TableMap<K, V> map) {
             this.map = map;
+        }
+
+        @Override
+        public Spliterator<E> spliterator() {
+            return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
+        }
+
+        @Override
+        public int size() {
+            return map.size();
+        }
+
+        @Override
+        public boolean isEmpty() {
+            return map.isEmpty();
+        }
+
+        @Override
+        public void clear() {
+            map.clear();
+        }
+    }
+
+    static final class Entries<K, V> extends SetView<K, V, Map.Entry<K, V>> {
+        Entries(final TableMap<K, V> map) {
+            super(map);
         }
 
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
             return new ViewIterator<>(map.entryIterator(), entry -> new WritingEntry<>(map, entry), entry -> map.delete(entry.getKey()));
-        }
-
-        @Override
-        public Spliterator<Map.Entry<K, V>> spliterator() {
-            return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
         }
 
         @Override
@@ -105,21 +127,6 @@ final class TableMapViews {
                 isChanged |= filter.test(entry) && remove(entry);
             }
             return isChanged;
-        }
-
-        @Override
-        public int size() {
-            return map.size();
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return map.isEmpty();
-        }
-
-        @Override
-        public void clear() {
-            map.clear();
         }
     }
 
