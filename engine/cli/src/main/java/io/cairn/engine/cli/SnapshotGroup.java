@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -80,13 +81,14 @@ final class SnapshotGroup extends DirectoryCommand {
             final Json json = new Json().object().put("name", manifest.name());
             members(json, manifest);
             members(json, survey, name);
-            json.put("timestampMs", manifest.timestampMs()).put("clusterId", hex(manifest.clusterId())).put("walChain", hex(manifest.walChain()))
+            json.put("timestampMs", manifest.timestampMs()).put("clusterId", Long.toHexString(manifest.clusterId()))
+                .put("walChain", HexFormat.of().toHexDigits(manifest.walChain()))
                 .put("machine", manifest.machineName()).put("machineVersion", manifest.machineVersion())
                 .put("configurationBytes", manifest.configuration().length)
                 .put("epoch", pages.epoch()).put("catalogRoot", pages.catalogRoot()).put("pageSize", pages.pageSize())
                 .put("pageCount", pages.pageCount()).put("livePages", pages.livePages()).put("storedPages", pages.storedPages()).array("files");
             for (final SnapshotFile file : manifest.files()) {
-                json.object().put("name", file.name()).put("bytes", file.lengthBytes()).put("checksum", hex(file.checksum()))
+                json.object().put("name", file.name()).put("bytes", file.lengthBytes()).put("checksum", HexFormat.of().toHexDigits(file.checksum()))
                     .put("linked", file.linked()).endObject();
             }
             root.console().printLine(json.endArray().endObject().toString());
@@ -103,15 +105,15 @@ final class SnapshotGroup extends DirectoryCommand {
         line("format", manifest.formatVersion());
         line("compression", String.format(Locale.ROOT, "%.1f: %d bytes of live pages take %d in its chain", compression(manifest),
             manifest.liveBytes(), manifest.liveStoredBytes()));
-        line("cluster", hex(manifest.clusterId()));
-        line("log chain", hex(manifest.walChain()));
+        line("cluster", Long.toHexString(manifest.clusterId()));
+        line("log chain", HexFormat.of().toHexDigits(manifest.walChain()));
         line("machine", manifest.machineName() + ", version " + manifest.machineVersion());
         line("configuration", manifest.configuration().length + " bytes");
         line("pages", pages.livePages() + " live of " + pages.pageCount() + ", " + pages.storedPages() + " stored here, " + pages.pageSize() +
             " bytes each, epoch " + pages.epoch() + ", catalog root " + pages.catalogRoot());
         for (final SnapshotFile file : manifest.files()) {
-            line("file", String.format(Locale.ROOT, "%-24s %14d bytes  checksum %s%s", file.name(), file.lengthBytes(), hex(file.checksum()),
-                file.linked() ? "  linked" : ""));
+            line("file", String.format(Locale.ROOT, "%-24s %14d bytes  checksum %s%s", file.name(), file.lengthBytes(),
+                HexFormat.of().toHexDigits(file.checksum()), file.linked() ? "  linked" : ""));
         }
     }
 
@@ -269,14 +271,6 @@ final class SnapshotGroup extends DirectoryCommand {
 
     private static String kind(final SnapshotManifest manifest) {
         return manifest.isIncremental() ? "incremental" : "full";
-    }
-
-    private static String hex(final long value) {
-        return Long.toHexString(value);
-    }
-
-    private static String hex(final int value) {
-        return String.format(Locale.ROOT, "%08x", value);
     }
 
     private void line(final String label, final Object value) {

@@ -126,8 +126,8 @@ final class WalDump {
     private void showJson(final RecordSummary record) {
         isJson.object().put("offset", record.offset()).put("index", record.index()).put("term", record.term()).put("type", type(record))
             .put("flags", record.flags()).put("timestampMs", record.timestampMs()).put("length", record.payloadLength())
-            .put("crc", hex(record.payloadCrc())).put("chain", hex(record.chain())).put("floorLag", record.floorLag())
-            .put("problem", record.problem());
+            .put("crc", HexFormat.of().toHexDigits(record.payloadCrc())).put("chain", HexFormat.of().toHexDigits(record.chain()))
+            .put("floorLag", record.floorLag()).put("problem", record.problem());
         if (selection.payload) {
             isJson.put("payload", hex(record.payload(), record.payloadLength()));
         }
@@ -137,10 +137,6 @@ final class WalDump {
 
     private static String type(final RecordSummary record) {
         return record.type() > 0 && record.type() < TYPES.length ? TYPES[record.type()] : Integer.toString(record.type());
-    }
-
-    private static String hex(final int value) {
-        return String.format(Locale.ROOT, "%08x", value);
     }
 
     private static String hex(final DirectBuffer payload, final int length) {
