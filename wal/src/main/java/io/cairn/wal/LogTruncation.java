@@ -1,7 +1,6 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 
 import java.util.List;
@@ -26,37 +25,9 @@ import java.util.stream.Stream;
  * <p>Compacting a prefix (1) stores and fsyncs the new first index, and then (2) recycles or deletes the segments below it. A crash in between leaves
  * files that recovery recycles regardless of their contents.
  */
-final class LogTruncation {
-    private final StorageIo storageIo;
-    private final WalContext context;
-    private final LogMetadata metadata;
-    private final SegmentAllocator allocator;
-    private final LogAppender appender;
-    private final LogSyncer syncer;
-    private final LogPositions positions;
-    private final LogHealth health;
-    private final FaultyRanges faultyRanges;
-
-    LogTruncation(
-        final WalContext context,
-        final LogMetadata metadata,
-        final SegmentAllocator allocator,
-        final LogAppender appender,
-        final LogSyncer syncer,
-        final LogPositions positions,
-        final LogHealth health,
-        final FaultyRanges faultyRanges) {
-        this.faultyRanges = faultyRanges;
-        this.context = context;
-        this.metadata = metadata;
-        this.allocator = allocator;
-        this.appender = appender;
-        this.syncer = syncer;
-        this.positions = positions;
-        this.health = health;
-        storageIo = context.storageIo();
-    }
-
+record LogTruncation(
+    WalContext context, LogMetadata metadata, SegmentAllocator allocator, LogAppender appender, LogSyncer syncer, LogPositions positions,
+    LogHealth health, FaultyRanges faultyRanges) {
     /**
      * Removes the entries from an index on.
      *
@@ -98,13 +69,13 @@ final class LogTruncation {
         final List<Segment> segments = Stream.iterate(newTail, segment -> segment != null, Segment::next).toList();
         for (int i = segments.size() - 1; i > 0; i--) {
             final Segment last = segments.get(i);
-            storageIo.delete(last.path());
+            context.storageIo().delete(last.path());
             last.path(null);
             segments.get(i - 1).next(null);
             allocator.retire(last);
         }
         if (segments.size() > 1) {
-            storageIo.forceDirectory(context.dir());
+            context.storageIo().forceDirectory(context.dir());
         }
         newTail.lastIndex(Long.MAX_VALUE);
     }
@@ -208,9 +179,9 @@ final class LogTruncation {
             positions.appendedVolatile(position);
             positions.durable(position);
             unlinkAfter(first);
-            storageIo.delete(first.path());
+            context.storageIo().delete(first.path());
             first.path(null);
-            storageIo.forceDirectory(context.dir());
+            context.storageIo().forceDirectory(context.dir());
             final Segment fresh = createFirstSegment(index + 1, term, chain);
             appender.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index + 1, term, chain, metadata.generation());
             syncer.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index, term, chain, metadata.generation());

@@ -3,7 +3,6 @@ package io.cairn.wal;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
-import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -15,39 +14,15 @@ import java.util.List;
  * judgement is a refusal, a single node changes nothing. A cluster member passes the same scans to {@link MemberRecovery}, which keeps the damaged
  * entries for repair.
  */
-final class WalRecovery {
-    private final WalContext context;
-    private final StorageIo storageIo;
-    private final LogMetadata metadata;
-    private final SegmentAllocator allocator;
-    private final SegmentDirectory directory;
-    private final RecoveryReport report;
-    private final FaultyRanges faultyRanges;
-    private final RecoveredLog log;
-
-    WalRecovery(
-        final WalContext context,
-        final LogMetadata metadata,
-        final SegmentAllocator allocator,
-        final SegmentDirectory directory,
-        final RecoveryReport report,
-        final FaultyRanges faultyRanges) {
-        this.faultyRanges = faultyRanges;
-        this.context = context;
-        this.metadata = metadata;
-        this.allocator = allocator;
-        this.directory = directory;
-        this.report = report;
-        storageIo = context.storageIo();
-        log = new RecoveredLog(metadata, directory);
-    }
-
+record WalRecovery(
+    WalContext context, LogMetadata metadata, SegmentAllocator allocator, SegmentDirectory directory, RecoveryReport report,
+    FaultyRanges faultyRanges, RecoveredLog log) {
     /**
-     * Recovers the log. If recovery fails, all segments are closed again.
+     * Recovers the log into {@link #log}. If recovery fails, all segments are closed again.
      *
      * @param names the sorted names of the files in the log directory.
      */
-    RecoveredLog run(final List<String> names) {
+    void run(final List<String> names) {
         log.addFiles(names);
         boolean isDone = false;
         while (!isDone) {
@@ -59,7 +34,6 @@ final class WalRecovery {
                 }
             }
         }
-        return log;
     }
 
     /** Makes one recovery pass. Returns false if member recovery has recorded a truncation or reset, which another pass must carry out. */
@@ -109,7 +83,7 @@ final class WalRecovery {
                 case SYNC_DIRECTORY -> directory.syncDirectory();
                 case RAISE_FIRST_INDEX -> metadata.recordFirstIndex(step.position());
                 case RECYCLE -> recycle(step.name());
-                case ZERO -> step.segment().zero(storageIo, (int)step.position(), step.segment().length());
+                case ZERO -> step.segment().zero(context.storageIo(), (int)step.position(), step.segment().length());
                 case SET_ASIDE -> setAside(step.segment(), (int)step.position(), step.name());
                 case ERASE_MARKS -> eraseMarks(step.segment());
                 default -> throw new IllegalStateException("unknown step " + step);
@@ -126,7 +100,7 @@ final class WalRecovery {
     }
 
     private void eraseMarks(final Segment tail) {
-        tail.zero(storageIo, SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
+        tail.zero(context.storageIo(), SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
         tail.markDirty(tail.length());
         tail.file().force();
     }
@@ -135,7 +109,7 @@ final class WalRecovery {
     private void replaceUnreadable() {
         for (final SegmentScan scan : log.linkedSegments) {
             final Segment segment = scan.segment();
-            final int count = segment.replaceUnreadable(storageIo, faultyRanges.inSegment(segment));
+            final int count = segment.replaceUnreadable(context.storageIo(), faultyRanges.inSegment(segment));
             if (count > 0) {
                 report.addFinding(new WalFinding(segment.path(), 0, -1, count + " pages of " + SegmentDescriptor.PAGE_LENGTH +
                     " bytes could not be read from the disk; no entry stood there, and they were written anew"));
@@ -155,10 +129,10 @@ final class WalRecovery {
 
     /** Saves the bytes of an undecided entry. Returns false if the disk is full: the copy is only for inspection, and must not prevent the open. */
     private boolean tryWrite(final Path aside, final ChunkedFileReader bytes, final int from, final int length) {
-        if (storageIo.exists(aside)) {
-            storageIo.delete(aside);
+        if (context.storageIo().exists(aside)) {
+            context.storageIo().delete(aside);
         }
-        try (StorageFile file = storageIo.open(aside, OpenMode.CREATE_NEW)) {
+        try (StorageFile file = context.storageIo().open(aside, OpenMode.CREATE_NEW)) {
             int done = 0;
             do {
                 final int count = Math.min(ChunkedFileReader.CHUNK_LENGTH, length - done);

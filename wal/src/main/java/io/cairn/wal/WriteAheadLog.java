@@ -117,7 +117,8 @@ public final class WriteAheadLog implements AutoCloseable {
         report.recordShutdown(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.acknowledgedBeforeSync());
         // A killed process may have left renames and deletes that are not durable yet. Fsync them, because recovery treats file names as evidence.
         storageIo.forceDirectory(dir);
-        final RecoveredLog recovered = new WalRecovery(context, metadata, allocator, directory, report, faultyRanges).run(storageIo.list(dir));
+        final RecoveredLog recovered = new RecoveredLog(metadata, directory);
+        new WalRecovery(context, metadata, allocator, directory, report, faultyRanges, recovered).run(storageIo.list(dir));
         final long generation = metadata.generation();
         final long last = recovered.end.index();
         firstIndex = recovered.firstIndex;
