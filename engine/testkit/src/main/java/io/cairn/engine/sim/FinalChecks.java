@@ -168,19 +168,20 @@ final class FinalChecks {
 
     /**
      * Compares the members' final states. This reads every page and may uncover a damaged one; the comparison is then repeated after that member has
-     * recovered.
+     * recovered. Returns false if the members report that they need an operator instead.
      */
-    void verify() {
+    boolean verify() {
         final long deadlineNs = timeline.nowNs() + PROGRESS_MAX_NS;
         do {
             try {
                 compareStates();
-                return;
+                return true;
             } catch (final DamagedPageException ex) {
                 members.stream().filter(member -> member.isUp() && EngineAccess.isRebuilding(member.engine())).findFirst().orElseThrow(() -> ex)
                     .requireExplained(ex);
             }
         } while (settleAgain(deadlineNs, "a member does not recover from a damaged page"));
+        return false;
     }
 
     private static int leakedPages(final SimulatedMember member) {

@@ -123,9 +123,7 @@ final class Simulation implements FeatureScenario.Host {
             clients.forEach(SimulatedClient::resume);
             isSettled = checks.runUntilSettled();
         }
-        if (isSettled) {
-            checks.verify();
-        } else {
+        if (!isSettled || !checks.verify()) {
             coverage.add(Coverage.Event.LEFT_TO_A_PERSON);
             clients.forEach(SimulatedClient::crash);
             machine.verify(List.of());
