@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -55,7 +56,9 @@ final class LocksCommand extends DirectoryCommand {
         try (progress; DataDirectory directory = DataDirectory.open(dataDirectory);
             LockHandovers cairn = new LockHandovers(); LockHandovers etcd = new LockHandovers()) {
             progress.show("starting both clusters");
-            configurations = List.of(cairn.startCairn(directory.scratch("cairn"), contenders), etcd.startEtcd(directory.scratch("etcd"), contenders));
+            final Path scratch = directory.scratch("locks");
+            configurations = List.of(
+                cairn.startCairn(scratch.resolve("cairn"), contenders), etcd.startEtcd(Files.createDirectory(scratch.resolve("etcd")), contenders));
             progress.show("warming up");
             cairn.measure(warmUpNs);
             etcd.measure(warmUpNs);
