@@ -309,8 +309,9 @@ public final class DiskBudget {
 
     /** Returns true if a snapshot is not worth its fixed overhead, because there is no headroom and more entries are about to be applied. */
     boolean isSnapshotTooSmall() {
-        // Beside a mandatory fallback, it would also use up the space of a compaction that waits for those entries to shrink the state.
-        final boolean mayWait = mustKeepFallback && plan.cleaningBytes == 0 && use.freeBytes >= use.snapshotBytes() + use.entryBytes + margin / 8;
+        // It would also use up the space of a compaction that waits for those entries to shrink the state. A member's may never be committed.
+        final boolean isCleaningStuck = mustKeepFallback ? plan.cleaningBytes == 0 : !input.hasPeers && !canCompact();
+        final boolean mayWait = isCleaningStuck && use.freeBytes >= use.snapshotBytes() + use.entryBytes + margin / 8;
         return plan.headroomBytes < 0 && use.hasUnapplied && (mayWait || snapshotContentBytes() < tighterMargin / 8);
     }
 

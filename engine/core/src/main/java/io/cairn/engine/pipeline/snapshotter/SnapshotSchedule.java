@@ -13,7 +13,6 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
-import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.PlanLimits;
 import io.cairn.snapshot.plan.Planner;
@@ -144,8 +143,7 @@ final class SnapshotSchedule {
 
         planner.plan(snapshotIndex, logBytes, nowNs);
 
-        final DiskUse use = planner.budget.use;
-        final long stateBytes = use.liveBytes + use.grownBytes - use.shrunkBytes;
+        final long stateBytes = planner.budget.use.liveBytes + planner.budget.use.grownBytes - planner.budget.use.shrunkBytes;
         compaction.requestIfShrunk(stateBytes, nowNs, idleNs > 0 && !input.isStarting, planner.budget.state().isShort() || isClosing);
         space.publish(nowNs);
         store.upkeep().unthrottle(planner.plan.isUnthrottled);
