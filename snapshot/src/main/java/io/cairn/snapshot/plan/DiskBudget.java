@@ -269,9 +269,11 @@ public final class DiskBudget {
             plan.deleteBytes = Math.max(plan.deleteBytes, Math.max(commandBytes, ungrantedBytes));
         }
         final long applyBytes = Math.max(plan.deleteBytes, Math.max(use.entryBytes, ungrantedBytes));
-        // Beside a mandatory fallback, snapshots free nothing. A member that others can lead waits before it loses the room for its next one.
-        final boolean keepsRoom = mustKeepFallback && input.hasPeers && !input.isLeading && use.freeBytes < use.snapshotBytes() + applyBytes;
-        plan.applyBytes = keepsRoom || mayPass && input.isFollowing ? plan.applyBytes : applyBytes;
+        // A member that others can lead waits before it loses the room to clean or, beside a mandatory fallback, that for its next snapshot.
+        final boolean losesCleaning = use.freeBytes >= use.cleaningSpaceBytes && plan.incomingBytes < ungrantedBytes;
+        final boolean losesRoom = mustKeepFallback ? use.freeBytes < use.snapshotBytes() + applyBytes : losesCleaning;
+        final boolean waits = input.isFollowing ? losesRoom || mayPass : losesRoom && input.hasPeers && !input.isLeading;
+        plan.applyBytes = waits ? plan.applyBytes : applyBytes;
     }
 
     /**

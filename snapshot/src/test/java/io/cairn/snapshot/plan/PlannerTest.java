@@ -635,6 +635,24 @@ final class PlannerTest {
         assertEquals(300 * MIB, plan().plan.cleaningBytes);
     }
 
+    @Test
+    void shouldStopAFollowerBeforeItLosesTheRoomToClean() {
+        start(NO_FALLBACK);
+        input.hasPeers = true;
+        input.isLeading = false;
+        input.isFollowing = true;
+        input.entries = 0;
+        use.entryBytes = 32 * MIB;
+        planWithoutWaste(16 * MIB - MARGIN);
+        assertEquals(use.entryBytes, plan().plan.applyBytes);
+
+        planWithoutWaste(4 * MIB - MARGIN);
+        assertEquals(0, plan.applyBytes);
+
+        planWithoutWaste(-2 * MARGIN);
+        assertEquals(use.entryBytes, plan.applyBytes, "once that room is gone, only deletes can help");
+    }
+
     private void failSnapshot() {
         start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, false, false, false, SECOND, 30 * SECOND));
         use.nextDirtyBytes = 10 * MIB;

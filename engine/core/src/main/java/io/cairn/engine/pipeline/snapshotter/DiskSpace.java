@@ -304,11 +304,10 @@ final class DiskSpace {
         isSampleDue = false;
         sampledNs = nowNs;
         sampledIndex = index;
-        final DiskHolders holders = ledger.holders;
         try {
-            holders.deletedOpenBytes = heldByBackupsBytes + maintenance.deletedOpenBytes(storage.state().tables().arena());
-            otherBytes = maintenance.unpublishedBytes() + store.incomingBytes() + holders.deletedOpenBytes + holders.unlistedBytes +
-                holders.spillBytes() + ROUNDING_BYTES * maintenance.snapshotCount();
+            ledger.holders.deletedOpenBytes = heldByBackupsBytes + maintenance.deletedOpenBytes(storage.state().tables().arena());
+            otherBytes = maintenance.unpublishedBytes() + store.incomingBytes() + ledger.holders.deletedOpenBytes + ledger.holders.unlistedBytes +
+                ledger.holders.spillBytes() + ROUNDING_BYTES * maintenance.snapshotCount();
             use.freeBytes = Math.min(snapshotRoomBytes(), storage.storageIo().usableSpaceBytes(snapshotDirectory));
             use.logFreeBytes = Math.min(logRoomBytes(), storage.storageIo().usableSpaceBytes(logDirectory));
         } catch (final StorageException unknown) {
