@@ -16,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,10 +77,10 @@ final class DiskSpaceTest {
         }
     }
 
-    private static long bytes(final Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
-        }
+    /** A file that the running node renames or deletes meanwhile counts as empty, where {@code Files.walk} would throw. */
+    private static long bytes(final Path path) {
+        final String[] names = path.toFile().list();
+        return names == null ? path.toFile().length() : Stream.of(names).mapToLong(name -> bytes(path.resolve(name))).sum();
     }
 
     private long counter(final EngineCounter counter) {
