@@ -448,7 +448,7 @@ public final class Pipeline implements AutoCloseable {
             path.remote().stop();
         }
         try {
-            while (!failure.isFailed() && !shutdown.isDrained(isLeader() && !control().isChangeBlocked())) {
+            while (!failure.isFailed() && !shutdown.isDrained(isLeader(), control().isChangeBlocked())) {
                 if (doWork() == 0) {
                     pause();
                 }

@@ -32,10 +32,11 @@ record Shutdown(
 
     /**
      * Whether all accepted requests are answered. Positions are read in pipeline order, so a request that moves to the next stage is not missed. Only
-     * a leader waits for its log to be applied, because a follower's tail may never commit. A leader without a quorum soon steps down.
+     * a leader waits for its log to be applied, because a follower's tail may never commit. A leader without a quorum soon steps down, unless a
+     * membership change is blocked. It can then neither commit nor confirm a read, so it waits for no request.
      */
-    boolean isDrained(final boolean isLeader) {
-        final boolean isDone = needsPeers() || hasFinishedRequests(isLeader);
+    boolean isDrained(final boolean isLeader, final boolean isChangeBlocked) {
+        final boolean isDone = isChangeBlocked || needsPeers() || hasFinishedRequests(isLeader);
         return isDone && (path.remote() == null || path.remote().isStopped());
     }
 
