@@ -270,8 +270,8 @@ public final class DiskBudget {
         }
         final long applyBytes = Math.max(plan.deleteBytes, Math.max(use.entryBytes, ungrantedBytes));
         // A member that others can lead waits before it loses the room to clean or, beside a mandatory fallback, that for its next snapshot.
-        final boolean losesCleaning = use.freeBytes >= use.cleaningSpaceBytes && plan.incomingBytes < ungrantedBytes;
-        final boolean losesRoom = mustKeepFallback ? use.freeBytes < use.snapshotBytes() + applyBytes : losesCleaning;
+        final boolean isAtLimit = plan.incomingBytes < ungrantedBytes && -plan.incomingBytes <= Math.min(use.overheadBytes, use.cleaningSpaceBytes);
+        final boolean losesRoom = mustKeepFallback ? use.freeBytes < use.snapshotBytes() + applyBytes : isAtLimit;
         final boolean waits = input.isFollowing ? losesRoom || mayPass : losesRoom && input.hasPeers && !input.isLeading;
         plan.applyBytes = waits ? plan.applyBytes : applyBytes;
     }
