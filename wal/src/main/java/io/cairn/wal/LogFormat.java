@@ -87,6 +87,12 @@ public final class LogFormat {
         }
     }
 
+    /** Returns a number that a log keeps for life, and shares only with copies of its files. Throws if the log's identity cannot be read. */
+    public static long fingerprint(final StorageIo storageIo, final Path dir) {
+        final LogIdentity identity = LogIdentity.read(storageIo, dir);
+        return identity.clusterId() ^ identity.createdMs();
+    }
+
     private static boolean isLeftByFormatting(final String name) {
         return SegmentNames.isSpare(name) || name.equals(StableFile.FILE_NAME) || name.equals(LogIdentity.TEMPORARY_NAME);
     }

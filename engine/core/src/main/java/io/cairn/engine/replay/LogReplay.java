@@ -12,6 +12,7 @@ import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.MachineVersions;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.engine.storage.StoreDirectories;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ReadViews;
@@ -120,13 +121,15 @@ public final class LogReplay implements AutoCloseable {
         final EffectiveConfiguration configuration = context.configuration();
         final Path named = configuration.directory(ConfigKeys.WAL_DIR, dataDirectory.resolve(NodeStorage.WAL_DIRECTORY));
         walDirectory = storageIo.exists(named) ? named : dataDirectory;
+        final Path snapshots =
+            isBackup ? dataDirectory : configuration.directory(ConfigKeys.SNAPSHOT_DIR, dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
+        if (!isBackup) {
+            new StoreDirectories(storageIo, dataDirectory, walDirectory, snapshots).check();
+        }
         reader = isBackup ? openBackup() : new LogReader(storageIo, walDirectory).salvage(isSalvaging);
         open.push(reader);
         open.push(this::closeState);
-        archive = new SnapshotArchive(new SnapshotContext()
-            .dir(isBackup ? dataDirectory : configuration.directory(ConfigKeys.SNAPSHOT_DIR, dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY)))
-            .storageIo(storageIo)
-            .conclude());
+        archive = new SnapshotArchive(new SnapshotContext().dir(snapshots).storageIo(storageIo).conclude());
         supplier = supplierFor(context);
         pageSize = pageSize(configuration);
         newestSnapshotIndex = archive.list().stream().mapToLong(SnapshotManifest::index).max().orElse(0);

@@ -120,6 +120,7 @@ public final class NodeStorage implements AutoCloseable {
         singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
         logLocation = new LogLocation(storageIo, dir, walDirectory(settings));
         logLocation.check(snapshotDirectory(), settings.member());
+        StoreDirectories.of(settings).check();
         return recovery.open(mayTakeBack);
     }
 
@@ -132,6 +133,7 @@ public final class NodeStorage implements AutoCloseable {
         openMachine();
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
+        StoreDirectories.of(settings).bind();
         singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());

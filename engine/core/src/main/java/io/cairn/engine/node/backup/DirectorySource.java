@@ -9,6 +9,7 @@ import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.engine.storage.StoreDirectories;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotCopy.Holds;
@@ -52,6 +53,7 @@ public final class DirectorySource implements AutoCloseable {
      * other members have committed.
      */
     public BackupSource open(final Path snapshots, final boolean isStaleAllowed, final long nowMs) {
+        new StoreDirectories(io, dir, logDirectory, snapshots).check();
         snapshotContext = new SnapshotContext().dir(snapshots).storageIo(io).conclude();
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();

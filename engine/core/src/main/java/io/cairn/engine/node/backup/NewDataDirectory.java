@@ -6,6 +6,7 @@ import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.engine.storage.StoreDirectories;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
@@ -57,6 +58,7 @@ record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String
             // Without the clock file, a member would resume log time at the end of the backup, and keys that have expired since would reappear.
             new ClockFile(io, dir).write(clockOffsetMs.getAsLong());
             History.begin(io, dir, historyId);
+            new StoreDirectories(io, dir, wal, snapshots).bind(historyId);
             RestoreMarker.remove(io, dir);
             elsewhere.forEach(location -> RestoreMarker.remove(io, location));
             return result;

@@ -8,6 +8,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.format.FileBytes;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
@@ -21,6 +22,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -147,6 +150,20 @@ final class BackupRig implements AutoCloseable {
 
     List<Path> files(final Path dir, final String suffix) {
         return io.files().stream().filter(file -> file.startsWith(dir) && file.toString().endsWith(suffix)).sorted().toList();
+    }
+
+    /** Copies the files of a directory, as cp -r does. */
+    static void copyTree(final SimulatedStorageIo from, final Path source, final StorageIo to, final Path target) {
+        for (final Path file : from.files().stream().filter(each -> each.startsWith(source)).toList()) {
+            final Path copy = target.resolve(source.relativize(file));
+            to.createDirectories(copy.getParent());
+            FileBytes.writeAll(to, copy, from.bytesOf(file));
+            to.forceDirectory(copy.getParent());
+        }
+    }
+
+    static Map<Path, Long> fingerprints(final SimulatedStorageIo disk, final Predicate<Path> isIncluded) {
+        return disk.files().stream().filter(isIncluded).collect(Collectors.toMap(file -> file, disk::fingerprint));
     }
 
     void flip(final Path file, final long offset) {

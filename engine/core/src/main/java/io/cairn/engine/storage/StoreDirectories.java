@@ -1,0 +1,191 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.snapshot.SnapshotArchive;
+import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.LogFormat;
+import io.cairn.wal.WalException;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/**
+ * Binds a store's log directory and snapshot directory to its data directory, so that a copy never works on the files of its source. The files
+ * themselves cannot tell: a checkpoint has the log id and the snapshots of its source, and the source's log continues them.
+ *
+ * <p>A directory inside a data directory belongs to that store. A store that has a directory elsewhere, or that is a restore or a checkpoint, also
+ * keeps an {@link OwnerFile} in each of the three. Its id is that of the history that the copy began, or else the fingerprint of its log.
+ *
+ * <p>Crash safety: the data directory gets its file last, and only that file makes the other two required. Until then the id is derived, always with
+ * the same result, so the next start completes the work.
+ */
+public final class StoreDirectories {
+    private final StorageIo io;
+    private final Path dir;
+    private final Path wal;
+    private final Path snapshots;
+
+    public StoreDirectories(final StorageIo io, final Path dir, final Path wal, final Path snapshots) {
+        this.io = io;
+        this.dir = dir;
+        this.wal = wal;
+        this.snapshots = snapshots;
+    }
+
+    static StoreDirectories of(final NodeSettings settings) {
+        return new StoreDirectories(
+            settings.storageIo(), settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings));
+    }
+
+    /** Throws if the log or the snapshots belong to another store. It changes nothing, and needs no lock. */
+    public void check() {
+        check(wal, NodeStorage.WAL_DIRECTORY, "wal.dir");
+        check(snapshots, NodeStorage.SNAPSHOT_DIRECTORY, "snapshot.dir");
+    }
+
+    private void check(final Path place, final String defaultName, final String setting) {
+        if (!io.exists(place) || isSame(place, dir)) {
+            return;
+        }
+        final Path home = dir.resolve(defaultName);
+        final Path parent = realPath(place).getParent();
+        final String remedy = "; set " + setting + " to the directory of " + dir + (io.exists(home) && !isSame(place, home) ? ", " + home : "");
+        final OwnerFile owner = OwnerFile.read(io, place);
+        if (owner != null) {
+            if (!isOwner(owner, place)) {
+                throw new EngineException(place + ": belongs to another store, last at " + owner.dataDirectory() + remedy +
+                    "; if this store has replaced that one and has the same data, delete " + OwnerFile.NAME + " in all its directories");
+            }
+        } else if (realPath(place).endsWith(defaultName) && !isSame(parent, dir) && isStore(parent)) {
+            throw new EngineException(place + ": belongs to another store, " + parent + remedy);
+        } else if (!isSame(place, home) && hasData(place)) {
+            checkUnmarked(place, home, remedy);
+        }
+    }
+
+    /** A data directory that was copied by hand has the id of its original, which keeps the other directories for as long as it exists. */
+    private boolean isOwner(final OwnerFile owner, final Path place) {
+        final Path lastDir = Path.of(owner.dataDirectory());
+        if (storeId(dir).orElse(owner.storeId()) != owner.storeId()) {
+            return false;
+        }
+        if (isSame(lastDir, dir)) {
+            return true;
+        }
+        final boolean hasPlaceMoved = !isSame(Path.of(owner.directory()), place);
+        return isStore(dir) && (hasPlaceMoved || !holdsStore(lastDir, owner.storeId()));
+    }
+
+    private boolean holdsStore(final Path dataDirectory, final long storeId) {
+        try {
+            return isStore(dataDirectory) && storeId(dataDirectory).orElse(storeId) == storeId;
+        } catch (final StorageException inaccessible) {
+            return false;
+        }
+    }
+
+    /** Judges a directory elsewhere that names no owner: one that an earlier release has used, or that has just been moved there. */
+    private void checkUnmarked(final Path place, final Path home, final String remedy) {
+        if (OwnerFile.read(io, dir) != null) {
+            throw new EngineException(place + ": has no intact " + OwnerFile.NAME + ", so it may belong to another store" + remedy +
+                "; if this is the right one, delete " + dir.resolve(OwnerFile.NAME));
+        }
+        final boolean isCopyWithOwnFiles = io.exists(dir.resolve(History.FILE_NAME)) && io.exists(home);
+        if (isCopyWithOwnFiles && !wasMovedFrom(place, home)) {
+            throw new EngineException(place + ": belongs to another store, because " + dir + " is a checkpoint or a restore with files of its own" +
+                remedy + "; if you have moved them, remove " + home);
+        }
+    }
+
+    private boolean wasMovedFrom(final Path place, final Path home) {
+        if (place.equals(wal)) {
+            return !WriteAheadLog.isFormatted(io, home) || fingerprint(home).equals(fingerprint(place));
+        }
+        return new SnapshotArchive(new SnapshotContext().dir(place).storageIo(io).conclude()).list().stream()
+            .anyMatch(manifest -> History.of(manifest) == History.ofDirectory(io, dir, manifest));
+    }
+
+    private boolean hasData(final Path place) {
+        return WriteAheadLog.isFormatted(io, place) || !new SnapshotVerifier(io).names(place).isEmpty();
+    }
+
+    private boolean isStore(final Path dataDirectory) {
+        return Stream.of(MachineIdentity.FILE_NAME, History.FILE_NAME).map(dataDirectory::resolve)
+            .anyMatch(file -> io instanceof MappedStorageIo ? Files.isRegularFile(file) : io.exists(file));
+    }
+
+    /** Returns the id of the store in a data directory, or nothing if it depends on a log that cannot be read. Opening that log then says why. */
+    private OptionalLong storeId(final Path dataDirectory) {
+        final OwnerFile recorded = OwnerFile.read(io, dataDirectory);
+        final long id = recorded != null ? recorded.storeId() : History.read(io, dataDirectory);
+        return id != 0 ? OptionalLong.of(id) : fingerprint(wal);
+    }
+
+    private OptionalLong fingerprint(final Path log) {
+        try {
+            return OptionalLong.of(LogFormat.fingerprint(io, log));
+        } catch (final StorageException | WalException unreadable) {
+            return OptionalLong.empty();
+        }
+    }
+
+    /** Records the owner and the present paths, once the store has been checked and opened. */
+    void bind() {
+        final boolean isMarked = io.exists(dir.resolve(OwnerFile.NAME)) || io.exists(dir.resolve(History.FILE_NAME));
+        if (isMarked || isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || isElsewhere(snapshots, NodeStorage.SNAPSHOT_DIRECTORY)) {
+            try {
+                storeId(dir).ifPresent(this::bind);
+            } catch (final StorageException failure) {
+                // A full disk must not prevent the node from starting. The next start writes the files.
+                if (failure.kind() != StorageException.Kind.NO_SPACE) {
+                    throw failure;
+                }
+            }
+        }
+    }
+
+    /** Durably gives all three directories to the store with this id. */
+    public void bind(final long storeId) {
+        for (final Path place : List.of(wal, snapshots, dir)) {
+            new OwnerFile(storeId, realPath(dir).toString(), realPath(place).toString()).write(io, place);
+        }
+    }
+
+    /** Returns true if a directory would stay behind when the data directory is replaced: by its setting, as a link or as a mount point. */
+    private boolean isElsewhere(final Path place, final String defaultName) {
+        if (!realPath(place).equals(realPath(dir).resolve(defaultName))) {
+            return true;
+        }
+        try {
+            return io instanceof MappedStorageIo && !Files.getAttribute(place, "unix:dev").equals(Files.getAttribute(dir, "unix:dev"));
+        } catch (final IOException | UnsupportedOperationException unknown) {
+            return false;
+        }
+    }
+
+    private boolean isSame(final Path one, final Path other) {
+        try {
+            return realPath(one).equals(realPath(other)) || (io instanceof MappedStorageIo && Files.isSameFile(one, other));
+        } catch (final IOException missing) {
+            return false;
+        }
+    }
+
+    private Path realPath(final Path path) {
+        final Path absolute = path.toAbsolutePath().normalize();
+        try {
+            return io instanceof MappedStorageIo ? path.toRealPath() : absolute;
+        } catch (final IOException missing) {
+            return absolute;
+        }
+    }
+}
