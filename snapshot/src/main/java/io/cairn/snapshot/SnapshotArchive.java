@@ -3,6 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.format.Findings;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -37,6 +38,15 @@ public final class SnapshotArchive {
         return catalog.all();
     }
 
+    /**
+     * Returns the snapshots and parts that neither the newest snapshot nor any of {@code kept} needs, each before its base.
+     *
+     * @param keepsFallback true to also keep a snapshot that shares no file with the newest.
+     */
+    public List<SnapshotManifest> unneeded(final Collection<SnapshotManifest> kept, final boolean keepsFallback) {
+        return catalog.deletable(1, keepsFallback, kept.stream().flatMap(top -> catalog.chain(top).stream()).map(SnapshotManifest::name).toList());
+    }
+
     /** Returns the damage found so far, in manifests and by {@link #restore}. */
     public List<SnapshotFinding> findings() {
         return List.copyOf(choice.findings);
@@ -47,7 +57,7 @@ public final class SnapshotArchive {
      *
      * @throws SnapshotException if there is no such snapshot that can be restored.
      */
-    List<SnapshotManifest> chain(final String name) {
+    public List<SnapshotManifest> chain(final String name) {
         final SnapshotManifest top = name == null ? catalog.newest() : catalog.get(name);
         if (top == null) {
             throw new SnapshotException(context.dir() + ": " +

@@ -21,6 +21,7 @@ public final class SnapshotRequest {
     Pin pin;
     MachineSnapshot machineSnapshot = MachineSnapshot.IN_TABLES;
     boolean incremental = true;
+    boolean isOrigin;
     int formatVersionMax = SnapshotManifest.FORMAT_VERSION;
 
     /**
@@ -35,6 +36,13 @@ public final class SnapshotRequest {
         this.term = term;
         this.timestampMs = timestampMs;
         this.createdMs = timestampMs;
+    }
+
+    /** Creates a request for the empty state before the first entry, which has the index 0. */
+    public static SnapshotRequest origin(final long timestampMs) {
+        final SnapshotRequest request = new SnapshotRequest(0, 0, timestampMs);
+        request.isOrigin = true;
+        return request;
     }
 
     /** Sets the tables to write, and the pin that holds their root as of the snapshot's index. */

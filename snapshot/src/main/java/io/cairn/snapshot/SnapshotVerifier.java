@@ -41,7 +41,8 @@ public final class SnapshotVerifier {
         this(io, ReadPace.NONE);
     }
 
-    SnapshotVerifier(final StorageIo io, final ReadPace pace) {
+    /** Creates a verifier that reports each read of pages to {@code pace}. */
+    public SnapshotVerifier(final StorageIo io, final ReadPace pace) {
         this.io = io;
         this.pace = pace;
     }
@@ -144,7 +145,7 @@ public final class SnapshotVerifier {
     }
 
     /** Like {@link #verify}, but reports only damage: it ignores unexpected files, and throws errors that may be transient. */
-    List<SnapshotFinding> findDamage(final Path dir, final String name) {
+    public List<SnapshotFinding> findDamage(final Path dir, final String name) {
         final Findings findings = new Findings(name);
         final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
         if (manifest != null) {

@@ -27,7 +27,8 @@ final class StoreInstalls {
         }
         final long newestIndex = inventory.newestIndex();
         final SnapshotManifest base = manifest.isIncremental() ? inventory.catalog.base(manifest) : null;
-        final boolean addsNothing = topIndex == newestIndex && (base == null || base != inventory.catalog.newest());
+        final SnapshotManifest newest = inventory.catalog.newest();
+        final boolean addsNothing = newest != null && topIndex == newestIndex && base != newest;
         if (topIndex < newestIndex || addsNothing) {
             throw new SnapshotException("there is a snapshot of index " + newestIndex + " already, " + manifest.name() + " would add nothing");
         }

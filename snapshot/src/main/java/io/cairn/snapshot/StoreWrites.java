@@ -32,7 +32,7 @@ final class StoreWrites {
             refusal = "a snapshot was requested without a pinned root: call pages(tables, pin) with a pin that is held";
         } else if (maintenance.writer != null) {
             refusal = "a snapshot is being written: wait until it is done, or cancel it";
-        } else if (request.index <= inventory.newestIndex()) {
+        } else if (request.index <= inventory.newestIndex() && !request.isOrigin) {
             refusal = "there is a snapshot of index " + inventory.newestIndex() + " already, index " + request.index + " would add nothing";
         }
         if (refusal != null) {

@@ -4,6 +4,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.EntryReader;
 import io.cairn.wal.layout.RecordDescriptor;
+import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
@@ -21,6 +22,9 @@ import java.util.List;
  * @hidden
  */
 public final class LogReader implements EntryReader {
+    /** A resumed reader usually finds few new records. */
+    private static final int RESUMED_CHUNK_LENGTH = 8 << 10;
+
     private final StorageIo storageIo;
     private final Path dir;
     private final long clusterId;
@@ -129,13 +133,45 @@ public final class LogReader implements EntryReader {
             return false;
         }
         close();
-        reader = new SegmentReader(storageIo, earlier.path());
+        reader = new SegmentReader(storageIo, earlier.path(), RESUMED_CHUNK_LENGTH);
         isOpen = true;
         reader.continueAfter(earlier);
         lastIndex = Long.MAX_VALUE;
         nextBase = Long.MAX_VALUE;
         end = null;
         return true;
+    }
+
+    /**
+     * Moves from a regular end of the log to its present end, and reads only the records that were appended in between.
+     *
+     * @return false if only a {@link #seek} can tell where the log ends: a record is not intact, a later segment has begun, or the files were
+     *     replaced.
+     */
+    public boolean skipAppended() {
+        final long durableIndex = JudgedLog.metadata(storageIo, dir).durableIndex();
+        if (!resume() || !reader.hasPassedEntry()) {
+            return false;
+        }
+        while (reader.isFollowedByRecord()) {
+            if (!reader.next() || reader.recordProblem() != null) {
+                return false;
+            }
+            index++;
+            term = reader.lastTerm();
+            chain = reader.passedChain();
+        }
+        return index >= durableIndex && storageIo.list(dir).stream().noneMatch(this::isLaterSegment);
+    }
+
+    /** A segment is begun under the name of a spare, so that only its header tells. */
+    private boolean isLaterSegment(final String name) {
+        if (!SegmentNames.isSpare(name) || SegmentNames.isTemporary(name)) {
+            return SegmentNames.isActive(name) && SegmentNames.baseIndex(name) > reader.baseIndex();
+        }
+        try (SegmentReader spare = new SegmentReader(storageIo, dir.resolve(name), SegmentDescriptor.PAGE_LENGTH)) {
+            return spare.problem() != null || spare.baseIndex() > reader.baseIndex();
+        }
     }
 
     /** Opens the segment that holds the entry after {@link #index}. Returns false if the reader has stopped at damage instead. */

@@ -18,8 +18,8 @@ import java.nio.file.Path;
 final class SegmentReader implements AutoCloseable {
     private final Path path;
     private final StorageFile file;
-    private final ChunkedFileReader bytes = new ChunkedFileReader(ChunkedFileReader.CHUNK_LENGTH);
-    private final RecordIterator iterator = new RecordIterator(bytes);
+    private final ChunkedFileReader bytes;
+    private final RecordIterator iterator;
     private final int length;
     private final int limit;
     private final long id;
@@ -50,6 +50,12 @@ final class SegmentReader implements AutoCloseable {
     private ChunkedFileReader headerReader;
 
     SegmentReader(final StorageIo storageIo, final Path path) {
+        this(storageIo, path, ChunkedFileReader.CHUNK_LENGTH);
+    }
+
+    SegmentReader(final StorageIo storageIo, final Path path, final int chunkLength) {
+        bytes = new ChunkedFileReader(chunkLength);
+        iterator = new RecordIterator(bytes);
         this.path = path;
         file = storageIo.open(path, OpenMode.READ);
         boolean isRead = false;
@@ -109,6 +115,23 @@ final class SegmentReader implements AutoCloseable {
     void continueAfter(final SegmentReader earlier) {
         final RecordIterator stopped = earlier.iterator;
         iterator.begin(crcState, limit, stopped.end(), stopped.index() + 1, stopped.term(), stopped.chain(), Long.MAX_VALUE);
+        offset = earlier.offset;
+    }
+
+    /** Returns true if the file still has the entry that was passed last. It does not if an older copy has replaced it. */
+    boolean hasPassedEntry() {
+        if (problem != null || iterator.end() > limit) {
+            return false;
+        }
+        if (offset < 0) {
+            return baseIndex == passedIndex() + 1 && prevChain == passedChain();
+        }
+        return index() == passedIndex() && RecordDescriptor.chainAt(recordAddress(), crcState) == passedChain();
+    }
+
+    /** Returns true if a record has been begun after the current one, without searching the rest of the segment. */
+    boolean isFollowedByRecord() {
+        return EndMark.isNeeded(iterator.end(), limit) && UnsafeApi.getInt(bytes.addressOf(iterator.end(), Integer.BYTES)) != 0;
     }
 
     /** Moves to the next record, valid or not. Returns false at the end, where at most an end mark and zeros follow. */

@@ -8,19 +8,27 @@ import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupLock;
 import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.BackupPoint;
+import io.cairn.engine.node.backup.BackupPruner;
 import io.cairn.engine.node.backup.BackupSession;
 import io.cairn.engine.node.backup.BackupSource;
+import io.cairn.engine.node.backup.BackupVerifier;
 import io.cairn.engine.node.backup.BackupWriter;
 import io.cairn.engine.node.backup.CommittedLog;
+import io.cairn.engine.node.backup.CopyPermissions;
 import io.cairn.engine.node.backup.DirectorySource;
 import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.backup.NodeSource;
+import io.cairn.engine.node.backup.ReadPoint;
 import io.cairn.engine.node.backup.RestoreWriter;
+import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.node.backup.SegmentLogSource;
 import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeSettings;
@@ -30,6 +38,7 @@ import io.cairn.snapshot.CopyThrottle;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
@@ -38,15 +47,17 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
 
 /**
  * Creates and restores backups of one node or cluster. A backup directory holds full and incremental snapshots, and the log entries after them. When
@@ -58,8 +69,9 @@ public final class Backup {
     private final StorageIo storageIo;
     private final Path directory;
     private SnapshotCopy.Progress progress = (name, copiedBytes, allBytes) -> { };
+    private Consumer<String> onWarning = ApiEvents::onBackupProblem;
     private long bytesPerSecond;
-    private int retain;
+    private Retention retention = Retention.ALL;
     private boolean includesLog;
     private boolean isStaleAllowed;
     /** Null to use the clock of the node being backed up, or the system clock. */
@@ -94,22 +106,45 @@ public final class Backup {
     }
 
     /**
-     * Sets how many snapshots to keep. After each backup, older snapshots and the log before the oldest retained one are deleted. Snapshots of an
-     * earlier history are never deleted.
+     * Sets how many {@linkplain #points() backups} to keep, with the log between them. Older ones are deleted after each backup, or before it if the
+     * volume is full. Those of an earlier history are never deleted, and nothing is while a reader uses the directory.
      *
-     * @param count at least 2; 0, the default, keeps all snapshots.
+     * @param count at least 2; 0, the default, sets no limit by count.
      */
     public Backup retain(final int count) {
         if (count < 0 || count == 1) {
             throw new IllegalArgumentException("retain=" + count + ": keep at least 2, so that a damaged one has one to fall back to, or 0 for all");
         }
-        retain = count;
+        retention = new Retention(count, retention.ageMs());
+        return this;
+    }
+
+    /**
+     * Keeps the backups of a recent period and the last one before it, and at least two. Together with {@link #retain}, a backup stays if either
+     * keeps it.
+     *
+     * @param age zero, the default, sets no limit by age.
+     */
+    public Backup retainFor(final Duration age) {
+        if (age.isNegative()) {
+            throw new IllegalArgumentException("retainFor=" + age + ": give a positive age, or zero for no limit by age");
+        }
+        retention = new Retention(retention.count(), TimeUnit.MILLISECONDS.convert(age));
         return this;
     }
 
     /** Sets a listener that is called after each chunk is copied. */
     public Backup progress(final SnapshotCopy.Progress value) {
         progress = value;
+        return this;
+    }
+
+    /**
+     * Sets who is told that a restored state was salvaged, that pruning was put off, or that permissions could not be restricted. By default these
+     * lines are logged. Damage is in {@link Report#warnings()}.
+     */
+    public Backup onWarning(final Consumer<String> listener) {
+        onWarning = Objects.requireNonNull(listener, "listener");
         return this;
     }
 
@@ -149,8 +184,8 @@ public final class Backup {
      *
      * @param source a data directory or a snapshot directory.
      * @return the newest snapshot and the number of bytes written.
-     * @throws io.cairn.snapshot.SnapshotException if there is no snapshot, the snapshot is damaged, or the backup directory belongs to another node.
-     * @throws EngineException if the log cannot be read, or the backup directory belongs to another history.
+     * @throws io.cairn.snapshot.SnapshotException if a snapshot is missing or damaged, or the backup directory belongs to another node.
+     * @throws EngineException if the log cannot be read, or the source does not continue the backup's history.
      * @throws io.cairn.wal.io.StorageException if the disk fails; earlier backups stay intact.
      */
     public SnapshotCopy.Result take(final Path source) {
@@ -168,7 +203,7 @@ public final class Backup {
                 throw new EngineException(source + " is a backup with writes after its newest snapshot; copy it as ordinary files to keep them");
             }
         }
-        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE));
+        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE, source));
     }
 
     /**
@@ -221,8 +256,9 @@ public final class Backup {
         member.takeSnapshot(pause);
         final LogSource log = logTimeMs.isPresent() ? member::readLog : LogSource.NONE;
         final long currentAtMs = isStaleAllowed ? 0 : startMs;
-        return write(
-            new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS), null, this::nowMs);
+        final BackupSource source =
+            new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS, null);
+        return write(source, null, this::nowMs);
     }
 
     /**
@@ -268,7 +304,8 @@ public final class Backup {
      * become a gap. The rate limit applies to snapshots, and {@link #allowStale} does not apply.
      */
     public BackupFollower follow(final CairnClient client) {
-        return newFollower(CommittedLog.ofCluster(client::backupSession), backup -> backup.take(client), client::isOpen).start(client.historyId());
+        return newFollower(CommittedLog.ofCluster(client::backupSession), backup -> backup.take(client), client::isOpen,
+            CopyPermissions.OWNER_ONLY, BackupFollower.SNAPSHOT_BYTES_MIN).start(client.historyId());
     }
 
     /** Like {@link #follow(CairnClient)}, for a node in this process. In invoker mode, another thread must be driving the engine. */
@@ -276,14 +313,15 @@ public final class Backup {
         final NodeSource node = engine.backupSource();
         final IoBudget budget = engine.storage().log().ioBudget();
         checkDistinct(NodeStorage.snapshotDirectory(node.settings()));
-        return newFollower(
-            CommittedLog.ofNode(node, NodeSource::park), backup -> backup.takeFromNode(node, budget, NodeSource::park), engine::isServing)
-            .start(engine.historyId());
+        final CopyPermissions permissions =
+            CopyPermissions.of(node.settings().storageIo(), node.settings().dataDirectory(), NodeStorage.snapshotDirectory(node.settings()));
+        return newFollower(CommittedLog.ofNode(node, NodeSource::park), backup -> backup.takeFromNode(node, budget, NodeSource::park),
+            engine::isServing, permissions, BackupFollower.SNAPSHOT_BYTES_MIN).start(engine.historyId());
     }
 
     /**
      * Like {@link #follow(CairnClient)}, for the data directory of a single node in another process, across its restarts. The snapshots are those
-     * that the node takes by itself, and it must have one.
+     * that the node takes by itself.
      *
      * @param snapshots the node's {@code snapshot.dir}, or null for the default.
      */
@@ -293,22 +331,27 @@ public final class Backup {
         }
         final Path from = snapshots == null ? dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY) : snapshots;
         checkDistinct(from);
-        return newFollower(CommittedLog.ofDirectory(storageIo, dataDirectory), backup -> backup.take(dataDirectory, from), () -> true).start(0);
+        return newFollower(CommittedLog.ofDirectory(storageIo, dataDirectory), backup -> backup.take(dataDirectory, from), () -> true,
+            CopyPermissions.of(storageIo, dataDirectory, from), BackupFollower.SNAPSHOT_BYTES_MIN).start(0);
     }
 
-    private BackupFollower newFollower(final CommittedLog log, final Consumer<Backup> take, final BooleanSupplier isSourceOpen) {
-        final LogFollower logFollower = new LogFollower(storageIo, directory, log, this::nowMs, BackupFollower.SNAPSHOT_BYTES_MIN);
+    BackupFollower newFollower(
+        final CommittedLog log, final Consumer<Backup> take, final BooleanSupplier isSourceOpen, final CopyPermissions permissions,
+        final long snapshotBytesMin) {
+        final LogFollower logFollower = new LogFollower(storageIo, directory, log, this::nowMs, snapshotBytesMin);
         final Backup copy = following(logFollower);
         final Supplier<Report> snapshots = () -> {
             take.accept(copy);
             return copy.report();
         };
-        return new BackupFollower(logFollower, log, snapshots, isSourceOpen, BackupWriter.lock(options(null)));
+        return new BackupFollower(logFollower, log, snapshots, isSourceOpen, options(null), BackupLock.forWriter(options(null), permissions));
     }
 
     /** Returns a copy of this object that adds snapshots to the backup while the given follower copies the log. */
     Backup following(final LogFollower value) {
-        final Backup copy = new Backup(storageIo, directory).rateBytesPerSecond(bytesPerSecond).retain(retain).progress(progress).clock(clock);
+        final Backup copy = new Backup(storageIo, directory).rateBytesPerSecond(bytesPerSecond).clock(clock).onWarning(onWarning);
+        copy.progress = value.maintenance().checkingFilesDuring(progress);
+        copy.retention = retention;
         copy.follower = value;
         return copy.includeLog(true);
     }
@@ -350,6 +393,39 @@ public final class Backup {
         return options(null).catalog().spans().stream()
             .map(span -> new Range(span.firstIndex(), Instant.ofEpochMilli(span.firstMs()), span.lastIndex(), Instant.ofEpochMilli(span.lastMs())))
             .toList();
+    }
+
+    /** Returns the backups that can be restored, oldest first. With the log, so can the entries between them: see {@link #ranges()}. */
+    public List<Point> points() {
+        return points(options(null).catalog().points());
+    }
+
+    private static List<Point> points(final List<BackupPoint> points) {
+        return points.stream().map(point -> new Point(point.historyId(), point.index(), Instant.ofEpochMilli(point.timestampMs()),
+            Instant.ofEpochMilli(point.takenMs()), point.snapshot(), point.isSalvaged())).toList();
+    }
+
+    /**
+     * Reads every byte of the backup, which may be written meanwhile, and checks that every recorded restore point is still there.
+     *
+     * @return one line for each damaged file and each loss; empty if the backup is whole.
+     */
+    public List<String> verify() {
+        return new BackupVerifier(options(null)).verifyAll();
+    }
+
+    /**
+     * Applies {@link #retain} and {@link #retainFor} without taking a backup. It verifies the newest backup before it deletes anything.
+     *
+     * @return the backups that were deleted.
+     * @throws EngineException if the directory is no backup, its newest backup is damaged, or a reader is using it.
+     */
+    public List<Point> prune() {
+        BackupDirectory.checkIsBackup(storageIo, directory);
+        final BackupLock lock = BackupLock.forWriter(options(null), CopyPermissions.OWNER_ONLY);
+        try (lock) {
+            return points(new BackupPruner(options(null)).verifyAndPrune(false));
+        }
     }
 
     /**
@@ -406,29 +482,45 @@ public final class Backup {
      * @throws EngineException if the index is outside {@link #ranges()}.
      */
     public KeyValueStore openUntil(final EngineContext settings, final long index) {
-        return openUntil(settings, catalog -> catalog.planUntil(null, index).index());
+        return open(settings, new ReadPoint(index, null, false));
     }
 
     /** Like {@link #openUntil(EngineContext, long)}, with the entries logged at or before a point in time. */
     public KeyValueStore openUntil(final EngineContext settings, final Instant time) {
-        return openUntil(settings, catalog -> catalog.indexAt(time));
+        return open(settings, new ReadPoint(0, Objects.requireNonNull(time, "time"), false));
     }
 
-    private KeyValueStore openUntil(final EngineContext settings, final ToLongFunction<BackupCatalog> until) {
+    /** Like {@link #openUntil(EngineContext, long)}, but the clock stands at that entry, so rows that have expired since are still there. */
+    public KeyValueStore openAsOf(final EngineContext settings, final long index) {
+        return open(settings, new ReadPoint(index, null, true));
+    }
+
+    /** Like {@link #openUntil(EngineContext, Instant)}, but the clock stands at that time, so rows that have expired since are still there. */
+    public KeyValueStore openAsOf(final EngineContext settings, final Instant time) {
+        return open(settings, new ReadPoint(0, Objects.requireNonNull(time, "time"), true));
+    }
+
+    private KeyValueStore open(final EngineContext settings, final ReadPoint until) {
         return Cairn.openReadOnly(settings.dataDirectory(directory).storageIo(storageIo), false, ApiEvents::onReadOnlyWarning, until);
     }
 
     private Restored restorePlanned(final EngineContext context, final Function<BackupCatalog, BackupCatalog.Plan> planner) {
         final NodeSettings settings = context.conclude();
-        final BackupCatalog catalog = options(null).catalog();
-        final BackupCatalog.Plan plan = planner.apply(catalog);
-        new RestoreWriter(options(null), catalog, settings).run(plan, historyIds.getAsLong());
-        return new Restored(plan.snapshot(), plan.index(), Instant.ofEpochMilli(plan.timestampMs()));
+        final DirectoryLock lock = BackupLock.forReader(storageIo, directory);
+        try (lock) {
+            final BackupCatalog catalog = options(null).catalog();
+            final BackupCatalog.Plan plan = planner.apply(catalog);
+            new RestoreWriter(options(null), catalog, settings).run(plan, historyIds.getAsLong());
+            if (catalog.isSalvaged(plan.index())) {
+                onWarning.accept(BackupCatalog.salvageWarning(directory, plan.index()));
+            }
+            return new Restored(plan.snapshot(), plan.index(), Instant.ofEpochMilli(plan.timestampMs()));
+        }
     }
 
     private BackupOptions options(final IoBudget budget) {
         final CopyThrottle throttle = new CopyThrottle(bytesPerSecond, budget, directory);
-        return new BackupOptions(storageIo, directory, throttle, retain, includesLog, isStaleAllowed, progress);
+        return new BackupOptions(storageIo, directory, throttle, retention, includesLog, isStaleAllowed, progress, this::nowMs, onWarning);
     }
 
     private long nowMs() {
@@ -455,6 +547,18 @@ public final class Backup {
 
     /** An inclusive range of entries that are valid restore points, with the log times of its first and last entry. */
     public record Range(long firstIndex, Instant firstTime, long lastIndex, Instant lastTime) {
+    }
+
+    /**
+     * One backup in the directory.
+     *
+     * @param index the index of its last entry, for {@link Backup#restoreUntil(EngineContext, String, long)}.
+     * @param time the log time of that entry.
+     * @param takenAt the wall-clock time at which it was completed.
+     * @param snapshot the snapshot that a restore starts from.
+     * @param isSalvaged true if the source's log was damaged or missing, so that acknowledged writes may have followed. A restore warns of it.
+     */
+    public record Point(long historyId, long index, Instant time, Instant takenAt, String snapshot, boolean isSalvaged) {
     }
 
     /**

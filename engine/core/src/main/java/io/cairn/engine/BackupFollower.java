@@ -3,12 +3,13 @@ package io.cairn.engine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.node.backup.BackupLock;
+import io.cairn.engine.node.backup.BackupOptions;
 import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.MemberSnapshots;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.threads.Threads;
-import io.cairn.wal.io.DirectoryLock;
 import org.agrona.CloseHelper;
 
 import java.time.Duration;
@@ -18,12 +19,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A backup that keeps running; see {@link Backup#follow(CairnClient)}. One thread appends the committed entries twice a second. Another adds a
- * snapshot once the log since the last is as large as the state and at least 16 MiB, or after a gap. Failures are retried, and {@link #status}
- * reports them. Thread-safe.
+ * snapshot once the log since the last is as large as the state and at least 16 MiB, or after a gap. It also checks every 5 s that no file was
+ * deleted or changed, and mends the backup if one was. Failures are retried, and {@link #status} reports them. Thread-safe.
  */
 public final class BackupFollower implements AutoCloseable {
     static final long SNAPSHOT_BYTES_MIN = 16 << 20;
@@ -37,7 +41,8 @@ public final class BackupFollower implements AutoCloseable {
     private final CommittedLog log;
     private final Supplier<Backup.Report> snapshots;
     private final BooleanSupplier isSourceOpen;
-    private final DirectoryLock lock;
+    private final BackupOptions options;
+    private final BackupLock lock;
     private final Thread logThread = newThread(this::copyLog, "cairn-backup-log");
     private final Thread snapshotThread = newThread(this::copySnapshots, "cairn-backup");
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -56,7 +61,8 @@ public final class BackupFollower implements AutoCloseable {
      */
     BackupFollower(
         final LogFollower follower, final CommittedLog log, final Supplier<Backup.Report> snapshots, final BooleanSupplier isSourceOpen,
-        final DirectoryLock lock) {
+        final BackupOptions options, final BackupLock lock) {
+        this.options = options;
         this.follower = follower;
         this.log = log;
         this.snapshots = snapshots;
@@ -76,15 +82,21 @@ public final class BackupFollower implements AutoCloseable {
      * @param historyId that of the source, or 0 if it is not known yet.
      */
     BackupFollower start(final long historyId) {
+        return start(historyId, Thread::start);
+    }
+
+    /** @param starter starts each thread, unless the caller runs {@link #pollLog} and {@link #maintain} in their place. */
+    BackupFollower start(final long historyId, final Consumer<Thread> starter) {
         try {
             follower.resume(historyId);
-            logThread.start();
+            starter.accept(logThread);
             addFirstSnapshot();
-            snapshotThread.start();
+            starter.accept(snapshotThread);
             return this;
         } catch (final RuntimeException | Error ex) {
             failure = ex;
-            stop();
+            // The log thread may have ended for the same reason, which stopping would report in other words.
+            CloseHelper.quietClose(this::stop);
             throw ex;
         }
     }
@@ -104,34 +116,54 @@ public final class BackupFollower implements AutoCloseable {
     }
 
     private void addSnapshot() {
-        warnings.addAllAbsent(snapshots.get().warnings());
+        follower.maintenance().addSnapshot(options, () -> snapshots.get().warnings().forEach(this::warn), this::warn);
+    }
+
+    private void warn(final String warning) {
+        if (warnings.addIfAbsent(warning)) {
+            ApiEvents.onBackupProblem(warning);
+        }
     }
 
     private void copyLog() {
         boolean hasMore = true;
         while (!awaitStop(hasMore ? 0 : POLL_MS)) {
-            try {
-                hasMore = follower.poll();
-                logProblem = null;
-            } catch (final RuntimeException ex) {
-                hasMore = false;
-                logProblem = onProblem(ex, logProblem);
-            }
+            hasMore = pollLog();
+        }
+    }
+
+    /** One turn of the log thread. Returns true if there is more to copy at once. */
+    boolean pollLog() {
+        try {
+            final boolean hasMore = follower.poll();
+            logProblem = null;
+            return hasMore;
+        } catch (final RuntimeException ex) {
+            logProblem = onProblem(ex, logProblem);
+            return false;
         }
     }
 
     private void copySnapshots() {
         for (long pauseMs = POLL_MS; !awaitStop(pauseMs); ) {
-            try {
-                if (follower.isSnapshotDue()) {
-                    addSnapshot();
-                }
-                snapshotProblem = null;
-                pauseMs = POLL_MS;
-            } catch (final RuntimeException ex) {
-                snapshotProblem = stopped.getCount() == 0 ? null : onProblem(ex, snapshotProblem);
-                pauseMs = Math.min(2 * pauseMs, SNAPSHOT_BACKOFF_MAX_MS);
+            pauseMs = maintain() ? POLL_MS : Math.min(2 * pauseMs, SNAPSHOT_BACKOFF_MAX_MS);
+        }
+    }
+
+    /** One turn of the snapshot thread. Returns false if it has failed. */
+    boolean maintain() {
+        try {
+            lock.renew();
+            follower.maintenance().checkFilesIfDue();
+            if (follower.isSnapshotDue()) {
+                addSnapshot();
             }
+            follower.maintenance().pruneIfDue(options);
+            snapshotProblem = null;
+            return true;
+        } catch (final RuntimeException ex) {
+            snapshotProblem = stopped.getCount() == 0 ? null : onProblem(ex, snapshotProblem);
+            return false;
         }
     }
 
@@ -166,10 +198,9 @@ public final class BackupFollower implements AutoCloseable {
     public Status status() {
         final LogFollower.Progress progress = follower.progress();
         final Throwable cause = failure;
-        final String ofLog = logProblem;
-        final String ofSnapshots = snapshotProblem;
         final String problem = cause != null ? Objects.requireNonNullElse(cause.getMessage(), cause.toString()) :
-            ofLog != null ? ofLog : Objects.requireNonNullElse(ofSnapshots, "");
+            Stream.of(follower.maintenance().damage(), logProblem, snapshotProblem).filter(Objects::nonNull).distinct()
+                .collect(Collectors.joining("; "));
         return new Status(
             stopped.getCount() > 0, progress.index(), Duration.ofMillis(Math.max(0, follower.nowMs() - progress.currentAtMs())),
             progress.gaps().stream().map(gap -> new Backup.Gap(gap.firstIndex(), gap.lastIndex())).toList(), List.copyOf(warnings), problem);
@@ -217,9 +248,9 @@ public final class BackupFollower implements AutoCloseable {
      * @param isRunning false once it is closed, or has ended because its source was closed or has another history.
      * @param index the last entry that a restore reaches.
      * @param lag the backup has every write that was acknowledged longer ago than this.
-     * @param gaps the entries that the source compacted before they could be copied, since following began.
+     * @param gaps the entries that the source compacted before they could be copied or mended, since following began.
      * @param warnings one line for each piece of damage found since then.
-     * @param problem the failure that is being retried or that ended it; empty if there is none.
+     * @param problem the damage that is being mended, or the failure that is being retried or that ended it; empty if there is none.
      */
     public record Status(boolean isRunning, long index, Duration lag, List<Backup.Gap> gaps, List<String> warnings, String problem) {
     }

@@ -16,7 +16,7 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.node.LibraryVersions;
-import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.ReadPoint;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.NodeSettings;
@@ -35,7 +35,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 
 /**
  * An embedded engine and its key-value store in one object. Thread-safe.
@@ -112,7 +111,7 @@ public final class Cairn implements KeyValueStore {
     }
 
     static KeyValueStore openReadOnly(
-        final EngineContext context, final boolean isSalvaging, final Consumer<String> onWarning, final ToLongFunction<BackupCatalog> until) {
+        final EngineContext context, final boolean isSalvaging, final Consumer<String> onWarning, final ReadPoint until) {
         LibraryVersions.check(false);
         LibraryVersions.checkCompression();
         JvmFlags.check();

@@ -8,6 +8,7 @@ import io.cairn.engine.node.backup.CheckpointWriter;
 import io.cairn.engine.node.backup.DirectorySource;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.NodeSource;
+import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.CopyThrottle;
@@ -16,6 +17,7 @@ import io.cairn.wal.io.IoBudget;
 
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -87,10 +89,13 @@ public final class Checkpoint {
 
     private Report write(final NodeSettings settings, final BackupSource source, final IoBudget budget) {
         final CopyThrottle throttle = new CopyThrottle(settings.configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE), budget, directory);
-        final BackupOptions options = new BackupOptions(settings.storageIo(), directory, throttle, 0, false, isStaleAllowed, progress);
+        final List<String> warnings = new ArrayList<>();
+        final BackupOptions options = new BackupOptions(
+            settings.storageIo(), directory, throttle, Retention.ALL, false, isStaleAllowed, progress, settings.epochClock(), warnings::add);
         final CheckpointWriter.Outcome outcome = new CheckpointWriter(options, settings, source).run();
+        warnings.addAll(outcome.warnings());
         return new Report(
-            outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.linkedBytes(), outcome.isCurrent(), outcome.warnings());
+            outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.linkedBytes(), outcome.isCurrent(), warnings);
     }
 
     /**

@@ -2,6 +2,8 @@ package io.cairn.engine;
 
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.HostAddresses;
+import io.cairn.engine.node.backup.CommittedLog;
+import io.cairn.engine.node.backup.CopyPermissions;
 import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.NodeSource;
 import io.cairn.engine.pipeline.Pipeline;
@@ -15,6 +17,7 @@ import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** Gives tests in other packages the package-private members of {@code io.cairn.engine} that {@link EngineAccess} does not expose. */
@@ -68,6 +71,20 @@ public final class EngineInternals {
 
     public static Backup following(final Backup backup, final LogFollower follower) {
         return backup.following(follower);
+    }
+
+    /** Starts a follower whose threads are replaced by calls of {@link #pollLog} and {@link #maintain}. */
+    public static BackupFollower follow(
+        final Backup backup, final CommittedLog log, final Consumer<Backup> take, final long historyId, final long snapshotBytesMin) {
+        return backup.newFollower(log, take, () -> true, CopyPermissions.OWNER_ONLY, snapshotBytesMin).start(historyId, thread -> { });
+    }
+
+    public static boolean pollLog(final BackupFollower follower) {
+        return follower.status().isRunning() && follower.pollLog();
+    }
+
+    public static boolean maintain(final BackupFollower follower) {
+        return follower.status().isRunning() && follower.maintain();
     }
 
     public static NodeSource source(final StorageEngine engine) {

@@ -37,6 +37,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private final List<SimulatedContent> openFiles = new ArrayList<>();
     private SimulatedTree tree = new SimulatedTree();
     private Map<Path, Integer> locks = new HashMap<>();
+    /** The directory of each shared lock that is held. */
+    private final Map<Object, Path> sharedLocks = new HashMap<>();
     private OperationObserver observer = OperationObserver.NONE;
     private FaultPlan faults = FaultPlan.NONE;
     private long operations;
@@ -396,7 +398,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     public DirectoryLock lock(final Path dir) {
         checkPower();
         final Path key = dir.normalize();
-        if (locks.putIfAbsent(key, processGeneration) != null) {
+        if (sharedLocks.containsValue(key) || locks.putIfAbsent(key, processGeneration) != null) {
             throw new StorageException(StorageException.Kind.LOCKED, dir, "the directory is in use by process 1");
         }
         final int holder = processGeneration;
@@ -405,6 +407,14 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
                 locks.remove(key);
             }
         };
+    }
+
+    @Override
+    public DirectoryLock lockShared(final Path dir) {
+        StorageIo.super.lockShared(dir);
+        final Object holder = new Object();
+        sharedLocks.put(holder, dir.normalize());
+        return () -> sharedLocks.remove(holder);
     }
 
     @Override
@@ -533,6 +543,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         close();
         tree = other.tree;
         locks = new HashMap<>();
+        sharedLocks.clear();
         bootCount = other.bootCount;
         powerLossAt = NEVER;
         openFiles.clear();

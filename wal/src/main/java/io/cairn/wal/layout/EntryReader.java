@@ -20,6 +20,8 @@ public interface EntryReader extends AutoCloseable {
 
     List<String> warnings();
 
+    boolean mayLackEntries();
+
     long index();
 
     long term();

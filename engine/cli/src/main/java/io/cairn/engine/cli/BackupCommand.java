@@ -6,6 +6,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
@@ -18,9 +19,15 @@ import picocli.CommandLine.Parameters;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Implements {@code cairn backup}, which backs up a cluster or a running or stopped node. */
 @Command(
@@ -29,13 +36,16 @@ import java.util.stream.Collectors;
     footer = {
         "",
         "The backup has every write acknowledged before it began. The exceptions print a warning: the DIR of a cluster member "
-            + "gives what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn snapshot verify BACKUP' checks a "
-            + "backup, and 'cairn restore' brings it back.",
+            + "gives what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn restore' brings it back.",
+        "",
+        "--list, --verify and --prune take no backup and need no source: cairn backup --verify --to BACKUP.",
         "",
         "With --follow, a line (or JSON document) with the last entry and the lag is printed every 10 s. SIGINT or SIGTERM copies the last "
             + "writes and stops; after a kill, the same command continues."
     })
 final class BackupCommand extends DirectoryCommand implements Runnable {
+    private static final Pattern AGE = Pattern.compile("0*([1-9]\\d{0,8})\\h*(s|secs?|seconds?|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)");
+
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, or its snapshot directory.")
     private List<String> positionals;
 
@@ -48,8 +58,21 @@ final class BackupCommand extends DirectoryCommand implements Runnable {
     @Option(names = "--to", paramLabel = "BACKUP", required = true, description = "Directory with earlier copies, or a new one.")
     private Path target;
 
-    @Option(names = "--keep", paramLabel = "N", description = "Remove all but the newest N copies afterwards, at least 2 (default: keep all).")
+    @Option(names = "--keep", paramLabel = "N", description = "Keep only the newest N backups, at least 2 (default: keep all).")
     private int keep;
+
+    @Option(names = "--keep-for", paramLabel = "AGE",
+        description = "Keep only what restores the last AGE, such as 7d or 36h. With --keep, a backup stays if either keeps it.")
+    private String keepFor;
+
+    @Option(names = "--list", description = "Only list the backups in BACKUP.")
+    private boolean isListing;
+
+    @Option(names = "--verify", description = "Only check every byte and every restore point of BACKUP. Exit code 1 if anything is wrong.")
+    private boolean isVerifying;
+
+    @Option(names = "--prune", description = "Only apply --keep and --keep-for to BACKUP.")
+    private boolean isPruning;
 
     @Option(names = "--rate", paramLabel = "SIZE", description = "Bytes per second, such as 64m; 0 for no limit (default: that of snapshots, 128m).")
     private String rate;
@@ -79,11 +102,18 @@ final class BackupCommand extends DirectoryCommand implements Runnable {
             throw usageError("--follow copies only committed entries; leave out --allow-stale");
         }
         final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
-            .includeLog(includesLog).allowStale(isStaleAllowed);
+            .includeLog(includesLog).allowStale(isStaleAllowed).onWarning(root.console()::warn);
         try {
             backup.retain(keep);
         } catch (final IllegalArgumentException ex) {
             throw usageError("--keep=" + keep + " is out of bounds; it takes 2 or more, or 0 for all");
+        }
+        if (keepFor != null) {
+            backup.retainFor(age());
+        }
+        if (isListing || isVerifying || isPruning) {
+            runWithoutSource(backup, hasDirectory || cluster != null || isFollowing);
+            return;
         }
         if (isFollowing) {
             follow(backup, new FollowReport(root.console(), root.isJson()));
@@ -91,6 +121,40 @@ final class BackupCommand extends DirectoryCommand implements Runnable {
         }
         final SnapshotCopy.Result result = cluster == null ? takeFromDirectory(backup) : takeFromCluster(backup);
         print(result, backup.report());
+    }
+
+    /** A bare number and the unit m are refused: taking days for milliseconds, or months for minutes, would delete backups. */
+    private Duration age() {
+        final Matcher age = AGE.matcher(keepFor.strip().toLowerCase(Locale.ROOT));
+        if (!age.matches()) {
+            throw usageError("--keep-for '" + keepFor + "' is not an age; give a whole number of s, min, h, d or w, such as 7d");
+        }
+        final ChronoUnit unit = switch (age.group(2).charAt(0)) {
+            case 's' -> ChronoUnit.SECONDS;
+            case 'm' -> ChronoUnit.MINUTES;
+            case 'h' -> ChronoUnit.HOURS;
+            case 'd' -> ChronoUnit.DAYS;
+            default -> ChronoUnit.WEEKS;
+        };
+        return unit.getDuration().multipliedBy(Long.parseLong(age.group(1)));
+    }
+
+    private void runWithoutSource(final Backup backup, final boolean hasSource) {
+        if (hasSource || Stream.of(isListing, isVerifying, isPruning).filter(isGiven -> isGiven).count() > 1) {
+            throw usageError("--list, --verify and --prune take no backup; give one of them, with --to BACKUP and without a source");
+        }
+        if (isPruning != (keep > 0 || keepFor != null)) {
+            throw usageError(isPruning ? "--prune needs --keep N or --keep-for AGE" : "--keep and --keep-for are for a backup or --prune");
+        }
+        BackupDirectory.checkIsBackup(new MappedStorageIo(), target);
+        final BackupInspection inspection = new BackupInspection(backup, target, root);
+        if (isListing) {
+            inspection.list();
+        } else if (isVerifying) {
+            inspection.verify();
+        } else {
+            inspection.prune();
+        }
     }
 
     private void follow(final Backup backup, final FollowReport report) {

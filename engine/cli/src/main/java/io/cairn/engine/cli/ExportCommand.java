@@ -48,16 +48,18 @@ final class ExportCommand extends Subcommand implements Runnable {
                     version.index() + "; leave the option out for a current one");
             }
             // A pipe may be standard output under another name.
-            (isStream ? root.console().err() : root.console().out()).println(describe(summary, root.isJson()));
+            (isStream ? root.console().err() : root.console().out()).println(describe(summary, version.isSalvaged(), root.isJson()));
         } catch (final IOException | UncheckedIOException ex) {
             throw new CliFailure((isStandardOutput ? "standard output" : file) + ": cannot be written: " + ErrorMessages.describe(ex));
         }
     }
 
-    static String describe(final ExportSummary summary, final boolean isJson) {
-        return isJson ?
-            new Json().object().put("tables", summary.tables()).put("rows", summary.rows()).put("index", summary.index()).endObject().toString() :
-            "OK tables=" + summary.tables() + " rows=" + summary.rows() + " index=" + summary.index();
+    static String describe(final ExportSummary summary, final boolean isSalvaged, final boolean isJson) {
+        if (!isJson) {
+            return "OK tables=" + summary.tables() + " rows=" + summary.rows() + " index=" + summary.index() + (isSalvaged ? " salvaged=true" : "");
+        }
+        final Json json = new Json().object().put("tables", summary.tables()).put("rows", summary.rows()).put("index", summary.index());
+        return (isSalvaged ? json.put("salvaged", true) : json).endObject().toString();
     }
 
     private static boolean isPipeOrDevice(final Path path) {

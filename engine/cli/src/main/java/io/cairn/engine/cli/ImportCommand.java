@@ -92,12 +92,16 @@ final class ImportCommand extends Subcommand implements Runnable {
         try (KvTarget target = store.open(command(), root.console(), KvNode.Purpose.WRITE, false);
             KeyValueStore tables = target.keyValueStore()) {
             check(survey, target, tables);
+            final boolean isSalvaged = reader.salvageWarning() != null;
+            if (isSalvaged) {
+                root.console().warn(reader.salvageWarning());
+            }
             // The writer of a pipe can block a read for any time, so a signal must end the process at once.
             root.console().interruption().deferExit(rows >= 0);
             final RowProgress progress = new RowProgress(root.console(), "imported", Math.max(0, rows));
             final Importer importer = new Importer(tables, this::onNonEmptyTable, progress::onRow);
             try {
-                root.console().printLine(ExportCommand.describe(importer.run(reader), root.isJson()));
+                root.console().printLine(ExportCommand.describe(importer.run(reader), isSalvaged, root.isJson()));
             } catch (final IOException | KeyValueException | IllegalArgumentException | CliFailure ex) {
                 throw new CliFailure(name + ": the import stopped after " + importer.writtenRows() + (rows < 0 ? "" : " of " + rows) +
                     " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.stopReason()));

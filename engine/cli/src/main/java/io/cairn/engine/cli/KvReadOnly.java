@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.node.backup.ReadPoint;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.versions.Version;
@@ -27,15 +28,14 @@ record KvReadOnly(StoppedNode node, Interruption interruption) implements KvSour
 
     /** Returns null if the directory should be opened for writing instead, which can replay a longer log, and explains every other problem. */
     static KvReadOnly tryOpen(
-        final Path dir, final ConfigurationOptions options, final boolean isSalvaging, final RestorePoint until, final Console console) {
+        final Path dir, final ConfigurationOptions options, final boolean isSalvaging, final ReadPoint until, final Console console) {
         final EffectiveConfiguration configuration = KvNode.conclude(options::conclude);
         if (!Files.isDirectory(dir) || !Files.isReadable(dir)) {
             return null;
         }
         final StoppedNode node;
         try {
-            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging,
-                until == null ? null : until::indexIn);
+            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging, until);
         } catch (final EngineException | WalException | SnapshotException | StorageException ex) {
             if (!isSalvaging && ex instanceof WalException refusal && DAMAGE.contains(refusal.kind())) {
                 throw new CliFailure(ex.getMessage() + "; if only a segment is damaged, --salvage reads the entries before it", ex);

@@ -3,7 +3,10 @@ package io.cairn.engine.cli;
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,16 +50,21 @@ final class RestoreCommand extends Subcommand implements Runnable {
         if (isListing ? dataDir != null || until != null || name != null : dataDir == null) {
             throw usageError(isListing ? "--list restores nothing; use it alone" : "Missing required option: '--to=DIR'");
         }
-        final RestorePoint point = RestorePoint.ofOption(command(), until);
+        final RestorePoint point = RestorePoint.ofOption(command(), "--until", until);
         if (!Files.isDirectory(backup)) {
             throw new CliFailure(backup + ": no such directory; name one that cairn backup wrote");
         }
-        final Backup source = new Backup(backup).progress(new CopyProgress(root.console()));
+        final Backup source = new Backup(backup).progress(new CopyProgress(root.console())).onWarning(root.console()::warn);
         if (isListing) {
             list(source.ranges());
+            catalog().problems().forEach(root.console()::warn);
             return;
         }
         print(KvNode.conclude(() -> restore(source, configuration.context(dataDir), point)));
+    }
+
+    private BackupCatalog catalog() {
+        return new BackupCatalog(new MappedStorageIo(), backup, ReadPace.NONE);
     }
 
     private Backup.Restored restore(final Backup source, final EngineContext context, final RestorePoint point) {
@@ -88,13 +96,15 @@ final class RestoreCommand extends Subcommand implements Runnable {
     private void print(final Backup.Restored restored) {
         final SnapshotManifest manifest = restored.snapshot();
         final boolean isMember = ConfigurationCodec.decode(manifest.configuration()).clusterId() != 0;
+        final boolean isSalvaged = catalog().isSalvaged(restored.index());
         if (root.isJson()) {
-            root.console().printLine(new Json().object().put("name", manifest.name()).put("index", restored.index())
-                .put("createdMs", manifest.createdMs()).put("timestampMs", restored.time().toEpochMilli()).put("member", isMember)
-                .endObject().toString());
+            final Json json = new Json().object().put("name", manifest.name()).put("index", restored.index())
+                .put("createdMs", manifest.createdMs()).put("timestampMs", restored.time().toEpochMilli()).put("member", isMember);
+            root.console().printLine((isSalvaged ? json.put("salvaged", true) : json).endObject().toString());
         } else {
             final String time = until == null ? "" : " time=" + restored.time();
-            root.console().printLine("OK " + manifest.name() + " index=" + restored.index() + time + (isMember ?
+            final String salvaged = isSalvaged ? " salvaged=true" : "";
+            root.console().printLine("OK " + manifest.name() + " index=" + restored.index() + time + salvaged + (isMember ?
                 ": make it the first member of a new cluster with cairn cluster recover --accept-loss --id N --data-dir " + dataDir : ""));
         }
     }

@@ -1,6 +1,5 @@
 package io.cairn.engine.cli;
 
-import io.cairn.engine.node.backup.BackupCatalog;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
@@ -116,17 +115,12 @@ record RestorePoint(long index, Instant time) {
                 "the time zone '" + text + "' is unknown or ambiguous; use UTC, an offset such as +01:00, or a name such as Europe/Rome"));
     }
 
-    /** Parses the value of {@code --until}, and returns null if the option was not given. */
-    static RestorePoint ofOption(final CommandLine command, final String text) {
+    /** Parses the value of an option, and returns null if the option was not given. */
+    static RestorePoint ofOption(final CommandLine command, final String option, final String text) {
         try {
             return text == null ? null : parse(text, ZonedDateTime.now());
         } catch (final IllegalArgumentException ex) {
-            throw new ParameterException(command, "--until '" + text + "': " + ex.getMessage());
+            throw new ParameterException(command, option + " '" + text + "': " + ex.getMessage());
         }
-    }
-
-    /** Returns the index of this point, and throws if the backup does not cover it. */
-    long indexIn(final BackupCatalog backup) {
-        return time == null ? backup.planUntil(null, index).index() : backup.indexAt(time);
     }
 }

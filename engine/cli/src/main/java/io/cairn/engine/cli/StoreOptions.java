@@ -2,6 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.ReadFrom;
+import io.cairn.engine.node.backup.ReadPoint;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,6 +44,10 @@ final class StoreOptions {
         description = "Reads the backup that --data-dir names at an earlier point, as in cairn restore.")
     private String until;
 
+    @Option(names = "--as-of", scope = ScopeType.INHERIT, paramLabel = "INDEX|TIME",
+        description = "Like --until, but also shows the keys that have expired since that point.")
+    private String asOf;
+
     @Mixin
     private ConfigurationOptions configuration;
 
@@ -63,9 +68,21 @@ final class StoreOptions {
         if (cluster == null) {
             checkLocal(command);
         }
-        final RestorePoint point = RestorePoint.ofOption(command, until);
+        final ReadPoint point = readPoint(command);
         final KvSource readOnly = cluster == null ? KvReadOnly.tryOpen(dataDir, configuration, salvage, point, console) : null;
         return readOnly != null ? readOnly : open(command, console, KvNode.Purpose.READ, false);
+    }
+
+    private ReadPoint readPoint(final CommandLine command) {
+        if (until != null && asOf != null) {
+            throw new ParameterException(command, "give --until or --as-of, not both");
+        }
+        final RestorePoint point = RestorePoint.ofOption(command, pointOption(), asOf == null ? until : asOf);
+        return point == null ? null : new ReadPoint(point.index(), point.time(), asOf != null);
+    }
+
+    private String pointOption() {
+        return asOf == null ? "--until" : "--as-of";
     }
 
     /**
@@ -74,8 +91,8 @@ final class StoreOptions {
      * @param isNamed true if the command uses a named session.
      */
     KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
-        if (until != null) {
-            throw new ParameterException(command, "--until is for export, kv get, kv scan and kv tables with a backup as the --data-dir");
+        if (until != null || asOf != null) {
+            throw new ParameterException(command, pointOption() + " is for export, kv get, kv scan and kv tables with a backup as the --data-dir");
         }
         if (salvage) {
             throw new ParameterException(command, "--salvage is for export, kv get, kv scan and kv tables with the --data-dir of a stopped node");

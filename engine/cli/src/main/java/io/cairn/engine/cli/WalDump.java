@@ -1,23 +1,31 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.node.backup.BackupLogInspector;
 import io.cairn.wal.RecordSummary;
 import io.cairn.wal.SegmentSummary;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
+import org.agrona.PrintBufferUtil;
 import picocli.CommandLine.Option;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Prints a log's segments and records, as text or as one streamed JSON document. Not thread-safe. */
 final class WalDump {
     private static final String[] TYPES = {"0", "COMMAND", "NO_OP", "CONFIGURATION", "TICK", "SESSION"};
 
-    private final WalInspector inspector;
+    private final List<SegmentSummary> segments;
+    private final BiConsumer<Path, Predicate<RecordSummary>> records;
+    private final Function<RecordSummary, String> payloadText;
     private final Selection selection;
     private final CairnCommand root;
     private final PrintWriter out;
@@ -25,7 +33,20 @@ final class WalDump {
     private long printedCount;
 
     WalDump(final WalInspector inspector, final Selection selection, final CairnCommand root) {
-        this.inspector = inspector;
+        this(inspector.segments(), (file, visitor) -> inspector.forEachRecord(file, visitor::test),
+            record -> inspector.hexDump(record.file(), record.offset() + RecordDescriptor.HEADER_LENGTH, record.payloadLength()), selection, root);
+    }
+
+    WalDump(final BackupLogInspector backup, final Selection selection, final CairnCommand root) {
+        this(backup.segments(), backup::forEachRecord, record -> PrintBufferUtil.prettyHexDump(record.payload()), selection, root);
+    }
+
+    private WalDump(
+        final List<SegmentSummary> segments, final BiConsumer<Path, Predicate<RecordSummary>> records,
+        final Function<RecordSummary, String> payloadText, final Selection selection, final CairnCommand root) {
+        this.segments = segments;
+        this.records = records;
+        this.payloadText = payloadText;
         this.selection = selection;
         this.root = root;
         out = root.console().out();
@@ -62,7 +83,7 @@ final class WalDump {
         if (root.isJson()) {
             isJson.object().put("directory", dir.toString()).array("segments");
         }
-        for (final SegmentSummary segment : inspector.segments()) {
+        for (final SegmentSummary segment : segments) {
             show(segment);
             if (printedCount >= selection.limit || root.console().hasOutputFailed()) {
                 break;
@@ -90,7 +111,7 @@ final class WalDump {
         }
         final boolean hasRecords = segment.state() != SegmentSummary.State.SPARE && segment.problem() == null;
         if (!selection.isSegmentsOnly && hasRecords && selection.includes(segment)) {
-            inspector.forEachRecord(segment.file(), this::show);
+            records.accept(segment.file(), this::show);
         }
         if (root.isJson()) {
             isJson.endArray().endObject();
@@ -118,8 +139,7 @@ final class WalDump {
             record.offset(), record.index(), record.term(), type(record), record.flags(), record.timestampMs(), record.payloadLength(),
             record.payloadCrc(), record.chain(), record.floorLag(), record.isGood() ? "" : "  BAD: " + record.problem());
         if (selection.payload && record.payloadLength() > 0) {
-            inspector.hexDump(record.file(), record.offset() + RecordDescriptor.HEADER_LENGTH, record.payloadLength()).lines()
-                .forEach(line -> out.println("    " + line));
+            payloadText.apply(record).lines().forEach(line -> out.println("    " + line));
         }
     }
 

@@ -1,9 +1,14 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupLock;
+import io.cairn.engine.node.backup.BackupLogInspector;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.wal.WalFinding;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.WalRehearsal;
 import io.cairn.wal.WalVerification;
+import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import picocli.CommandLine.Command;
@@ -22,10 +27,22 @@ final class WalGroup extends DirectoryCommand {
 
     @Command(name = "dump", description = "Shows segments and records, damaged ones included.")
     void dump(
-        @Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words, @Mixin final WalDump.Selection selection) {
+        @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, log directory or backup.") final List<String> words,
+        @Mixin final WalDump.Selection selection) {
         final StorageIo io = new MappedStorageIo();
         final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
-        new WalDump(log(io, dir), selection, root).run(dir);
+        if (!BackupDirectory.isBackup(io, dir)) {
+            new WalDump(log(io, dir), selection, root).run(dir);
+            return;
+        }
+        final DirectoryLock lock = BackupLock.forReader(io, dir);
+        try (lock) {
+            final BackupLogInspector backup = new BackupLogInspector(io, dir);
+            if (backup.segments().isEmpty()) {
+                throw new CliFailure("no log in " + dir + ": it has only snapshots; take backups with --log");
+            }
+            new WalDump(backup, selection, root).run(dir);
+        }
     }
 
     @Command(name = "verify", description = {
@@ -81,6 +98,9 @@ final class WalGroup extends DirectoryCommand {
 
     private static WalInspector log(final StorageIo io, final Path dir) {
         final WalInspector inspector = new WalInspector(io, dir);
+        if (!inspector.isLog() && BackupCatalog.isBackup(io, dir)) {
+            throw new CliFailure(dir + ": this is a backup; check it with cairn backup --verify --to " + dir);
+        }
         if (!inspector.isLog()) {
             throw new CliFailure("no log in " + dir + ": it has no valid segment; name a data directory or its wal directory");
         }

@@ -35,8 +35,7 @@ final class BackupCommandTest {
     void shouldCopyARunningNodeAndBringItBack() throws Exception {
         final EngineContext context = new EngineContext().dataDirectory(dir.resolve("data")).profile("small");
         try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
-            assertEquals("cairn: " + path("data") + "/snapshots: there is no snapshot yet, take one first",
-                CliRun.refusal(1, "backup", path("data"), "--to", path("backup")));
+            CliRun.success("backup", path("data"), "--to", path("young"));
             put(store, "city", "Turin");
             engine.takeSnapshot().get(1, TimeUnit.MINUTES);
             final String first = CliRun.success("backup", path("data"), "--to", path("backup")).out;

@@ -35,6 +35,7 @@ public final class ExportReader {
     private final DataInputStream in;
     private boolean hasTable;
     private long rows;
+    private String salvageWarning;
 
     private ExportReader(final String name, final InputStream source) {
         this.name = name;
@@ -102,11 +103,19 @@ public final class ExportReader {
             throw new InvalidExportException(name, "was not written by 'cairn export'; use 'cairn kv load' for lines of text");
         }
         final int version = in.readInt();
-        if (version != ExportWriter.VERSION) {
+        if (version != ExportWriter.VERSION && version != ExportWriter.SALVAGED_VERSION) {
             throw new InvalidExportException(
-                name, "has format " + version + ", and this release reads " + ExportWriter.VERSION + "; use a newer release");
+                name, "has format " + version + ", and this release reads up to " + ExportWriter.SALVAGED_VERSION + "; use a newer release");
         }
-        in.readLong();
+        final long index = in.readLong();
+        if (version == ExportWriter.SALVAGED_VERSION) {
+            salvageWarning = name + ": was salvaged from a damaged store, so acknowledged writes after its entry " + index + " may be missing";
+        }
+    }
+
+    /** Returns the warning for an export of salvaged data, or null for any other. */
+    public String salvageWarning() {
+        return salvageWarning;
     }
 
     private Row readRow(final byte type) throws IOException {

@@ -14,6 +14,8 @@ import java.util.zip.CheckedOutputStream;
 final class ExportWriter {
     static final byte[] MAGIC = "CAIRNEXP".getBytes(StandardCharsets.US_ASCII);
     static final int VERSION = 1;
+    /** The same layout, for a state that may lack acknowledged writes. Earlier releases refuse it, because they would not say so. */
+    static final int SALVAGED_VERSION = 2;
     static final byte TABLE = 1;
     static final byte ROW = 2;
     static final byte EXPIRING_ROW = 3;
@@ -26,10 +28,10 @@ final class ExportWriter {
     private long rows;
 
     /** @param index the index of the last log entry that the export includes. */
-    ExportWriter(final OutputStream target, final long index) throws IOException {
+    ExportWriter(final OutputStream target, final long index, final boolean isSalvaged) throws IOException {
         out = new DataOutputStream(new CheckedOutputStream(new BufferedOutputStream(target, BUFFER_BYTES), checksum));
         out.write(MAGIC);
-        out.writeInt(VERSION);
+        out.writeInt(isSalvaged ? SALVAGED_VERSION : VERSION);
         out.writeLong(index);
     }
 

@@ -40,7 +40,7 @@ public final class Exporter {
         names.remove(KeyValueStore.INDEXES_TABLE);
         names.sort(Comparator.comparing(name -> !KeyValueStore.CODECS_TABLE.equals(name)));
         final Map<Long, Boolean> leases = new HashMap<>();
-        final ExportWriter writer = new ExportWriter(out, version.index());
+        final ExportWriter writer = new ExportWriter(out, version.index(), version.isSalvaged());
         try {
             for (final String name : names) {
                 writer.table(name);

@@ -6,6 +6,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.ReadPoint;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.storage.BackupDirectory;
@@ -35,13 +36,12 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
 
 /**
  * The final state of a stopped single node: its newest intact snapshot, with the log after it replayed into memory. It holds shared locks on the data
  * directory and the log, and changes no file. After a damaged page, reads continue on a state that is rebuilt from an older snapshot. Thread-safe.
  *
- * <p>A backup is read in the same way, up to any of its restore points, and without locks.
+ * <p>A backup is read in the same way, up to any of its restore points. Its writer goes on meanwhile, but prunes nothing.
  *
  * <p>Each version is read at the log time with which the node would start at that moment, so keys go on expiring.
  */
@@ -77,8 +77,8 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
     /** @param until chooses the last entry to include from a backup; null for all. */
     public static StoppedNode open(
         final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock, final boolean isSalvaging,
-        final ToLongFunction<BackupCatalog> until) {
-        final StoppedNode node = new StoppedNode(clock);
+        final ReadPoint until) {
+        final StoppedNode node = new StoppedNode(until == null ? clock : until.clockOr(clock));
         // An interrupt would close the file channels.
         final boolean isInterrupted = Thread.interrupted();
         try {
@@ -87,7 +87,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
             if (BackupDirectory.isBackup(io, dir)) {
                 checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
                 final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
-                node.replay(dir, configuration, until == null ? context : context.to(until.applyAsLong(catalog)), "restore the backup");
+                node.replay(dir, configuration, until == null ? context : context.to(until.indexIn(catalog)), "restore the backup");
                 node.clockOffsetMs = catalog.clockOffsetMs();
             } else if (until != null) {
                 throw new EngineException(dir + ": only a backup can be read at an earlier point; take one with 'cairn backup --log', and name it");
@@ -192,6 +192,11 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         @Override
         public long index() {
             return pinned.index();
+        }
+
+        @Override
+        public boolean isSalvaged() {
+            return replay.isSalvaged();
         }
 
         @Override

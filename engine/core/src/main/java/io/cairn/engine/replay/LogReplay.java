@@ -3,6 +3,7 @@ package io.cairn.engine.replay;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.node.backup.BackupLock;
 import io.cairn.engine.node.backup.BackupLog;
 import io.cairn.engine.pipeline.applier.EntryApplication;
 import io.cairn.engine.storage.BackupDirectory;
@@ -53,6 +54,7 @@ import java.util.function.Supplier;
  * in a new state machine.
  *
  * <p>The directory may also be a backup, even one that is being written. The replay then ends where a restore would, and refuses what it refuses.
+ * Nothing is pruned from the backup until the replay is closed.
  *
  * <p>A single node commits every entry in its log. A cluster member does not store its commit index, so only the entries covered by a snapshot are
  * known to be committed ({@link #committedIndex()}). In rare cases, later entries are replaced when the member restarts.
@@ -143,6 +145,7 @@ public final class LogReplay implements AutoCloseable {
     }
 
     private EntryReader openBackup() {
+        open.push(BackupLock.forReader(storageIo, dataDirectory));
         final BackupLog log = new BackupLog(storageIo, dataDirectory, to);
         walDirectory = dataDirectory;
         to = log.lastIndex();
@@ -223,7 +226,8 @@ public final class LogReplay implements AutoCloseable {
 
     /** Uses the snapshots' page size if there is one, because the page size determines the maximum key length, and so which commands are rejected. */
     private int pageSize(final EffectiveConfiguration configuration) {
-        return archive.list().isEmpty() ? (int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE) : archive.list().get(0).pages().pageSize();
+        return archive.list().stream().filter(manifest -> manifest.index() > 0).map(manifest -> manifest.pages().pageSize()).findFirst()
+            .orElse((int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE));
     }
 
     private void seek() {
@@ -380,11 +384,20 @@ public final class LogReplay implements AutoCloseable {
     /** Returns what a node would warn of when it opens the directory, as far as it has been read, and what a salvage has lost; one line each. */
     public synchronized List<String> warnings() {
         final List<String> warnings = new ArrayList<>(reader.warnings());
-        if (start != null && reader.index() < start.index()) {
+        if (endsBeforeSnapshot()) {
             warnings.add("the log ends before the snapshot " + start.name() + ": entries from " + (start.index() + 1) + " on may be missing");
         }
         archive.findings().forEach(finding -> warnings.add(finding.toString()));
         return warnings;
+    }
+
+    private boolean endsBeforeSnapshot() {
+        return start != null && reader.index() < start.index();
+    }
+
+    /** Returns true if acknowledged writes may have followed the end of this replay, because of damage that {@link #warnings()} names. */
+    public synchronized boolean isSalvaged() {
+        return reader.mayLackEntries() || endsBeforeSnapshot();
     }
 
     /** Returns the name of the state machine that the directory belongs to. */

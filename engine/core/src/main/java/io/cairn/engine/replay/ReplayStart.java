@@ -46,7 +46,9 @@ final class ReplayStart {
         final boolean isFromNothing = from == LogReplayContext.FROM_NOTHING || from == LogReplayContext.FROM_EARLIEST && firstIndex == 1;
         if (!isFromNothing) {
             final long indexMax = Math.min(to, from > 0 ? from : Long.MAX_VALUE);
-            final Predicate<SnapshotManifest> isContinued = manifest -> manifest.index() >= firstIndex - 1 && manifest.index() <= indexMax;
+            // The snapshot at index 0 of a backup only stands for the empty state.
+            final long indexMin = Math.max(1, firstIndex - 1);
+            final Predicate<SnapshotManifest> isContinued = manifest -> manifest.index() >= indexMin && manifest.index() <= indexMax;
             final boolean hasCandidate = archive.list().stream().anyMatch(isContinued);
             final LoadedSnapshot loaded =
                 archive.restore(isContinued, from == LogReplayContext.FROM_EARLIEST, (pageSize, pageCount) -> newArena(pageSize));

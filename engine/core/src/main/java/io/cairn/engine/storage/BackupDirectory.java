@@ -38,6 +38,13 @@ public final class BackupDirectory {
         }
     }
 
+    /** Throws unless the directory is a backup, and not the {@code snapshot.dir} of a store. */
+    public static void checkIsBackup(final StorageIo io, final Path dir) {
+        if (!isBackup(io, dir) || io.exists(dir.resolve(OwnerFile.NAME))) {
+            throw new EngineException(dir + ": this is not a backup; name a directory that cairn backup wrote");
+        }
+    }
+
     /** Throws if one of a node's directories is a backup. It must run before anything is created. */
     static void checkNotUsedBy(final NodeSettings settings) {
         final StorageIo io = settings.storageIo();

@@ -19,6 +19,7 @@ public final class CheckedLine {
 
     private final SmallFile file;
     private final String title;
+    private final int lengthMax;
     private int version;
 
     /**
@@ -26,6 +27,12 @@ public final class CheckedLine {
      * @param title the first word of the line, including the trailing space.
      */
     public CheckedLine(final StorageIo storageIo, final Path dir, final String name, final String title) {
+        this(storageIo, dir, name, title, LENGTH_MAX);
+    }
+
+    /** For a text that may be longer than usual, and have several lines. */
+    public CheckedLine(final StorageIo storageIo, final Path dir, final String name, final String title, final int lengthMax) {
+        this.lengthMax = lengthMax;
         file = new SmallFile(storageIo, dir, name);
         this.title = title;
     }
@@ -46,7 +53,7 @@ public final class CheckedLine {
 
     /** Like {@link #read()}, but accepts format versions up to {@code versionMax}. */
     String read(final int versionMax) {
-        final UnsafeBuffer buffer = file.read(LENGTH_MAX);
+        final UnsafeBuffer buffer = file.read(lengthMax);
         if (buffer == null) {
             return null;
         }

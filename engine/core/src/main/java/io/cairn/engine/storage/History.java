@@ -50,10 +50,15 @@ public final class History {
      * @param newest the newest snapshot of that node.
      */
     public static long ofDirectory(final StorageIo storageIo, final Path dataDirectory, final SnapshotManifest newest) {
+        final long id = recordedIn(storageIo, dataDirectory);
+        return id == 0 ? of(newest) : id;
+    }
+
+    /** Returns the history id that the small files of a data directory record, or 0 for a single node that was never restored. */
+    public static long recordedIn(final StorageIo storageIo, final Path dataDirectory) {
         final byte[] founding = new BootstrapFile(storageIo, dataDirectory).read();
         final long clusterId = founding == null ? 0 : ConfigurationCodec.decode(founding).clusterId();
-        final long id = clusterId == 0 ? read(storageIo, dataDirectory) : clusterId;
-        return id == 0 ? of(newest) : id;
+        return clusterId == 0 ? read(storageIo, dataDirectory) : clusterId;
     }
 
     /**

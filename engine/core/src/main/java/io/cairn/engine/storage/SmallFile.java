@@ -31,9 +31,9 @@ record SmallFile(StorageIo io, Path dir, String name) {
         if (!exists()) {
             return null;
         }
-        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[lengthMax]);
         try (StorageFile file = io.open(path(), OpenMode.READ)) {
-            return new UnsafeBuffer(buffer.byteArray(), 0, Math.max(0, file.read(0, buffer, 0, lengthMax)));
+            final UnsafeBuffer buffer = new UnsafeBuffer(new byte[(int)Math.min(lengthMax, file.size() + 1)]);
+            return new UnsafeBuffer(buffer.byteArray(), 0, Math.max(0, file.read(0, buffer, 0, buffer.capacity())));
         }
     }
 

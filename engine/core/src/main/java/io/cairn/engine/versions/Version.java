@@ -22,6 +22,11 @@ public interface Version extends AutoCloseable {
     /** Returns the index of the last entry that this version includes. */
     long index();
 
+    /** Returns true if this state is what was left of a damaged log, so that acknowledged writes may be missing. */
+    default boolean isSalvaged() {
+        return false;
+    }
+
     /** Runs an encoded query against this version. */
     Answer query(byte[] query);
 

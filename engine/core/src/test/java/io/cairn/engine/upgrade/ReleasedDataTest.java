@@ -3,6 +3,7 @@ package io.cairn.engine.upgrade;
 import io.cairn.engine.Backup;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.Checkpoint;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.HandDrivenCluster;
@@ -105,6 +106,12 @@ final class ReleasedDataTest {
                 cluster.put(10);
                 cluster.awaitEqualStates();
                 digest = cluster.member(0).digest(false).value();
+                if (Files.exists(dir.resolve("cluster-backup"))) {
+                    final Backup backup = new Backup(dir.resolve("cluster-backup")).includeLog(true).retain(2);
+                    EngineAccess.takeBackup(backup, cluster.member(start), true, cluster::cycle);
+                    assertEquals(List.of(), backup.verify());
+                    assertTrue(start == 0 || backup.points().size() == 2, backup.points().toString());
+                }
                 for (int id = 0; id < ReleaseFixture.MEMBERS; id++) {
                     cluster.stop(id);
                 }
@@ -201,11 +208,22 @@ final class ReleasedDataTest {
     @ParameterizedTest
     @ValueSource(strings = {"7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "8997e29c"})
     @Tag("full")
-    void shouldAddToABackupAfterTheUpgrade(final String release) throws IOException {
+    void shouldAddToABackupAndPruneItAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
-        try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("node")))) {
-            engine.backup(dir.resolve("node-backup")).join();
+        final Backup backup = new Backup(dir.resolve("node-backup")).includeLog(true);
+        final List<Backup.Point> released = backup.points();
+        assertEquals(List.of(), backup.verify());
+        assertTrue(!released.isEmpty() && released.stream().noneMatch(Backup.Point::isSalvaged), released.toString());
+        try (StorageEngine engine = StorageEngine.launch(context(dir.resolve("node")).set("snapshot.incremental", "false"));
+            KeyValueStore store = engine.keyValueStore()) {
+            for (int run = 0; run < 2; run++) {
+                store.put(bytes("long"), bytes(ReleaseFixture.LONG_VALUE));
+                engine.backup(backup).join();
+            }
         }
+        assertEquals(released, backup.retain(2).prune());
+        assertTrue(released.stream().noneMatch(point -> Files.exists(dir.resolve("node-backup").resolve(point.snapshot()))));
+        assertEquals(List.of(), backup.verify());
         new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
         checkAndContinue(dir.resolve("restored"), digest("node"), 42, "Rome");
     }

@@ -7,18 +7,28 @@ import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
-/** A read-only index of a backup directory. It determines which snapshot and log entries are needed to restore a requested state. Not thread-safe. */
+/**
+ * A read-only view of a backup directory: what its {@link CatalogFile} promises, and which of those restore points its files can deliver. Listing,
+ * restore, retention and the checks of health all ask it. It judges a file by its presence and its header; {@link BackupVerifier} reads every byte.
+ * Not thread-safe.
+ */
 public final class BackupCatalog {
     private final StorageIo io;
     private final Path dir;
@@ -26,16 +36,51 @@ public final class BackupCatalog {
     private final SnapshotArchive archive;
     private final NavigableMap<Long, SnapshotManifest> snapshots = new TreeMap<>();
     private final LogArchive log;
+    /** Null if the file is missing or damaged, or is all that is left of a deleted backup. */
+    private final CatalogFile storedCatalog;
+    /** The results of {@link #promised} and {@link #spans()}, or null before their first call. */
+    private CatalogFile promised;
+    private List<Span> spans;
 
     /** Reads the snapshot manifests and the log file headers in a backup directory. */
     public BackupCatalog(final StorageIo io, final Path dir, final ReadPace pace) {
+        this(io, dir, new LogArchive(io, dir, pace));
+    }
+
+    /** The promises are read before the files, because a writer records a file only once it is there. */
+    BackupCatalog(final StorageIo io, final Path dir, final LogArchive log) {
         this.io = io;
         this.dir = dir;
+        this.log = log;
         BackupDirectory.checkHasNoStore(io, dir);
         storedInfo = BackupInfo.read(io, dir);
+        final CatalogFile found = CatalogFile.read(io, dir);
         archive = new SnapshotArchive(new SnapshotContext().dir(dir).storageIo(io).conclude());
-        archive.list().forEach(manifest -> snapshots.put(manifest.index(), manifest));
-        log = new LogArchive(io, dir, pace);
+        final Map<SnapshotManifest, Boolean> hasFiles = new IdentityHashMap<>();
+        for (final SnapshotManifest top : archive.list()) {
+            if (archive.chain(top.name()).stream().allMatch(element -> hasFiles.computeIfAbsent(element, this::hasAllFiles))) {
+                snapshots.put(top.index(), top);
+            }
+        }
+        log.load();
+        storedCatalog = found == null || isLeftOver(found) ? null : found;
+    }
+
+    private boolean hasAllFiles(final SnapshotManifest manifest) {
+        return filesOf(manifest).allMatch(io::exists);
+    }
+
+    Stream<Path> filesOf(final SnapshotManifest manifest) {
+        return Stream.concat(Stream.of(SnapshotManifest.FILE_NAME), manifest.files().stream().map(SnapshotFile::name))
+            .map(dir.resolve(manifest.name())::resolve);
+    }
+
+    /** A hidden file survives {@code rm -r DIR/*}, after which the directory may hold another backup. */
+    private boolean isLeftOver(final CatalogFile found) {
+        if (storedInfo == null) {
+            return log.files().isEmpty() && new SnapshotVerifier(io).names(dir).isEmpty();
+        }
+        return storedInfo.inheritedIndex() == 0 && found.points().stream().anyMatch(point -> point.historyId() != storedInfo.historyId());
     }
 
     /** Returns true if the directory contains {@code backup.info}, which backups made by older releases lack. */
@@ -43,33 +88,100 @@ public final class BackupCatalog {
         return io.exists(dir.resolve(BackupInfo.FILE_NAME));
     }
 
-    /** Returns true if {@code backup.info} or a snapshot manifest identifies the history that the directory holds. */
+    /** Returns true if {@code backup.info}, the catalogue or a snapshot manifest identifies the history that the directory holds. */
     public boolean hasHistory() {
-        return storedInfo != null || !snapshots.isEmpty();
+        return info() != null;
+    }
+
+    boolean hasStoredInfo() {
+        return storedInfo != null;
+    }
+
+    SnapshotArchive archive() {
+        return archive;
+    }
+
+    /** Returns what the backup has promised, whether or not its files are still there. */
+    CatalogFile promised() {
+        if (promised == null) {
+            promised = DerivedCatalog.of(this, storedCatalog);
+        }
+        return promised;
+    }
+
+    /** Returns the part of earlier promises that the files can keep, together with the entries that have been added. */
+    CatalogFile deliverable(final CatalogFile earlier) {
+        final List<BackupPoint> points = earlier.points().stream().filter(point -> covers(point.index()))
+            .map(point -> point.withSnapshot(snapshots.floorEntry(point.index()).getValue().name())).toList();
+        return new CatalogFile(floorIndex(), earlier.committedIndex(), points, spans());
+    }
+
+    /** Returns the backups that can be restored, oldest first. */
+    public List<BackupPoint> points() {
+        return deliverable(promised()).points();
+    }
+
+    private boolean covers(final long index) {
+        return spans().stream().anyMatch(span -> span.firstIndex() <= index && index <= span.lastIndex());
+    }
+
+    /** Returns true if the state at this entry is what was left of a damaged source. */
+    public boolean isSalvaged(final long index) {
+        return promised().points().stream().anyMatch(point -> point.index() == index && point.isSalvaged());
+    }
+
+    /** Returns the warning for a reader of a state that {@link #isSalvaged}. */
+    public static String salvageWarning(final Path dir, final long index) {
+        return dir + ": this backup was salvaged from a source with a damaged or missing log, so acknowledged writes after entry " + index +
+            " may be missing";
+    }
+
+    /** Returns one line for each promise that the files cannot keep. */
+    public List<String> problems() {
+        final List<String> problems = new ArrayList<>();
+        final String incomplete = snapshots.isEmpty() ? "there is no snapshot that can be restored" : incompleteReason();
+        if (incomplete != null) {
+            problems.add(dir + ": " + incomplete);
+        }
+        promised().missingFrom(spans()).forEach(lost -> problems.add(lossText(lost)));
+        return problems;
+    }
+
+    String lossText(final BackupWriter.Gap lost) {
+        return dir + ": entries " + lost.firstIndex() + " to " + lost.lastIndex() + " are no longer restore points, because files were deleted or " +
+            "damaged";
     }
 
     LogArchive log() {
         return log;
     }
 
-    /** Returns the backup's snapshots, keyed by their last log index. */
+    /** Returns the snapshots that have every file of their chain, keyed by their last log index. */
     NavigableMap<Long, SnapshotManifest> snapshots() {
         return snapshots;
     }
 
     /**
-     * Returns the record of the last completed backup. Without a readable {@code backup.info} it is derived from the files, and is null if there are
-     * no snapshots either.
+     * Returns the record of the last completed backup. Without a readable {@code backup.info} it is derived from the other files, and is null if
+     * they name no history either.
      */
     BackupInfo info() {
-        if (storedInfo != null || snapshots.isEmpty()) {
+        if (storedInfo != null) {
             return storedInfo;
         }
-        final LogPoint end = end();
-        final long historyId = History.of(snapshots.lastEntry().getValue());
-        // The end of the earlier history is unknown, so everything up to the first snapshot of the current history is protected from retention.
-        final long inheritedIndex = snapshots.values().stream().filter(manifest -> History.of(manifest) != historyId)
-            .mapToLong(manifest -> snapshots.higherKey(manifest.index())).max().orElse(0);
+        final NavigableMap<Long, Long> histories = new TreeMap<>();
+        archive.list().forEach(manifest -> histories.put(manifest.index(), History.of(manifest)));
+        if (storedCatalog != null) {
+            storedCatalog.points().forEach(point -> histories.put(point.index(), point.historyId()));
+        }
+        if (histories.isEmpty()) {
+            return null;
+        }
+        final LogPoint end = snapshots.isEmpty() ? new LogPoint(histories.lastKey(), 0, 0, 0) : end();
+        final long historyId = histories.lastEntry().getValue();
+        // The end of the earlier history is unknown, so everything up to the first known entry of the current one is protected from retention.
+        final long inheritedIndex =
+            histories.keySet().stream().filter(index -> histories.get(index) != historyId).mapToLong(histories::higherKey).max().orElse(0);
         return new BackupInfo(historyId, inheritedIndex, end.index(), end.term(), 0, 0);
     }
 
@@ -89,25 +201,41 @@ public final class BackupCatalog {
 
     /** Returns the ranges of consecutive entries that a restore can stop at, oldest first. */
     public List<Span> spans() {
-        final List<Span> spans = new ArrayList<>();
-        for (final SnapshotManifest manifest : snapshots.values()) {
-            final Long next = snapshots.higherKey(manifest.index());
-            final LogPoint reached = log.lastContiguous(LogPoint.of(manifest), next == null ? Long.MAX_VALUE : next);
-            final boolean isJoined = !spans.isEmpty() && spans.get(spans.size() - 1).lastIndex() + 1 >= manifest.index();
-            final Span start = isJoined ? spans.remove(spans.size() - 1) : new Span(manifest.index(), manifest.timestampMs(), 0, 0);
-            spans.add(new Span(start.firstIndex(), start.firstMs(), reached.index(), reached.timestampMs()));
+        if (spans == null) {
+            spans = spansFrom(floorIndex());
         }
         return spans;
     }
 
-    /** Reads all log files in full. Returns one message for each damaged file, and one more if the last backup is incomplete. */
+    /** Returns the index of the oldest snapshot of the present history that is offered. Older ones are only kept as bases or as the fallback. */
+    long floorIndex() {
+        final Long index = storedCatalog == null ? null : snapshots.floorKey(storedCatalog.floorIndex());
+        return index == null ? 0 : index;
+    }
+
+    List<Span> spansFrom(final long floorIndex) {
+        final List<Span> found = new ArrayList<>();
+        final BackupInfo info = info();
+        for (final SnapshotManifest manifest : snapshots.values()) {
+            final boolean isBelowFloor = manifest.index() < floorIndex;
+            if (isBelowFloor && History.of(manifest) == info.historyId()) {
+                continue;
+            }
+            final long next = Objects.requireNonNullElse(snapshots.higherKey(manifest.index()), Long.MAX_VALUE);
+            final LogPoint reached = log.reach(LogPoint.of(manifest), isBelowFloor ? Math.min(next, info.inheritedIndex()) : next);
+            final boolean isJoined = !found.isEmpty() && found.get(found.size() - 1).lastIndex() + 1 >= manifest.index();
+            final Span start = isJoined ? found.remove(found.size() - 1) : new Span(manifest.index(), manifest.timestampMs(), 0, 0);
+            found.add(new Span(start.firstIndex(), start.firstMs(), reached.index(), reached.timestampMs()));
+        }
+        return found;
+    }
+
+    /** Reads all log files in full. Returns one message for each damaged file, and then the {@link #problems}. */
     public List<String> verifyLog() {
         final List<String> findings = new ArrayList<>();
         log.verify(0).forEach(path -> findings.add(path + ": this log file is damaged"));
-        final String problem = snapshots.isEmpty() ? null : incompleteReason();
-        if (problem != null) {
-            findings.add(dir + ": " + problem);
-        }
+        spans = null;
+        findings.addAll(problems());
         return findings;
     }
 
@@ -125,14 +253,17 @@ public final class BackupCatalog {
     }
 
     /** Returns the reason that the newest restorable state may be older than the last backup, or null if the backup is complete. */
-    private String incompleteReason() {
+    String incompleteReason() {
         if (storedInfo != null) {
             return storedInfo.index() == 0 ? "no backup into this directory has finished" : !end().isBefore(
                 storedInfo.index(), storedInfo.term()) ? null :
                 "the last backup reached entry " + storedInfo.index() + ", but the files after entry " + end().index() + " are missing or damaged";
         }
-        if (isBackup(io, dir) || io.exists(dir.resolve(LogArchive.DIRECTORY))) {
+        if (isBackup(io, dir) || storedCatalog != null || io.exists(dir.resolve(LogArchive.DIRECTORY))) {
             return BackupInfo.FILE_NAME + " is missing or damaged, so the backup may be incomplete";
+        }
+        if (archive.list().stream().anyMatch(manifest -> manifest.index() > snapshot(null).index())) {
+            return "files of the newest snapshot are missing";
         }
         return archive.findings().stream().filter(finding -> finding.snapshot().compareTo(snapshot(null).name()) > 0).findFirst()
             .map(finding -> "the newest snapshot cannot be read (" + finding + ")").orElse(null);
@@ -194,7 +325,9 @@ public final class BackupCatalog {
     }
 
     private EngineException notCoveredError(final String what, final Predicate<Span> isEarlier) {
-        final List<Span> spans = spans();
+        if (spans().isEmpty()) {
+            return new EngineException(dir + ": files of every snapshot are missing; bring them back, or restore another backup");
+        }
         final int earlier = (int)spans.stream().filter(isEarlier).count();
         final List<String> nearest = new ArrayList<>();
         if (earlier > 0) {

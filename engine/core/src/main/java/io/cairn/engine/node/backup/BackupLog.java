@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The log of a backup up to a restore point, for a replay that reads the backup in place. It refuses what a restore refuses. It takes no lock, so the
+ * The log of a backup up to a restore point, for a replay that reads the backup in place. It refuses what a restore refuses. The
  * backup may go on meanwhile. Not thread-safe.
  */
 public final class BackupLog implements EntryReader {
@@ -37,10 +37,14 @@ public final class BackupLog implements EntryReader {
         catalog = new BackupCatalog(io, dir, ReadPace.NONE);
         final BackupCatalog.Plan plan = toIndex == Long.MAX_VALUE ? catalog.plan(null) : catalog.planUntil(null, toIndex);
         last = catalog.log().lastContiguous(LogPoint.of(plan.snapshot()), plan.index());
-        // A replay starts from a snapshot even if the log begins with its first entry.
-        firstIndex = Math.max(1, catalog.log().startOfRun(plan.snapshot().index())) + 1;
-        warnings = BackupCatalog.isBackup(io, dir) ? List.of() :
-            List.of(dir + " has only snapshots, so any writes after entry " + last.index() + " are not in it");
+        // A replay starts from a snapshot even if the log begins with its first entry, unless that is the empty one.
+        firstIndex = Math.max(catalog.snapshots().containsKey(0L) ? 0 : 1, catalog.log().startOfRun(plan.snapshot().index())) + 1;
+        if (mayLackEntries()) {
+            warnings = List.of(BackupCatalog.salvageWarning(dir, last.index()));
+        } else {
+            warnings = BackupCatalog.isBackup(io, dir) ? List.of() :
+                List.of(dir + " has only snapshots, so any writes after entry " + last.index() + " are not in it");
+        }
     }
 
     /** Returns the index of the last entry to read. */
@@ -96,6 +100,11 @@ public final class BackupLog implements EntryReader {
     @Override
     public List<String> warnings() {
         return warnings;
+    }
+
+    @Override
+    public boolean mayLackEntries() {
+        return catalog.isSalvaged(last.index());
     }
 
     @Override

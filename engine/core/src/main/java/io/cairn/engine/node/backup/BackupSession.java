@@ -34,6 +34,8 @@ public final class BackupSession implements Version {
     static final byte READ_LOG = 8;
     /** Query that confirms again that the member is up to date, and returns a committed index that covers every acknowledged write, as an i64. */
     static final byte CONFIRM = 9;
+    /** Query that returns the id of the member's history as an i64. Operations 10 and 11 are those of {@link SnapshotFiles}. */
+    static final byte HISTORY = 12;
 
     /**
      * The timeout for confirming that the member is up to date. It is short because other readers are blocked meanwhile; the client tries the next
@@ -82,6 +84,7 @@ public final class BackupSession implements Version {
         return switch (query[0]) {
             case CLOCK -> SnapshotFiles.longAnswer(node.logTimeMs(isCurrent));
             case CONFIRM -> confirm();
+            case HISTORY -> SnapshotFiles.longAnswer(node.historyId());
             case LOAD_LOG -> load(position, request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
             case READ_LOG -> position < 0 || position >= batch.capacity() ? SnapshotFiles.failed("the position is outside the batch") : new Answer(
                 SnapshotFiles.OK, new UnsafeBuffer(batch, (int)position, Math.min(batch.capacity() - (int)position, SnapshotFiles.LENGTH_MAX)));

@@ -14,10 +14,11 @@ import java.nio.file.Path;
  * @param currentAtMs the source has every write acknowledged before this wall-clock time; 0 if that was not confirmed.
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  * @param holds tells a source in this process which files are open.
+ * @param home the directory whose permissions a new copy must not exceed, or null if it is on another machine.
  */
 public record BackupSource(
     StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs,
-    SnapshotCopy.Holds holds) {
+    SnapshotCopy.Holds holds, Path home) {
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 
@@ -35,6 +36,11 @@ public record BackupSource(
     /** Returns {@code leastMs} if it exceeds the offset by more than the measurement error, and otherwise the offset. */
     static long raised(final long offsetMs, final long leastMs) {
         return leastMs >= offsetMs + OFFSET_MIN_MS ? leastMs : offsetMs;
+    }
+
+    /** Returns true for a data directory of which only the snapshots are left. */
+    boolean hasLostItsLog() {
+        return log == LogSource.NONE && home != null && !home.equals(snapshots);
     }
 
     /** Returns the clock offset to record in the backup, or {@code previousMs} if the source's offset is unknown. */

@@ -1,7 +1,6 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.storage.ForeignFiles;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.ReadPace;
@@ -9,12 +8,9 @@ import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
-import io.cairn.wal.io.DirectoryLock;
-import io.cairn.wal.io.GradualRemoval;
-import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
-import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
@@ -22,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -32,11 +29,12 @@ import java.util.TreeMap;
  *
  * <p>Crash safety: every file is fsynced and verified, then published by an atomic rename. The order is:
  * <ol>
- * <li>{@code backup.info} records the source's history id, before any file of that history exists.</li>
+ * <li>{@code backup.info} records the source's history id, before any file of that history exists. The catalogue records from
+ * where on the entries of a member's directory may be uncommitted.</li>
  * <li>Log files are copied. They precede the snapshot so that the newest snapshot never lacks entries that the last completed run had, and so that
  * the source has little time to compact them.</li>
- * <li>Snapshots are copied, each after the ones it depends on. Retention then removes old ones.</li>
- * <li>{@code backup.info} records the new last entry. Log files that no snapshot needs are then deleted.</li>
+ * <li>Snapshots are copied, each after the ones it depends on.</li>
+ * <li>The catalogue records the new backup, and {@code backup.info} its last entry. Old backups are then pruned.</li>
  * </ol>
  * After a crash the directory therefore restores to the last completed backup or a later state, and the next run completes the work.
  */
@@ -47,9 +45,14 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private final StorageIo io;
     private final Path dir;
     private final BackupSource source;
-    private final List<String> warnings = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private final BackupFiles files;
     private BackupCatalog existing;
+    /** What the backup promised before this run changed anything. */
+    private CatalogFile promised;
     private BackupInfo previousInfo;
+    /** The last entry that this run takes from the source. */
+    private long copiedIndex;
     private boolean isTailSkipped;
     private boolean isSalvaging;
     /** The source's log after the snapshot, as the last attempt found it, or null if that is not copied. */
@@ -72,46 +75,88 @@ public final class BackupWriter implements SnapshotCopy.Target {
         this.follower = follower;
         io = options.io();
         dir = options.directory();
+        files = follower == null ? new BackupFiles(io, dir, options.throttle()) : follower.files();
     }
 
     /** Runs the backup, and returns once all copied files are durable. */
     public Outcome run() {
-        checkOutsideOfNode(options);
-        final SnapshotCopy copy = new SnapshotCopy(source.io(), source.snapshots(), io, dir)
-            .throttle(options.throttle()).progress(options.progress()).retain(options.retain()).holds(source.holds()).target(this);
-        final SnapshotManifest newest = copy.find(null);
-        if (follower != null) {
-            follower.checkHistory(historyId(newest));
+        checkOutsideOfNode(io, dir);
+        if (!hasOnlyLog()) {
+            // A source without a snapshot is refused before the directory is created.
+            copyFrom(source.io(), source.snapshots()).find(null);
         }
-        final DirectoryLock lock = follower == null ? lock(options) : null;
+        final BackupLock lock = follower == null ? BackupLock.forWriter(options, CopyPermissions.of(source)) : null;
         try (lock) {
-            for (int attempt = 1; ; attempt++) {
-                try {
-                    return finish(copyNewestIntact(copy));
-                } catch (final UnreadableTailException ex) {
-                    if (attempt >= ATTEMPTS) {
-                        skipTail(ex);
-                    }
+            final Outcome outcome = copyMakingRoom();
+            try {
+                new BackupPruner(options, files).prune(false);
+            } catch (final EngineException notPruned) {
+                options.onWarning().accept("the backup is complete, and old ones are pruned later: " + notPruned.getMessage());
+                if (follower != null) {
+                    follower.maintenance().onPruningPutOff();
+                }
+            }
+            return outcome;
+        }
+    }
+
+    private Outcome copyMakingRoom() {
+        try {
+            return copyWithRetries();
+        } catch (final SnapshotException | StorageException ex) {
+            if (!BackupPruner.isVolumeFull(ex, dir) || options.retention().equals(Retention.ALL)) {
+                throw ex;
+            }
+            try {
+                new BackupPruner(options, files).verifyAndPrune(true);
+            } catch (final EngineException refusal) {
+                throw new StorageException(StorageException.Kind.NO_SPACE, dir, "the volume is full: make room; " + refusal.getMessage(), ex);
+            }
+            return copyWithRetries();
+        }
+    }
+
+    private Outcome copyWithRetries() {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return finish(hasOnlyLog() ? copyEmptySnapshot() : copyNewestIntact(copyFrom(source.io(), source.snapshots())));
+            } catch (final UnreadableTailException ex) {
+                if (attempt >= ATTEMPTS) {
+                    skipTail(ex);
                 }
             }
         }
     }
 
-    private static void checkOutsideOfNode(final BackupOptions options) {
-        final Path absolute = options.directory().toAbsolutePath().normalize();
-        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(options.io(), absolute.getParent())) {
-            throw ownSnapshotsError(options.directory());
+    private boolean hasOnlyLog() {
+        return source.directory() != null && !isTailSkipped && source.directory().hasOnlyLog();
+    }
+
+    private SnapshotCopy.Result copyEmptySnapshot() {
+        final Path snapshots = Path.of("/", NodeStorage.SNAPSHOT_DIRECTORY);
+        try (SimulatedStorageIo memory = new SimulatedStorageIo(0)) {
+            source.directory().writeEmptySnapshot(memory, snapshots);
+            return copyNewest(copyFrom(memory, snapshots));
         }
     }
 
-    /** Creates the backup directory if it is missing, and locks it. */
-    public static DirectoryLock lock(final BackupOptions options) {
-        checkOutsideOfNode(options);
-        if (options.io() instanceof MappedStorageIo && new SnapshotVerifier(options.io()).names(options.directory()).isEmpty()) {
-            ForeignFiles.checkNewLine(options.directory().resolve(BackupInfo.FILE_NAME));
+    private SnapshotCopy copyFrom(final StorageIo from, final Path snapshots) {
+        return new SnapshotCopy(from, snapshots, io, dir).throttle(options.throttle()).progress(options.progress()).holds(source.holds())
+            .target(this);
+    }
+
+    private SnapshotCopy.Result copyNewest(final SnapshotCopy copy) {
+        if (follower != null) {
+            follower.checkHistory(historyId(copy.find(null)));
         }
-        options.io().createDirectories(options.directory());
-        return options.io().lock(options.directory());
+        return copy.run(null);
+    }
+
+    static void checkOutsideOfNode(final StorageIo io, final Path dir) {
+        final Path absolute = dir.toAbsolutePath().normalize();
+        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(io, absolute.getParent())) {
+            throw ownSnapshotsError(dir);
+        }
     }
 
     private long historyId(final SnapshotManifest newest) {
@@ -123,16 +168,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return follower == null ? options.throttle() : ReadPace.NONE;
     }
 
-    /** Returns the monitor that keeps a follower from changing the log files and {@code backup.info}. */
-    private Object logGuard() {
-        return follower == null ? this : follower;
-    }
-
     private SnapshotCopy.Result copyNewestIntact(final SnapshotCopy copy) {
         try {
-            return copy.run(null);
+            return copyNewest(copy);
         } catch (final SnapshotException | StorageException ex) {
-            if (source.directory() == null) {
+            if (source.directory() == null || BackupPruner.isVolumeFull(ex, dir)) {
                 throw ex;
             }
             return copy.run(source.directory().fallbackAfter(ex));
@@ -164,32 +204,26 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     @Override
     public void prepare(final List<SnapshotManifest> incoming) {
-        synchronized (logGuard()) {
-            // A follower has the log already, unless it has only just begun or has fallen behind.
-            final LogPoint end = prepareLog(incoming, follower == null ? options.includesLog() : follower.isBroken());
+        synchronized (files) {
+            final LogPoint end = prepareLog(incoming);
+            copiedIndex = end.index();
             if (follower != null) {
-                follower.onPrepared(incoming.get(incoming.size() - 1), end);
+                follower.onPrepared(existing, previousInfo, end);
             }
         }
     }
 
     /** Checks the source and copies its log. Returns the last entry of this backup. */
-    private LogPoint prepareLog(final List<SnapshotManifest> incoming, final boolean includesLog) {
+    private LogPoint prepareLog(final List<SnapshotManifest> incoming) {
         final SnapshotManifest top = incoming.get(incoming.size() - 1);
         if (top.index() < source.indexMin()) {
             throw outdatedSnapshotError(top, source);
         }
-        existing = new BackupCatalog(io, dir, logPace());
+        existing = files.catalog();
         final LogPoint snapshot = LogPoint.of(top);
         tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, logPace(), isSalvaging);
-        previousInfo = checkHistory(incoming);
-        if (tail != null && tail.end().isBefore(previousInfo.index(), previousInfo.term())) {
-            throw new EngineException(dir + " already reaches entry " + previousInfo.index() + ", and the source's log is older: it ends at entry " +
-                tail.end().index() + "; back up a current node, or name another directory");
-        }
-        if (!previousInfo.equals(BackupInfo.read(io, dir))) {
-            previousInfo.write(io, dir);
-        }
+        acceptSource(incoming, tail == null ? snapshot : tail.end());
+        final boolean includesLog = options.includesLog();
         for (final Path damaged : existing.log().verify(includesLog && follower == null ? 0 : top.index())) {
             existing.log().quarantine(damaged);
             onDamaged(dir.relativize(damaged).toString());
@@ -205,64 +239,34 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return needsTail ? tail.end() : snapshot;
     }
 
-    /**
-     * Rejects a source whose history differs from the backup's, unless it was restored from the backup's last entry. Returns the backup record to
-     * continue from.
-     */
-    private BackupInfo checkHistory(final List<SnapshotManifest> incoming) {
-        final SnapshotManifest top = incoming.get(incoming.size() - 1);
-        final long historyId = historyId(top);
-        final BackupInfo info = existing.info();
-        if (info == null || info.index() == 0 && existing.snapshots().isEmpty()) {
-            // The check is skipped for the same history: an interrupted first run may have left only old chain files that the source has since
-            // cleaned away.
-            if (info == null || info.historyId() != historyId) {
-                checkUnreadable(incoming);
-            }
-            return new BackupInfo(historyId, 0, 0, 0, 0, source.clockOffsetMsOr(0));
+    /** Throws unless the source continues the backup, and otherwise records what must be known before its first file is there. */
+    private void acceptSource(final List<SnapshotManifest> incoming, final LogPoint sourceEnd) {
+        final Continuity continuity = new Continuity(options, existing, source.log(), incoming);
+        previousInfo = continuity.checkHistory(historyId(incoming.get(incoming.size() - 1)), source.clockOffsetMsOr(0));
+        if (tail != null && sourceEnd.isBefore(previousInfo.index(), previousInfo.term())) {
+            throw new LogFollower.EndedException(dir + " already reaches entry " + previousInfo.index() + ", and the source's log is older: it " +
+                "ends at entry " + sourceEnd.index() + "; back up a current node, or name another directory");
         }
-        if (info.historyId() == historyId) {
-            checkNotForked(top);
-            return info;
+        final boolean isTakenOver = continuity.isUnused() && existing.hasHistory() && existing.info().historyId() != previousInfo.historyId();
+        if (isTakenOver) {
+            existing.log().filesWithin(0, Long.MAX_VALUE).forEach(io::delete);
+            existing.log().sync();
+            existing.log().load();
         }
-        final LogPoint end = existing.snapshots().isEmpty() ? null : existing.end();
-        final boolean hasLastEntry = end != null && end.index() >= info.index();
-        final boolean isRestoredFromEnd = hasLastEntry && (incoming.stream().map(LogPoint::of).anyMatch(end::equals) || doesSourceContinue(end));
-        if (!isRestoredFromEnd) {
-            throw new EngineException(dir + " holds backups of history " + History.name(info.historyId()) + ", and the source has history " +
-                History.name(historyId) + " (another cluster or node, or a restored one); name another directory");
+        continuity.checkEntries(sourceEnd);
+        promised = existing.promised();
+        if (mayCopyUncommitted() && promised.committedIndex() == CatalogFile.ALL_COMMITTED) {
+            promised = promised.withCommittedIndex(continuity.lastCommitted().index());
         }
-        return new BackupInfo(historyId, end.index(), end.index(), end.term(), info.currentAtMs(), info.clockOffsetMs());
-    }
-
-    /**
-     * Rejects a directory whose snapshots are all unrestorable, unless one has the same name as a snapshot of the source. Nothing else shows that
-     * they belong to the source.
-     */
-    private void checkUnreadable(final List<SnapshotManifest> incoming) {
-        final List<String> names = new SnapshotVerifier(io).names(dir);
-        if (!names.isEmpty() && incoming.stream().map(SnapshotManifest::name).noneMatch(names::contains)) {
-            throw new EngineException(dir + ": its snapshots are damaged or incomplete, and may belong to another history; name another directory");
+        files.record(promised);
+        BackupLock.admitReaders(io, dir);
+        if (!previousInfo.equals(BackupInfo.read(io, dir))) {
+            previousInfo.write(io, dir);
         }
     }
 
-    /**
-     * Rejects a source whose log does not continue the backup's newest snapshot. A data directory that was copied by hand keeps the original's
-     * history id, but its later entries differ.
-     */
-    private void checkNotForked(final SnapshotManifest top) {
-        final Long index = existing.snapshots().lowerKey(top.index());
-        if (index != null && index.equals(existing.snapshots().lastKey())) {
-            final DirectBuffer next = source.log().read(index + 1, index + 1);
-            if (next.capacity() > 0 && !new EntryCursor(LogPoint.of(existing.snapshots().get(index))).wrap(next).next()) {
-                throw new EngineException(dir + " holds backups of another history: the source's log differs at entry " + index +
-                    "; name another directory");
-            }
-        }
-    }
-
-    private boolean doesSourceContinue(final LogPoint point) {
-        return new EntryCursor(point).wrap(source.log().read(point.index() + 1, point.index() + 1)).next();
+    private boolean mayCopyUncommitted() {
+        return source.directory() != null && source.directory().isMember();
     }
 
     /**
@@ -274,7 +278,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (held.index() < tail.lastWriteIndex()) {
             return true;
         }
-        return held.index() > snapshot.index() && !held.equals(tail.end()) && !doesSourceContinue(held);
+        return held.index() > snapshot.index() && !held.equals(tail.end()) && Continuity.match(source.log(), held) != Continuity.Match.SAME;
     }
 
     private void copyLogBetweenSnapshots(final List<SnapshotManifest> incoming) {
@@ -283,7 +287,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         final Set<String> names = new HashSet<>(new SnapshotVerifier(io).names(dir));
         incoming.forEach(manifest -> names.add(manifest.name()));
         boolean isReached = false;
-        for (final SnapshotManifest from : all.headMap(all.lastKey()).values()) {
+        for (final SnapshotManifest from : all.subMap(Math.min(existing.floorIndex(), all.lastKey()), all.lastKey()).values()) {
             // A restore cannot start from a snapshot whose chain is incomplete, so the log after it is useful only if the log before it was copied
             // too.
             final boolean isPart = !existing.snapshots().containsKey(from.index()) && from.oldest() != null && !names.contains(from.oldest());
@@ -310,13 +314,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     private boolean isLogContiguous(final LogPoint from, final LogPoint to) {
-        final LogPoint reached = existing.log().lastContiguous(from, to.index());
-        return reached.index() == to.index() && reached.chain() == to.chain();
-    }
-
-    @Override
-    public boolean isProtected(final SnapshotManifest manifest) {
-        return History.of(manifest) != previousInfo.historyId();
+        return existing.log().reach(from, to.index()).isSameEntry(to);
     }
 
     @Override
@@ -326,59 +324,77 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     private Outcome finish(final SnapshotCopy.Result result) {
-        final BackupCatalog after;
-        final LogPoint end;
-        final long currentAtMs = isTailSkipped || tail != null && !tail.isComplete() ? 0 : source.currentAtMs();
+        final boolean isTailIncomplete = tail != null && !tail.isComplete();
+        final boolean isSalvaged = isTailSkipped || isTailIncomplete || source.hasLostItsLog();
+        final long currentAtMs = isSalvaged ? 0 : source.currentAtMs();
         warnings.addAll(tail == null ? List.of() : tail.warnings());
         warnings.addAll(source.directory() == null ? List.of() : source.directory().warnings());
-        synchronized (logGuard()) {
-            after = new BackupCatalog(io, dir, logPace());
-            end = after.end();
+        synchronized (files) {
+            final BackupCatalog after = files.catalog();
+            final LogPoint end = after.end();
+            if (!after.snapshots().containsKey(result.manifest().index()) || end.index() < copiedIndex) {
+                throw new EngineException(dir + ": files were deleted while the backup was written; stop what deletes them, and back up again");
+            }
+            final CatalogFile catalog = nextCatalog(after, end, isSalvaged);
+            files.record(catalog);
             // Log time has reached the last entry, so an older offset that puts it further back is outdated.
             final long leastMs = wallClock == null ? Long.MIN_VALUE : end.timestampMs() - wallClock.time();
             final long offsetMs = source.clockOffsetMsOr(BackupSource.raised(previousInfo.clockOffsetMs(), leastMs));
             final BackupInfo info =
                 new BackupInfo(previousInfo.historyId(), previousInfo.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs);
             info.write(io, dir);
+            final List<Gap> gaps = reportLosses(after, end);
             if (follower != null) {
-                follower.onFinished(result.manifest(), info);
+                follower.onFinished(after, catalog, info, gaps);
             }
-        }
-        if (options.retain() > 0) {
-            deleteUnneededLog(after);
-        }
-        final boolean reportsGaps = options.includesLog() && follower == null && previousInfo.index() > 0;
-        return new Outcome(
-            new SnapshotCopy.Result(result.manifest(), result.copiedBytes() + existing.log().writtenBytes()), end.index(), end.timestampMs(),
-            currentAtMs != 0, reportsGaps ? gaps(after.spans()) : List.of(), List.copyOf(warnings));
-    }
-
-    private void deleteUnneededLog(final BackupCatalog catalog) {
-        final List<SnapshotManifest> own = catalog.snapshots().values().stream().filter(manifest -> !isProtected(manifest)).toList();
-        if (own.size() >= options.retain()) {
-            try (GradualRemoval removal = new GradualRemoval(io, dir)) {
-                catalog.log().delete(
-                    previousInfo.inheritedIndex(), own.get(0).index(), options.throttle().isLimited() ? removal::delete : io::delete);
-                removal.finish();
-            }
+            return new Outcome(
+                new SnapshotCopy.Result(result.manifest(), result.copiedBytes() + files.log().writtenBytes()), end.index(), end.timestampMs(),
+                currentAtMs != 0, gaps, List.copyOf(warnings));
         }
     }
 
-    /** Returns the gaps in the backup's log since the previous run, or all gaps if damage was found. */
-    private List<Gap> gaps(final List<BackupCatalog.Span> spans) {
-        final List<Gap> gaps = new ArrayList<>();
-        long covered = wasDamaged ? Math.min(previousInfo.index(), spans.get(0).lastIndex()) : previousInfo.index();
-        for (final BackupCatalog.Span span : spans) {
-            if (span.firstIndex() > covered + 1) {
-                gaps.add(new Gap(covered + 1, span.firstIndex() - 1));
-            }
-            covered = Math.max(covered, span.lastIndex());
+    private CatalogFile nextCatalog(final BackupCatalog after, final LogPoint end, final boolean isSalvaged) {
+        CatalogFile catalog = after.deliverable(promised);
+        final boolean endsWithOwnEntry = end.index() == copiedIndex || follower != null;
+        if (endsWithOwnEntry && !mayCopyUncommitted()) {
+            catalog = catalog.withCommittedIndex(CatalogFile.ALL_COMMITTED);
         }
-        return gaps;
+        if (follower != null && !isSalvaged && !follower.isBackupDue(after, catalog)) {
+            return catalog;
+        }
+        return catalog.withPoint(new BackupPoint(previousInfo.historyId(), end.index(), end.timestampMs(), options.clock().time(),
+            after.snapshots().lastEntry().getValue().name(), isSalvaged, true));
+    }
+
+    /** Warns of the restore points that could not be mended. Returns the gaps since the previous run, or all gaps if something was lost. */
+    private List<Gap> reportLosses(final BackupCatalog after, final LogPoint end) {
+        final long certainIndex = promised.committedIndex() == CatalogFile.ALL_COMMITTED ? Long.MAX_VALUE : end.index();
+        final List<Gap> lost = promised.missingFrom(after.spans()).stream().filter(gap -> gap.firstIndex() <= certainIndex).toList();
+        lost.forEach(gap -> warnings.add(after.lossText(gap) + "; the new backup is intact"));
+        if (!options.includesLog() || previousInfo.index() == 0) {
+            return List.of();
+        }
+        final long firstIndex = lost.isEmpty() ? previousInfo.index() + 1 : Math.min(lost.get(0).firstIndex(), previousInfo.index() + 1);
+        return Gap.between(after.spans(), wasDamaged ? Math.min(firstIndex, after.spans().get(0).firstIndex()) : firstIndex, end.index());
     }
 
     /** An inclusive range of entries that the backup lacks, so that a restore cannot stop at any of them. */
     public record Gap(long firstIndex, long lastIndex) {
+        /** Returns the entries of an inclusive range that lie in none of the spans, which are sorted. */
+        static List<Gap> between(final List<BackupCatalog.Span> spans, final long firstIndex, final long lastIndex) {
+            final List<Gap> gaps = new ArrayList<>();
+            long next = firstIndex;
+            for (final BackupCatalog.Span span : spans) {
+                if (next < span.firstIndex() && next <= lastIndex) {
+                    gaps.add(new Gap(next, Math.min(lastIndex, span.firstIndex() - 1)));
+                }
+                next = Math.max(next, span.lastIndex() + 1);
+            }
+            if (next <= lastIndex) {
+                gaps.add(new Gap(next, lastIndex));
+            }
+            return gaps;
+        }
     }
 
     /** The result of a backup run; {@code Backup.Report} documents the fields. */

@@ -25,7 +25,6 @@ import java.util.List;
 public final class CheckpointWriter {
     /** A running source may delete the snapshot or compact the log meanwhile. Each attempt starts from its newest snapshot. */
     private static final int ATTEMPTS = 10;
-    private static final LogPoint ORIGIN = new LogPoint(0, 0, 0, 0);
 
     private final BackupOptions options;
     private final NodeSettings settings;
@@ -55,7 +54,8 @@ public final class CheckpointWriter {
                 throw new EngineException(target.dir() + ": a node keeps its own files in " + own + "; name a directory outside of it");
             }
         }
-        return target.create(historyId, this::writeWithRetries, () -> source.clockOffsetMsOr(0));
+        return target.create(historyId, dir -> CopyPermissions.of(source).restrict(io, dir, options.onWarning()),
+            this::writeWithRetries, () -> source.clockOffsetMsOr(0));
     }
 
     private Outcome writeWithRetries() {
@@ -100,7 +100,7 @@ public final class CheckpointWriter {
         }
         // What the source may delete soonest comes first. Links take no time, but a copy could outlast the log.
         final long linkedBytes = snapshot == null ? 0 : copy().link(snapshot.name());
-        final LogPoint start = snapshot == null ? ORIGIN : LogPoint.of(snapshot);
+        final LogPoint start = snapshot == null ? LogPoint.ORIGIN : LogPoint.of(snapshot);
         final SegmentLogSource.Tail tail = source.directory() == null ? new SegmentLogSource.Tail(start, start.index(), true, List.of()) :
             source.directory().log().tail(start, options.throttle(), isSalvaging);
         final LogPoint end = tail.end();

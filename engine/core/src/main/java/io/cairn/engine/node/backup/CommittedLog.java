@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.storage.BootstrapFile;
+import io.cairn.engine.storage.History;
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.wal.io.StorageIo;
@@ -24,6 +25,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
      */
     abstract long confirm(LogPoint position);
 
+    /** Returns the id of the history that the last {@link #confirm} or read has met, or 0 if the source does not tell. */
+    long historyId() {
+        return 0;
+    }
+
     /** Returns why acknowledged entries may have followed the index of the last {@link #confirm}, or null if none have. */
     String doubt() {
         return null;
@@ -45,6 +51,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             }
 
             @Override
+            long historyId() {
+                return node.historyId();
+            }
+
+            @Override
             public DirectBuffer read(final long fromIndex, final long toIndex) {
                 return log.read(fromIndex, toIndex);
             }
@@ -60,6 +71,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
     public static CommittedLog ofCluster(final Version.Source members) {
         return new CommittedLog() {
             private MemberSnapshots member;
+            private long historyId;
 
             @Override
             long confirm(final LogPoint position) {
@@ -70,7 +82,14 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 // Opening a session confirms too. That finds another member, and works with those of older releases.
                 close();
                 member = new MemberSnapshots(members.open(0));
-                return member.index();
+                historyId = member.historyId();
+                final boolean isForked = member.index() == position.index() && Continuity.match(this, position) == Continuity.Match.DIFFERENT;
+                return isForked ? -1 : member.index();
+            }
+
+            @Override
+            long historyId() {
+                return historyId;
             }
 
             @Override
@@ -102,9 +121,17 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
 
             @Override
             long confirm(final LogPoint position) {
-                close();
                 checkSingleNode(io, dir);
-                files = new DirectorySource(io, dir);
+                final DirectorySource present = new DirectorySource(io, dir);
+                if (files != null && files.logDirectory().equals(present.logDirectory())) {
+                    files.log().close();
+                    final long appendedIndex = files.log().appendedIndex();
+                    if (appendedIndex >= position.index()) {
+                        return appendedIndex;
+                    }
+                }
+                close();
+                files = present;
                 try {
                     final SegmentLogSource.Tail tail = files.log().tail(position, ReadPace.NONE, false);
                     doubt = tail.isComplete() ? null : String.join("; ", tail.warnings());
@@ -117,6 +144,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             @Override
             String doubt() {
                 return doubt;
+            }
+
+            @Override
+            long historyId() {
+                return History.recordedIn(io, dir);
             }
 
             @Override

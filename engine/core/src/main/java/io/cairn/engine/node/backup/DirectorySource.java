@@ -1,6 +1,9 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.DivergedMarker;
@@ -14,6 +17,7 @@ import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotCopy.Holds;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
@@ -58,13 +62,13 @@ public final class DirectorySource implements AutoCloseable {
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
         if (WriteAheadLog.isFormatted(io, logDirectory)) {
-            return new BackupSource(io, snapshots, log, this, 0, io.exists(dir.resolve(BootstrapFile.FILE_NAME)) ? 0 : nowMs, offsetMs, Holds.NONE);
+            return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, dir);
         }
         if (!isStaleAllowed) {
             throw new EngineException(logDirectory + ": the log of " + dir + " is not here; mount its disk, or copy only the newest snapshot " +
                 "with --allow-stale");
         }
-        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE);
+        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, dir);
     }
 
     /**
@@ -88,6 +92,33 @@ public final class DirectorySource implements AutoCloseable {
     /** Returns one line for each damaged snapshot that was passed over, as a writable open reports it. */
     List<String> warnings() {
         return archive.findings().stream().map(String::valueOf).toList();
+    }
+
+    boolean isMember() {
+        return io.exists(dir.resolve(BootstrapFile.FILE_NAME));
+    }
+
+    /** Returns true if the store has no snapshot yet, so that its log holds the whole state. */
+    boolean hasOnlyLog() {
+        return new SnapshotVerifier(io).names(snapshotContext.dir()).isEmpty() && log.read(1, 1).capacity() > 0;
+    }
+
+    /** Writes this store's {@link EmptySnapshot}. */
+    void writeEmptySnapshot(final StorageIo targetIo, final Path target) {
+        final EntryCursor first = new EntryCursor(LogPoint.ORIGIN);
+        final String machineName = MachineIdentity.nameOf(io, dir);
+        if (machineName == null || !first.wrap(log.read(1, 1)).next()) {
+            throw new UnreadableTailException(dir + " has no snapshot, and lacks its first entry or the file " + MachineIdentity.FILE_NAME);
+        }
+        final long historyId = History.recordedIn(io, dir);
+        final ClusterConfiguration single = ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(FeatureLevel.CURRENT);
+        final SnapshotContext context = new SnapshotContext().storageIo(targetIo).dir(target).machineName(machineName)
+            .clusterId(WriteAheadLog.clusterIdOf(io, logDirectory));
+        EmptySnapshot.write(context, isMember() ? single.withClusterId(historyId) : single.withSingleHistoryId(historyId), first.timestampMs());
+    }
+
+    Path logDirectory() {
+        return logDirectory;
     }
 
     SegmentLogSource log() {

@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
@@ -47,6 +48,18 @@ final class EntryCursor {
         return at + HEADER_LENGTH + length;
     }
 
+    /** Returns true if a batch has the entry with which {@code cluster recover} begins a new history. */
+    static boolean beginsHistory(final DirectBuffer entries) {
+        for (int at = 0; at >= 0 && at + HEADER_LENGTH <= entries.capacity(); ) {
+            if (entries.getShort(at + RecordDescriptor.TYPE_OFFSET) == RecordDescriptor.CONFIGURATION &&
+                (entries.getShort(at + RecordDescriptor.FLAGS_OFFSET) & ConfigurationCodec.FLAG_NEW_HISTORY) != 0) {
+                return true;
+            }
+            at += HEADER_LENGTH + Math.max(0, entries.getInt(at + RecordDescriptor.LENGTH_OFFSET) - RecordDescriptor.HEADER_LENGTH);
+        }
+        return false;
+    }
+
     /** Moves to the start of a new batch, which must continue the last entry read. */
     EntryCursor wrap(final DirectBuffer buffer) {
         batch.wrap(buffer);
@@ -90,6 +103,11 @@ final class EntryCursor {
 
     long timestampMs() {
         return timestampMs;
+    }
+
+    /** Returns the number of bytes from the start of the current entry to the end of its batch. */
+    int remainingBytes() {
+        return batch.capacity() - offset;
     }
 
     int payloadLength() {

@@ -8,6 +8,7 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -21,9 +22,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -31,8 +33,8 @@ import java.util.regex.Pattern;
 
 /**
  * The log files of a backup, named {@code SEQUENCE-FIRST-LAST.log}. A file continues a snapshot or another file only if the chain checksums match. If
- * two files continue the same entry, the newer one wins. This lets a later backup supersede uncommitted entries that were copied from the end of a
- * data directory's log, without modifying any file.
+ * two files continue the same entry, the newer one wins. Their entries differ only if the older was read from a member's directory and never
+ * committed; see {@link Continuity}.
  *
  * <p>Crash safety: each file is written under a temporary name, fsynced, read back, and then renamed. A merged file is durable before the
  * files that it replaces are deleted, so a reader that finds a file gone lists the directory again. Not thread-safe.
@@ -53,20 +55,22 @@ final class LogArchive {
     /** The usable log files, by the index of their last entry. */
     private final NavigableMap<Long, List<LogFile>> files = new TreeMap<>();
     private final List<Path> damaged = new ArrayList<>();
+    /** The entries inside files that have been looked up. Each lookup reads the file up to there, and those of snapshots recur. */
+    private final Map<LogFile, Map<Long, LogPoint>> innerPoints = new HashMap<>();
     /** The most entries that one of the {@link #files} has had. */
     private long entryCountMax;
     private long sequence;
     private long writtenBytes;
 
-    /** Reads the header of each log file, without modifying the directory. */
+    /** Call {@link #load} next. */
     LogArchive(final StorageIo io, final Path backup, final ReadPace pace) {
         this.io = io;
         this.dir = backup.resolve(DIRECTORY);
         this.pace = pace;
-        load();
     }
 
-    private void load() {
+    /** Reads the header of each log file, without modifying the directory. */
+    void load() {
         for (int attempt = 1; ; attempt++) {
             files.clear();
             damaged.clear();
@@ -76,6 +80,7 @@ final class LogArchive {
                 // A listing that overlaps a merge can miss both the new file and the old ones. The next listing then has the new one.
                 final Set<String> listed = new HashSet<>(names);
                 io.list(dir).stream().filter(name -> !listed.contains(name)).forEach(this::load);
+                innerPoints.keySet().retainAll(new HashSet<>(files()));
                 return;
             } catch (final StorageException ex) {
                 rethrowUnlessMerged(ex, attempt);
@@ -105,6 +110,32 @@ final class LogArchive {
     private void add(final LogFile file) {
         files.computeIfAbsent(file.last().index(), index -> new ArrayList<>(1)).add(file);
         entryCountMax = Math.max(entryCountMax, file.last().index() - file.previous().index());
+    }
+
+    /** Returns the usable files, in the order of their last entries. */
+    List<LogFile> files() {
+        return files.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** Returns the size of the files that have entries after {@code index}. */
+    long bytesAfter(final long index) {
+        return files().stream().filter(file -> file.last().index() > index).mapToLong(file -> FileStamp.of(io, file.path()).length()).sum();
+    }
+
+    /** Returns the entry with this index in the newest file that has it intact, or null. */
+    LogPoint pointAt(final long index) {
+        return read(() -> files().stream().filter(file -> file.previous().index() <= index && index <= file.last().index())
+            .sorted(Comparator.comparing(LogFile::path).reversed()).map(file -> pointIn(file, index)).filter(Objects::nonNull).findFirst()
+            .orElse(null));
+    }
+
+    /** Returns the file's entry at an index or its last one, whichever comes first, or null if the file is damaged before it. */
+    private LogPoint pointIn(final LogFile file, final long index) {
+        if (index == file.previous().index()) {
+            return file.previous();
+        }
+        return index >= file.last().index() ? file.last() :
+            innerPoints.computeIfAbsent(file, unknown -> new HashMap<>()).computeIfAbsent(index, to -> file.scan(io, to, pace, entry -> true));
     }
 
     /** Runs a read, and repeats it on a new list of files if a running backup has merged one of them. */
@@ -189,19 +220,30 @@ final class LogArchive {
     }
 
     private boolean continues(final LogFile file, final LogPoint point) {
-        final LogPoint own = point.index() == file.previous().index() ? file.previous() : file.scan(io, point.index(), pace, entry -> true);
+        final LogPoint own = pointIn(file, point.index());
         return own != null && own.chain() == point.chain();
     }
 
-    /** Returns the last entry up to {@code toIndex} that can be reached from {@code from} without a gap. */
+    /** Returns the last entry up to {@code toIndex} that can be reached from {@code from} without a gap. Throws if it meets damage. */
     LogPoint lastContiguous(final LogPoint from, final long toIndex) {
+        return reach(from, toIndex, file -> {
+            throw damageError(file);
+        });
+    }
+
+    /** Like {@link #lastContiguous}, but ends before a file in which it meets damage. */
+    LogPoint reach(final LogPoint from, final long toIndex) {
+        return reach(from, toIndex, file -> file.previous().index() > from.index() ? file.previous() : from);
+    }
+
+    private LogPoint reach(final LogPoint from, final long toIndex, final Function<LogFile, LogPoint> onDamage) {
         return read(() -> {
             final List<LogFile> found = filesAfter(from, toIndex);
             if (found.isEmpty()) {
                 return from;
             }
             final LogFile last = found.get(found.size() - 1);
-            return last.last().index() <= toIndex ? last.last() : scan(last, toIndex, entry -> true);
+            return Objects.requireNonNullElseGet(pointIn(last, toIndex), () -> onDamage.apply(last));
         });
     }
 
@@ -280,6 +322,10 @@ final class LogArchive {
             }
             file.write(0, new LogFile(temporary, from, cursor.point()).header(), 0, LogFile.HEADER_LENGTH);
             file.force();
+        } catch (final RuntimeException ex) {
+            // It would keep a full volume full.
+            CloseHelper.quietClose(() -> io.delete(temporary));
+            throw ex;
         }
         writtenBytes += position;
         return publish(temporary);
@@ -310,15 +356,11 @@ final class LogArchive {
         }
     }
 
-    /** Deletes the files whose entries all lie after {@code afterIndex} and at or before {@code toIndex}. */
-    void delete(final long afterIndex, final long toIndex, final Consumer<Path> deletion) {
-        for (final String name : io.list(dir)) {
-            final Matcher parts = NAME.matcher(name);
-            if (parts.matches() && Long.parseLong(parts.group(2)) > afterIndex && Long.parseLong(parts.group(3)) <= toIndex) {
-                deletion.accept(dir.resolve(name));
-                files.getOrDefault(Long.parseLong(parts.group(3)), new ArrayList<>()).removeIf(file -> file.path().endsWith(name));
-            }
-        }
+    /** Returns the files, damaged ones too, whose entries all lie after {@code afterIndex} and at or before {@code toIndex}. */
+    List<Path> filesWithin(final long afterIndex, final long toIndex) {
+        return io.list(dir).stream().map(NAME::matcher).filter(Matcher::matches)
+            .filter(parts -> Long.parseLong(parts.group(2)) > afterIndex && Long.parseLong(parts.group(3)) <= toIndex)
+            .map(parts -> dir.resolve(parts.group())).toList();
     }
 
     long writtenBytes() {

@@ -148,6 +148,10 @@ record LogFile(Path path, LogPoint previous, LogPoint last) {
             return true;
         }
 
+        long entryPosition() {
+            return position - cursor.remainingBytes();
+        }
+
         boolean isAtEnd() {
             return cursor.index() >= file.last().index();
         }

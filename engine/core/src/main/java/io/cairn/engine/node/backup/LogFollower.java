@@ -3,7 +3,6 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.storage.History;
 import io.cairn.snapshot.ReadPace;
-import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
@@ -21,7 +20,10 @@ import java.util.TreeMap;
  * <p>Crash safety: a poll makes its file durable, and only then moves the end in {@code backup.info}. Entries after a gap are recorded there only
  * once the snapshot that they continue is durable. So after a crash the backup restores to at least the index last reported.
  *
- * <p>One thread polls. This object's monitor guards all mutable fields that are not volatile, the log directory and {@code backup.info}.
+ * <p>Every append proves that it continues the backup: the source must have the same history id, and each entry the chain checksum of the one
+ * before. A source that fails either test ends the follower.
+ *
+ * <p>One thread polls. The monitor of {@link #files} guards all mutable fields that are not volatile.
  */
 public final class LogFollower {
     /** Bounds what one poll copies and what one merge writes, as a multiple of {@link #snapshotBytesMin}, so that neither takes long. */
@@ -41,13 +43,14 @@ public final class LogFollower {
     /** The consecutive files that end at {@link #position} and may be merged, oldest first. */
     private final List<Written> recent = new ArrayList<>();
     private final NavigableMap<Long, BackupWriter.Gap> gaps = new TreeMap<>();
-    private LogArchive archive;
+    private final BackupFiles files;
+    private final LogArchive archive;
     /** The last entry that was copied durably, or null until the backup is resumed or its first snapshot is prepared. */
     private LogPoint position;
     /** The content of {@code backup.info}; null while no durable snapshot leads to {@link #position}. */
     private BackupInfo info;
-    /** 0 before the first snapshot is prepared. */
-    private long historyId;
+    /** 0 until the backup is resumed or its first snapshot is prepared. */
+    private volatile long historyId;
     /** The consecutive polls that found no entry to continue with, and the bytes that the current poll has read. */
     private int missCount;
     private long polledBytes;
@@ -58,8 +61,11 @@ public final class LogFollower {
     private long pendingAtMs;
     /** True while the source's log does not continue {@link #position}, so that only a snapshot helps. */
     private volatile boolean isBroken = true;
+    /** True from the preparation of a snapshot until one is recorded. */
+    private volatile boolean isUnfinished;
     /** The bytes of log to copy until the next snapshot is due. */
     private volatile long bytesUntilSnapshot;
+    private final BackupMaintenance maintenance;
     private volatile Progress progress = new Progress(0, 0, List.of());
 
     /** @param snapshotBytesMin a snapshot is due after this much log, or after as much as the state takes if that is more. */
@@ -70,27 +76,35 @@ public final class LogFollower {
         this.clock = clock;
         this.snapshotBytesMin = snapshotBytesMin;
         fileBytesMax = FILE_BYTES_PER_SNAPSHOT_BYTE * snapshotBytesMin;
+        files = new BackupFiles(io, dir, ReadPace.NONE);
+        archive = files.log();
+        maintenance = new BackupMaintenance(io, dir, files, clock);
     }
 
     /** Continues a complete backup of the given history at once, without waiting for the source to take the first snapshot. */
-    public synchronized void resume(final long sourceHistoryId) {
-        final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
-        final BackupInfo last = BackupInfo.read(io, dir);
-        final boolean isOwn = last != null && last.historyId() == sourceHistoryId && last.index() > 0 && !catalog.snapshots().isEmpty();
-        if (isOwn && !catalog.end().isBefore(last.index(), last.term())) {
-            archive = catalog.log();
-            position = catalog.end();
-            info = last;
-            missCount = MISSES_MAX - 1;
-            isBroken = false;
+    public void resume(final long sourceHistoryId) {
+        synchronized (files) {
+            final BackupCatalog catalog = files.catalog();
+            final boolean isComplete = catalog.hasStoredInfo() && !catalog.snapshots().isEmpty() && catalog.incompleteReason() == null;
+            if (isComplete && catalog.info().historyId() == sourceHistoryId && endsWithLastCommitted(catalog)) {
+                position = catalog.end();
+                info = catalog.info();
+                historyId = sourceHistoryId;
+                missCount = MISSES_MAX - 1;
+                isBroken = false;
+            }
         }
+    }
+
+    private boolean endsWithLastCommitted(final BackupCatalog catalog) {
+        return catalog.promised().committedIndex() == CatalogFile.ALL_COMMITTED && archive.bytesAfter(catalog.end().index()) == 0;
     }
 
     /**
      * Copies the entries that have been committed since the last call. After an exception, the next call reconnects and continues.
      *
      * @return true if there are more to copy at once.
-     * @throws EndedException if the backup directory has been deleted.
+     * @throws EndedException if the backup directory has been deleted, or the source no longer has its history.
      */
     public boolean poll() {
         final LogPoint from = position();
@@ -100,11 +114,13 @@ public final class LogFollower {
         try {
             final long askedMs = clock.time();
             final long committedIndex = source.confirm(from);
-            synchronized (this) {
+            checkHistory(source.historyId());
+            synchronized (files) {
                 return !from.equals(position) || copy(committedIndex, askedMs);
             }
         } catch (final RuntimeException ex) {
             source.close();
+            maintenance.onFailure(ex);
             throw ex;
         }
     }
@@ -116,38 +132,50 @@ public final class LogFollower {
      */
     public void catchUp(final Runnable addSnapshot) {
         final long startMs = clock.time();
+        maintenance.checkFiles();
         for (int attempt = 0; attempt < MISSES_MAX; attempt++) {
             while (poll() && !hasCopied(startMs)) {
                 continue;
             }
-            if (hasCopied(startMs) && isRestorable()) {
+            if (hasCopied(startMs) && isRestorable() && maintenance.damage() == null) {
                 return;
             }
         }
         addSnapshot.run();
     }
 
-    private synchronized boolean hasCopied(final long timeMs) {
-        return copiedAtMs >= timeMs;
+    private boolean hasCopied(final long timeMs) {
+        synchronized (files) {
+            return copiedAtMs >= timeMs;
+        }
     }
 
-    private synchronized boolean isRestorable() {
-        return !isBroken && missCount == 0 && info != null;
+    private boolean isRestorable() {
+        synchronized (files) {
+            return !isBroken && missCount == 0 && info != null;
+        }
     }
 
     public long nowMs() {
         return clock.time();
     }
 
-    private synchronized LogPoint position() {
-        return isBroken ? null : position;
+    private LogPoint position() {
+        synchronized (files) {
+            return isBroken ? null : position;
+        }
     }
 
     private boolean copy(final long committedIndex, final long askedMs) {
-        if (!BackupCatalog.isBackup(io, dir)) {
-            throw new EndedException(dir + ": the backup was deleted or unmounted while it followed the log; start it again");
+        maintenance.checkPresent();
+        final boolean isContinued = committedIndex == position.index() || append(committedIndex);
+        // Without a new entry, the first poll after a start or a miss has proved nothing yet.
+        final boolean isUnproven = !isContinued || missCount > 0;
+        final boolean isPositionCommitted = committedIndex < 0 || committedIndex >= position.index();
+        if (isUnproven && isPositionCommitted && Continuity.match(source, position) == Continuity.Match.DIFFERENT) {
+            throw Continuity.forkError(dir, position.index());
         }
-        if (committedIndex != position.index() && !append(committedIndex)) {
+        if (!isContinued) {
             source.close();
             isBroken = ++missCount >= MISSES_MAX;
             return false;
@@ -187,6 +215,7 @@ public final class LogFollower {
             return false;
         }
         archive.sync();
+        files.watch().add(file.path());
         position = file.last();
         recent.add(new Written(file, polledBytes));
         bytesUntilSnapshot -= polledBytes;
@@ -195,6 +224,10 @@ public final class LogFollower {
 
     private DirectBuffer read(final long fromIndex, final long toIndex) {
         final DirectBuffer batch = (polledBytes < fileBytesMax ? source : LogSource.NONE).read(fromIndex, toIndex);
+        checkHistory(source.historyId());
+        if (source.historyId() == 0 && EntryCursor.beginsHistory(batch)) {
+            throw new EndedException(dir + ": the cluster was recovered, which began a new history; start a backup into another directory");
+        }
         polledBytes += batch.capacity();
         return batch;
     }
@@ -231,27 +264,32 @@ public final class LogFollower {
         if (run.size() >= MERGED_FILES_MIN) {
             try {
                 final LogFile merged = archive.merge(run.stream().map(Written::file).toList());
+                run.forEach(part -> files.watch().remove(part.file().path()));
+                files.watch().add(merged.path());
                 run.clear();
                 recent.add(new Written(merged, mergedBytes));
             } catch (final RuntimeException ex) {
                 recent.clear();
                 if (ex instanceof EngineException) {
-                    // A file was damaged after it was written, and a restore needs a later snapshot to get past it.
-                    bytesUntilSnapshot = 0;
+                    maintenance.onDamage("a file in " + dir.resolve(LogArchive.DIRECTORY) + " was deleted or damaged");
+                    return;
                 }
                 throw ex;
             }
         }
     }
 
-    /** Returns true while the source's log does not continue the backup. */
-    boolean isBroken() {
-        return isBroken;
+    BackupFiles files() {
+        return files;
+    }
+
+    public BackupMaintenance maintenance() {
+        return maintenance;
     }
 
     /** Returns true if a snapshot should be added. Thread-safe. */
     public boolean isSnapshotDue() {
-        return isBroken || bytesUntilSnapshot <= 0;
+        return isBroken || isUnfinished || bytesUntilSnapshot <= 0 || maintenance.damage() != null;
     }
 
     /** Returns what a restore would reach now. Thread-safe. */
@@ -259,9 +297,9 @@ public final class LogFollower {
         return progress;
     }
 
-    /** Called by the writer before it touches the backup. */
-    synchronized void checkHistory(final long sourceHistoryId) {
-        if (historyId != 0 && historyId != sourceHistoryId) {
+    /** Ends the follower if the source has another history. An id of 0 is not known. */
+    void checkHistory(final long sourceHistoryId) {
+        if (historyId != 0 && sourceHistoryId != 0 && historyId != sourceHistoryId) {
             throw new EndedException(dir + " follows history " + History.name(historyId) + ", and the source now has history " +
                 History.name(sourceHistoryId) + " (it was restored, recovered or replaced); start a backup into another directory");
         }
@@ -272,43 +310,52 @@ public final class LogFollower {
      *
      * @param anchor the snapshot's last entry, or a later one up to which the writer has copied the source's log.
      */
-    synchronized void onPrepared(final SnapshotManifest snapshot, final LogPoint anchor) {
-        final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
-        archive = catalog.log();
+    void onPrepared(final BackupCatalog catalog, final BackupInfo accepted, final LogPoint anchor) {
         recent.clear();
-        historyId = catalog.info().historyId();
-        if (isBroken || info == null) {
-            final LogPoint held = catalog.snapshots().isEmpty() ? null : LogPoint.of(catalog.snapshots().lastEntry().getValue());
-            final LogPoint reached = held == null ? null : archive.lastContiguous(held, anchor.index());
-            if (reached != null) {
-                // The log may not have reached the newest snapshot when it broke.
-                final boolean wasBehind = position != null && position.index() < held.index();
-                final LogPoint filled = wasBehind ? archive.lastContiguous(position, held.index()) : held;
-                addGap(filled.index() + 1, held.index() - 1);
-                addGap(reached.index() + 1, snapshot.index() - 1);
-            }
-            final boolean isContinued = isBroken && reached != null && reached.index() == anchor.index() && reached.chain() == anchor.chain();
-            info = isContinued && catalog.info().index() > 0 ? catalog.info() : null;
-        }
-        if (isBroken) {
+        historyId = accepted.historyId();
+        isUnfinished = true;
+        if (isBroken || position.index() < anchor.index()) {
+            final boolean isContinued = accepted.index() > 0 && !catalog.snapshots().isEmpty() &&
+                archive.reach(LogPoint.of(catalog.snapshots().lastEntry().getValue()), anchor.index()).isSameEntry(anchor);
+            info = isContinued ? accepted : null;
             position = anchor;
             missCount = 0;
             isBroken = false;
         }
     }
 
-    private void addGap(final long firstIndex, final long lastIndex) {
-        if (firstIndex <= lastIndex) {
-            gaps.put(firstIndex, new BackupWriter.Gap(firstIndex, lastIndex));
-            progress = new Progress(progress.index(), progress.currentAtMs(), List.copyOf(gaps.values()));
+    /**
+     * Returns true if a snapshot counts as a new backup. One that is added for a restart or a repair does not, if the log leads to it from the last
+     * backup. Otherwise a loop of restarts would push all older backups out.
+     */
+    boolean isBackupDue(final BackupCatalog after, final CatalogFile catalog) {
+        if (catalog.points().isEmpty()) {
+            return true;
         }
+        final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
+        final boolean isBeforeGap = last.index() < catalog.spans().get(catalog.spans().size() - 1).firstIndex();
+        return isBeforeGap || last.historyId() != historyId || bytesUntilBackup(after, last) <= 0;
     }
 
-    /** Called by the writer once its snapshot is durable and recorded in {@code written}. */
-    synchronized void onFinished(final SnapshotManifest snapshot, final BackupInfo written) {
+    private long bytesUntilBackup(final BackupCatalog catalog, final BackupPoint last) {
+        final long stateBytes = catalog.snapshots().floorEntry(last.index()).getValue().liveStoredBytes();
+        return Math.max(snapshotBytesMin, stateBytes) - archive.bytesAfter(last.index());
+    }
+
+    /** Called by the writer once its snapshot is durable, and recorded in {@code catalog} and {@code written}. */
+    void onFinished(final BackupCatalog after, final CatalogFile catalog, final BackupInfo written, final List<BackupWriter.Gap> newGaps) {
         info = written;
-        bytesUntilSnapshot = Math.max(snapshotBytesMin, snapshot.liveStoredBytes());
-        progress = new Progress(written.index(), Math.max(written.currentAtMs(), progress.currentAtMs()), progress.gaps());
+        recent.clear();
+        if (written.index() < position.index()) {
+            // A file was deleted meanwhile, and its entries are copied again.
+            position = after.end();
+            copiedAtMs = written.currentAtMs();
+        }
+        files.watch().watch(after);
+        bytesUntilSnapshot = bytesUntilBackup(after, catalog.points().get(catalog.points().size() - 1));
+        newGaps.forEach(gap -> gaps.put(gap.firstIndex(), gap));
+        progress = new Progress(written.index(), Math.max(written.currentAtMs(), copiedAtMs), List.copyOf(gaps.values()));
+        isUnfinished = false;
     }
 
     /**
@@ -322,7 +369,7 @@ public final class LogFollower {
     private record Written(LogFile file, long bytes) {
     }
 
-    /** Thrown if following cannot go on, so that retrying is useless. */
+    /** Thrown if a backup cannot go on in its directory, so that retrying is useless. */
     public static final class EndedException extends EngineException {
         private static final long serialVersionUID = 1L;
 

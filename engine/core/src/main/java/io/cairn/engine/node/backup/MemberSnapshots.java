@@ -73,6 +73,11 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         return queryLong(BackupSession.CONFIRM);
     }
 
+    /** Returns the id of the member's history, or 0 if it runs an older release. */
+    long historyId() {
+        return queryLong(BackupSession.HISTORY).orElse(0);
+    }
+
     private OptionalLong queryLong(final byte operation) {
         final Version.Answer answer = member.query(SnapshotFiles.encode(operation, 0, 0, ""));
         return answer.status() == SnapshotFiles.OK ? OptionalLong.of(answer.body().getLong(0, ByteOrder.LITTLE_ENDIAN)) : OptionalLong.empty();

@@ -99,7 +99,12 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline) {
         } catch (final CompletionException ex) {
             throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
         }
-        return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds());
+        return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds(),
+            settings.dataDirectory());
+    }
+
+    long historyId() {
+        return pipeline.positions().historyId();
     }
 
     SnapshotCopy.Holds holds() {

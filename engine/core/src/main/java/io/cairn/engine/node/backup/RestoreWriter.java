@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
@@ -26,12 +27,18 @@ public final class RestoreWriter {
 
     /** @param historyId the id of the new history that begins with the restored state. */
     public void run(final BackupCatalog.Plan plan, final long historyId) {
-        target.create(historyId, () -> write(plan, historyId), catalog::clockOffsetMs);
+        final CopyPermissions permissions = CopyPermissions.of(options.io(), options.directory(), options.directory());
+        target.create(historyId, dir -> permissions.restrict(target.io(), dir, options.onWarning()),
+            () -> write(plan, historyId), catalog::clockOffsetMs);
     }
 
     private LogPoint write(final BackupCatalog.Plan plan, final long historyId) {
-        new SnapshotCopy(options.io(), options.directory(), target.io(), target.snapshots()).throttle(options.throttle())
-            .progress(options.progress()).restore(plan.snapshot().name());
+        if (plan.snapshot().index() == 0) {
+            MachineIdentity.claim(target.io(), target.dir(), plan.snapshot().machineName());
+        } else {
+            new SnapshotCopy(options.io(), options.directory(), target.io(), target.snapshots()).throttle(options.throttle())
+                .progress(options.progress()).restore(plan.snapshot().name());
+        }
         try (NewLog log = new NewLog(settings, target.wal(), plan.snapshot().clusterId(), options.progress())) {
             final LogPoint start = LogPoint.of(plan.snapshot());
             log.begin(start, plan.index());

@@ -30,6 +30,8 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     /** Null before the first read and after a failure. While {@link #isSuspended}, it is closed and only keeps its position. */
     private LogReader reader;
     private boolean isSuspended;
+    /** A closed reader at the regular end of the log, where {@link #tail} or {@link #appendedIndex} last found it, or null. */
+    private LogReader endReader;
     private int length;
 
     SegmentLogSource(final StorageIo io, final Path dir) {
@@ -76,6 +78,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
      * @throws UnreadableTailException if the entries after the snapshot cannot be read.
      */
     Tail tail(final LogPoint snapshot, final ReadPace pace, final boolean isSalvaging) {
+        endReader = null;
         LogPoint end = snapshot;
         long lastWriteIndex = snapshot.index();
         try (LogReader scan = new LogReader(io, dir).salvage(isSalvaging)) {
@@ -95,9 +98,24 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
                     unpacedBytes = 0;
                 }
             }
+            endReader = "".equals(scan.end()) && scan.warnings().isEmpty() ? scan : null;
             return new Tail(end, lastWriteIndex, !scan.mayLackEntries(), scan.warnings());
         } catch (final WalException | StorageException ex) {
             throw new UnreadableTailException(ex.getMessage());
+        }
+    }
+
+    /** Returns the last index of a log that has only grown since {@link #tail}, reading just the new records, or −1 if it must be scanned again. */
+    long appendedIndex() {
+        try (LogReader scan = endReader) {
+            endReader = null;
+            if (scan == null || !scan.skipAppended()) {
+                return -1;
+            }
+            endReader = scan;
+            return scan.index();
+        } catch (final WalException | StorageException changed) {
+            return -1;
         }
     }
 

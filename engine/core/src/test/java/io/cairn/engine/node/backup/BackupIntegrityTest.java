@@ -80,7 +80,8 @@ final class BackupIntegrityTest {
     @Tag("full")
     void shouldRefuseToRestoreAndThenRepairWhicheverFileIsDamaged(final boolean isLost) {
         final long last = backUpChainAndTail();
-        final List<Path> files = rig.files(BACKUP, "").stream().filter(file -> !file.endsWith(MappedStorageIo.LOCK_FILE_NAME)).toList();
+        final List<Path> files = rig.files(BACKUP, "").stream()
+            .filter(file -> !file.endsWith(MappedStorageIo.LOCK_FILE_NAME) && !file.endsWith(CatalogFile.FILE_NAME)).toList();
         assertEquals(8, files.size());
         for (final Path file : files) {
             if (isLost) {

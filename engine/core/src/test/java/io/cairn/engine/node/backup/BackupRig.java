@@ -50,14 +50,17 @@ final class BackupRig implements AutoCloseable {
     private long written;
 
     EngineContext context(final StorageIo disk, final Path dir) {
-        final EngineContext context = new EngineContext().dataDirectory(dir).storageIo(disk).handDriven(3)
-            .clocks(() -> timeMs + wallErrorMs, () -> timeMs * 1_000_000L + looks++).profile("small").set("threading.mode", "invoker")
+        final EngineContext context = tinyContext(disk, dir).clocks(() -> timeMs + wallErrorMs, () -> timeMs * 1_000_000L + looks++);
+        settings.forEach(context::set);
+        return context;
+    }
+
+    static EngineContext tinyContext(final StorageIo disk, final Path dir) {
+        return new EngineContext().dataDirectory(dir).storageIo(disk).handDriven(3).profile("small").set("threading.mode", "invoker")
             .set("durability", "group").set("wal.segment.size", "64k").set("wal.record.max", "8k").set("wal.segments.ahead", "1")
             .set("state.page.size", "4k").set("state.extent.size", "64k").set("state.memory.max", "8m").set("ingress.ring.size", "128k")
             .set("reply.ring.size", "128k").set("client.inflight.max", "16").set("error.log.size", "16k").set("snapshot.trigger.bytes", "0")
             .set("snapshot.trigger.ratio", "0").set("snapshot.rate", "0").set("log.trailing.entries", "1000000");
-        settings.forEach(context::set);
-        return context;
     }
 
     void launch(final Path dir) {

@@ -6,6 +6,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableInteger;
@@ -232,10 +233,11 @@ final class LogFollowerTest {
         rig.launch(Path.of("/restored"));
         rig.put(5);
         final long reached = follower.progress().index();
-        follower.poll();
+        assertRefused("start a backup into another directory", follower::poll);
         assertEquals(reached, follower.progress().index());
         assertRefused("start a backup into another directory", this::addSnapshot);
-        rig.io.delete(BACKUP.resolve("backup.info"));
+        rig.launch(DATA);
+        DirectoryTree.delete(rig.io, BACKUP);
         assertRefused("was deleted", follower::poll);
     }
 

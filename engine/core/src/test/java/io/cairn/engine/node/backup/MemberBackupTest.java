@@ -137,6 +137,33 @@ final class MemberBackupTest {
     }
 
     @Test
+    void shouldReplaceOnlyWhatAMembersDirectoryHadNotCommitted() {
+        final int deposed = cluster.leader();
+        final StorageEngine member = cluster.member(deposed);
+        cluster.mute(deposed, true);
+        try (AsyncKeyValue client = member.newClient()) {
+            client.put(AsyncKeyValue.DEFAULT_TABLE, new UnsafeBuffer(new byte[3]), 0, 3, new UnsafeBuffer(new byte[1]), 0, 1);
+            IntStream.range(0, 20).forEach(cycle -> member.doWork());
+        }
+        final long committed = member.committedIndex();
+        cluster.stop(deposed);
+        backup.includeLog(true).take(cluster.directory(deposed));
+        assertTrue(backup.report().index() > committed);
+        cluster.put(3);
+        backup.take(cluster.directory(cluster.leader()));
+
+        try (HandDrivenCluster next = new HandDrivenCluster(dir.resolve("next"), 1, 2)) {
+            next.restore(dir.resolve("backup"), 0);
+            next.recover(0);
+            next.launch(0);
+            next.launch(1);
+            next.change(MemberChange.ADD, 1);
+            next.awaitEqualStates();
+            assertEquals(cluster.member(cluster.leader()).digest(false).value(), next.member(1).digest(false).value());
+        }
+    }
+
+    @Test
     void shouldFailOnARemovedMember() {
         final int removed = (cluster.leader() + 1) % 3;
         cluster.change(MemberChange.REMOVE, removed);

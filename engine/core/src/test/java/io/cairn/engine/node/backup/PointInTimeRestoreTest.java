@@ -6,6 +6,7 @@ import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.CopyThrottle;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 import static io.cairn.engine.node.backup.BackupRig.BACKUP;
 import static io.cairn.engine.node.backup.BackupRig.DATA;
@@ -155,9 +157,9 @@ final class PointInTimeRestoreTest {
         assertEquals(last, rig.verified(context -> rig.backup().restoreUntil(context, earlier, last)));
     }
 
-    /** The log of a data directory may end in entries that a power loss or a new leader removes later. */
+    /** A single node may have acknowledged the entries that a rollback or a power loss has taken from it. */
     @Test
-    void shouldSupersedeEntriesThatTheSourceHasReplaced() {
+    void shouldKeepEntriesThatASingleNodeHasReplaced() {
         begin();
         final long kept = rig.put(3);
         try (SimulatedStorageIo lost = rig.io.afterProcessCrash()) {
@@ -167,17 +169,23 @@ final class PointInTimeRestoreTest {
             rig.stop();
             try (DirectorySource source = new DirectorySource(lost, DATA)) {
                 final BackupOptions options =
-                    new BackupOptions(rig.io, BACKUP, new CopyThrottle(0, null, BACKUP), 0, true, false, (name, done, all) -> { });
+                    new BackupOptions(rig.io, BACKUP, new CopyThrottle(0, null, BACKUP), Retention.ALL, true, false, (name, done, all) -> { },
+                        () -> rig.timeMs, Assertions::fail);
                 new BackupWriter(options, source.open(DATA.resolve("snapshots"), false, rig.timeMs), null, null).run();
             }
             rig.engine = original;
         }
         assertRefused("the source's log is older", () -> take(Source.DIRECTORY));
-        rig.digests.tailMap(kept, false).clear();
+        final long last = rig.digests.lastKey();
+        final Map<Long, Long> acknowledged = Map.copyOf(rig.digests);
         rig.launch(DATA);
         rig.launch(DATA);
-        final long last = rig.put(2);
-        assertEquals(last, take(Source.DIRECTORY).index());
+        for (final int count : new int[] {2, 10}) {
+            rig.put(count);
+            Stream.of(Source.DIRECTORY, Source.ENGINE).forEach(source -> assertRefused("the source's log differs", () -> take(source)));
+        }
+        rig.digests.clear();
+        rig.digests.putAll(acknowledged);
         assertEquals(last, rig.verified(rig.backup()::restore));
         LongStream.range(kept, last).forEach(rig::assertRestores);
     }

@@ -1,0 +1,47 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.snapshot.ReadPace;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+
+/**
+ * A backup directory as its writer sees it. The two threads of a following backup share one instance. Its monitor guards the log directory,
+ * {@code backup.info}, the catalogue, and everything that its methods return.
+ */
+final class BackupFiles {
+    private final StorageIo io;
+    private final Path dir;
+    private final LogArchive log;
+    private final FileWatch watch;
+    /** The catalogue that was written last, or null. */
+    private CatalogFile recorded;
+
+    BackupFiles(final StorageIo io, final Path dir, final ReadPace pace) {
+        this.io = io;
+        this.dir = dir;
+        log = new LogArchive(io, dir, pace);
+        watch = new FileWatch(io, dir);
+    }
+
+    /** Reads the directory again. A catalogue that has been lost since this object wrote it is put back first. */
+    BackupCatalog catalog() {
+        if (recorded != null && BackupCatalog.isBackup(io, dir) && CatalogFile.read(io, dir) == null) {
+            recorded.write(io, dir);
+        }
+        return new BackupCatalog(io, dir, log);
+    }
+
+    void record(final CatalogFile catalog) {
+        catalog.write(io, dir);
+        recorded = catalog;
+    }
+
+    LogArchive log() {
+        return log;
+    }
+
+    FileWatch watch() {
+        return watch;
+    }
+}

@@ -1,0 +1,109 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.storage.ForeignFiles;
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.DirectoryLock;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * The locks of a backup directory. Its one writer locks the directory itself. Readers share a lock on the subdirectory {@code .readers}, which
+ * pruning takes exclusively while it deletes. Both end with their process, so a killed reader holds nothing back. Not thread-safe.
+ */
+public final class BackupLock implements AutoCloseable {
+    private static final String READERS = ".readers";
+    private static final long PRUNING_WAIT_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final StorageIo io;
+    private final Path dir;
+    private DirectoryLock lock;
+
+    private BackupLock(final StorageIo io, final Path dir) {
+        this.io = io;
+        this.dir = dir;
+        lock = io.lock(dir);
+    }
+
+    /** Creates the backup directory if it is missing, and locks it. Only a directory that is still empty gets the given permissions. */
+    public static BackupLock forWriter(final BackupOptions options, final CopyPermissions permissions) {
+        final StorageIo io = options.io();
+        final Path dir = options.directory();
+        BackupWriter.checkOutsideOfNode(io, dir);
+        if (io instanceof MappedStorageIo && new SnapshotVerifier(io).names(dir).isEmpty()) {
+            ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
+        }
+        io.createDirectories(dir);
+        if (io.list(dir).stream().allMatch(name -> name.startsWith(".") || Set.of("lost+found", MappedStorageIo.LOCK_FILE_NAME).contains(name))) {
+            permissions.restrict(io, dir, options.onWarning());
+        }
+        return new BackupLock(io, dir);
+    }
+
+    /** Creates the lock files again if a job that removes old files has deleted them. Throws if another writer has begun since. */
+    public void renew() {
+        if (io instanceof MappedStorageIo && BackupCatalog.isBackup(io, dir)) {
+            if (!io.exists(dir.resolve(MappedStorageIo.LOCK_FILE_NAME))) {
+                close();
+            }
+            if (lock == null) {
+                lock = io.lock(dir);
+            }
+            admitReaders(io, dir);
+        }
+    }
+
+    /** Creates the readers' lock file, which they cannot do themselves because they write nothing. */
+    static void admitReaders(final StorageIo io, final Path dir) {
+        if (!io.exists(dir.resolve(READERS).resolve(MappedStorageIo.LOCK_FILE_NAME))) {
+            io.createDirectories(dir.resolve(READERS));
+            CloseHelper.close(tryExcludeReaders(io, dir));
+        }
+    }
+
+    /** Keeps readers out until the result is closed. Returns null if there are some. */
+    static DirectoryLock tryExcludeReaders(final StorageIo io, final Path dir) {
+        try {
+            return io.exists(dir.resolve(READERS)) ? io.lock(dir.resolve(READERS)) : () -> { };
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.LOCKED) {
+                throw failure;
+            }
+            return null;
+        }
+    }
+
+    /**
+     * Keeps pruning from deleting anything until the result is closed. A backup that cannot be locked, such as one of an earlier release, is read
+     * all the same: a file that vanishes is then an error.
+     */
+    public static DirectoryLock forReader(final StorageIo io, final Path dir) {
+        for (long waitedNs = 0; ; waitedNs += PAUSE_NS) {
+            try {
+                return io.lockShared(dir.resolve(READERS));
+            } catch (final StorageException failure) {
+                if (failure.kind() != StorageException.Kind.LOCKED) {
+                    return () -> { };
+                }
+                if (waitedNs >= PRUNING_WAIT_NS) {
+                    throw new EngineException(dir + ": old backups are still being deleted; run this again", failure);
+                }
+            }
+            LockSupport.parkNanos(PAUSE_NS);
+        }
+    }
+
+    @Override
+    public void close() {
+        CloseHelper.close(lock);
+        lock = null;
+    }
+}

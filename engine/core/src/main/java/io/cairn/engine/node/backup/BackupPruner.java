@@ -1,0 +1,209 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.storage.History;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.directory.LeftoverDirectories;
+import io.cairn.snapshot.directory.SnapshotDirectory;
+import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.wal.io.DirectoryLock;
+import io.cairn.wal.io.GradualRemoval;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Deletes the backups that {@link Retention} gives up, and the files that only they need. The caller holds the writer's lock. Not thread-safe.
+ *
+ * <p>Crash safety: the catalogue withdraws a promise before its files go, and a snapshot goes before its base. A crash leaves only unused files,
+ * which the next run deletes. If the volume has no room even for the catalogue, the files go first. A crash then makes the next run report as lost
+ * what was to be deleted anyway.
+ */
+public final class BackupPruner {
+    private final BackupOptions options;
+    private final StorageIo io;
+    private final Path dir;
+    private final BackupFiles files;
+
+    public BackupPruner(final BackupOptions options) {
+        this(options, new BackupFiles(options.io(), options.directory(), options.throttle()));
+    }
+
+    BackupPruner(final BackupOptions options, final BackupFiles files) {
+        this.options = options;
+        this.files = files;
+        io = options.io();
+        dir = options.directory();
+    }
+
+    /**
+     * Prunes, provided that every byte of the newest backup is intact. Returns the backups that were deleted.
+     *
+     * @param makesRoom true if the volume is full. The next backup then counts as taken, and the fallback and damaged files go too.
+     * @throws EngineException if the newest backup is damaged, or a reader is using the directory.
+     */
+    public List<BackupPoint> verifyAndPrune(final boolean makesRoom) {
+        synchronized (files) {
+            if (plan(makesRoom) == null) {
+                return List.of();
+            }
+        }
+        // Asked before the verification too, which takes long.
+        excludeReaders().close();
+        final String damage = new BackupVerifier(options).verifyNewest();
+        if (damage != null) {
+            throw new DamagedException(dir + ": nothing was pruned, because the newest backup is not intact (" + damage + "); take a new one first");
+        }
+        return prune(makesRoom);
+    }
+
+    /** Like {@link #verifyAndPrune}, for a caller that has just verified the newest backup. */
+    List<BackupPoint> prune(final boolean makesRoom) {
+        try (GradualRemoval removal = new GradualRemoval(io, dir)) {
+            final Plan plan;
+            synchronized (files) {
+                plan = plan(makesRoom);
+                if (plan == null) {
+                    return List.of();
+                }
+                final DirectoryLock lock = excludeReaders();
+                try (lock) {
+                    carryOut(plan, options.throttle().isLimited() && !makesRoom ? removal::delete : io::delete);
+                }
+            }
+            removal.finish();
+            return plan.dropped();
+        }
+    }
+
+    private DirectoryLock excludeReaders() {
+        final DirectoryLock lock = BackupLock.tryExcludeReaders(io, dir);
+        if (lock == null) {
+            throw new InUseException(dir + ": nothing was pruned, because a restore or another reader is using the backup; let it finish");
+        }
+        return lock;
+    }
+
+    /** Returns null if there is nothing to do. */
+    private Plan plan(final boolean makesRoom) {
+        if (options.retention().equals(Retention.ALL)) {
+            return null;
+        }
+        final BackupCatalog catalog = files.catalog();
+        final BackupInfo info = catalog.info();
+        final List<BackupPoint> own = catalog.points().stream().filter(point -> point.historyId() == info.historyId()).toList();
+        if (own.isEmpty()) {
+            return null;
+        }
+        final int first = options.retention().firstKept(own, options.clock().time(), makesRoom);
+        final long floorIndex = first == 0 ? catalog.floorIndex() : catalog.snapshots().floorKey(own.get(first).index());
+        final CatalogFile promised = catalog.promised();
+        final List<BackupPoint> kept = new ArrayList<>(catalog.points());
+        kept.removeAll(new HashSet<>(own.subList(0, first)));
+        final List<String> snapshots = catalog.archive().unneeded(neededSnapshots(catalog, kept, floorIndex), !makesRoom).stream()
+            .map(SnapshotManifest::name).toList();
+        final List<String> leftovers =
+            io.list(dir).stream().filter(name -> isLeftover(name, info.inheritedIndex(), makesRoom ? Long.MAX_VALUE : floorIndex)).toList();
+        final List<Path> log = catalog.log().filesWithin(info.inheritedIndex(), floorIndex);
+        if (first == 0 && snapshots.isEmpty() && leftovers.isEmpty() && log.isEmpty()) {
+            return null;
+        }
+        // Later promises stay as they are, so that pruning never hides a loss.
+        final List<BackupCatalog.Span> spans = new ArrayList<>(catalog.spansFrom(floorIndex));
+        promised.missingFrom(catalog.spans()).stream().filter(lost -> lost.firstIndex() > floorIndex)
+            .forEach(lost -> spans.add(new BackupCatalog.Span(lost.firstIndex(), 0, lost.lastIndex(), 0)));
+        spans.sort(Comparator.comparingLong(BackupCatalog.Span::firstIndex));
+        return new Plan(new CatalogFile(floorIndex, promised.committedIndex(), kept, spans), own.subList(0, first), snapshots, leftovers, log);
+    }
+
+    /** A snapshot that no backup starts from, such as that of a restarted follower, is not needed if the log leads to it. */
+    private static List<SnapshotManifest> neededSnapshots(final BackupCatalog catalog, final List<BackupPoint> kept, final long floorIndex) {
+        final Set<String> starts = kept.stream().map(BackupPoint::snapshot).collect(Collectors.toSet());
+        final long historyId = catalog.info().historyId();
+        final List<SnapshotManifest> needed = new ArrayList<>(List.of(catalog.snapshots().lastEntry().getValue()));
+        catalog.archive().list().stream().filter(manifest -> History.of(manifest) != historyId).forEach(needed::add);
+        LogPoint previous = null;
+        for (final SnapshotManifest manifest : catalog.snapshots().tailMap(floorIndex).values()) {
+            final LogPoint point = LogPoint.of(manifest);
+            if (previous == null || starts.contains(manifest.name()) || !catalog.log().reach(previous, point.index()).isSameEntry(point)) {
+                needed.add(manifest);
+            }
+            previous = point;
+        }
+        return needed;
+    }
+
+    private static boolean isLeftover(final String name, final long inheritedIndex, final long damagedBeforeIndex) {
+        if (!SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
+            return LeftoverDirectories.isLeftover(name);
+        }
+        final long index = SnapshotNames.index(name.substring(0, name.indexOf('.')));
+        return index > inheritedIndex && index < damagedBeforeIndex;
+    }
+
+    private void carryOut(final Plan plan, final Consumer<Path> deletion) {
+        try {
+            files.record(plan.catalog());
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.NO_SPACE) {
+                throw failure;
+            }
+        }
+        final SnapshotDirectory directory = new SnapshotDirectory(io, deletion, dir);
+        plan.leftovers().forEach(name -> check(directory.removeOrphan(name)));
+        for (final Path file : plan.log()) {
+            files.watch().remove(file);
+            deletion.accept(file);
+        }
+        for (final String name : plan.snapshots()) {
+            files.watch().remove(dir.resolve(name));
+            check(directory.remove(name));
+        }
+        files.log().load();
+        files.record(plan.catalog());
+    }
+
+    private void check(final String error) {
+        if (error != null) {
+            throw new EngineException(dir + ": " + error);
+        }
+    }
+
+    /** Returns true if a failure was caused by the backup's volume being full. */
+    static boolean isVolumeFull(final Throwable failure, final Path dir) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(cause -> cause instanceof StorageException storage &&
+            storage.kind() == StorageException.Kind.NO_SPACE && storage.path() != null &&
+            storage.path().toAbsolutePath().startsWith(dir.toAbsolutePath()));
+    }
+
+    private record Plan(CatalogFile catalog, List<BackupPoint> dropped, List<String> snapshots, List<String> leftovers, List<Path> log) {
+    }
+
+    /** Thrown if the older backups are needed, because the newest is damaged. */
+    static final class DamagedException extends EngineException {
+        private static final long serialVersionUID = 1L;
+
+        DamagedException(final String message) {
+            super(message);
+        }
+    }
+
+    /** Thrown if a reader keeps pruning from deleting anything. */
+    static final class InUseException extends EngineException {
+        private static final long serialVersionUID = 1L;
+
+        InUseException(final String message) {
+            super(message);
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.node.backup.BackupRig.Source;
+import io.cairn.snapshot.directory.DirectoryTree;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+import static io.cairn.engine.node.backup.BackupRig.BACKUP;
+import static io.cairn.engine.node.backup.BackupRig.DATA;
+import static io.cairn.engine.node.backup.BackupRig.assertRefused;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Retention counts backups, makes room on a full volume, and spares what is read or needed. */
+final class BackupRetentionTest {
+    private static final long DAY_MS = TimeUnit.DAYS.toMillis(1);
+
+    private final BackupRig rig = new BackupRig();
+    private final List<Long> taken = new ArrayList<>();
+
+    @BeforeEach
+    void launch() {
+        rig.settings.put("snapshot.incremental", "false");
+        rig.launch(DATA);
+    }
+
+    @AfterEach
+    void close() {
+        rig.close();
+    }
+
+    private void backUpDaily(final Backup backup, final int days) {
+        for (int day = 0; day < days; day++) {
+            rig.timeMs += DAY_MS;
+            rig.put(2);
+            taken.add(rig.take(backup, Source.ENGINE).index());
+        }
+    }
+
+    private void assertKeepsNewest(final int count) {
+        assertEquals(taken.subList(taken.size() - count, taken.size()), rig.backup().points().stream().map(Backup.Point::index).toList());
+        rig.assertRestores(taken.get(taken.size() - count));
+        assertEquals(List.of(), rig.backup().verify());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCountBackupsAndNotTheSnapshotsOfTheNode(final boolean losesCatalogue) {
+        rig.settings.clear();
+        rig.launch(DATA);
+        rig.put(80);
+        for (int day = 0; day < 5; day++) {
+            final CompletableFuture<?> compacted = rig.engine.compact();
+            while (!compacted.isDone()) {
+                rig.step();
+            }
+            for (int hour = 0; hour < 3; hour++) {
+                rig.put(1);
+                rig.snapshot();
+            }
+            if (losesCatalogue && day == 4) {
+                rig.io.delete(BACKUP.resolve(CatalogFile.FILE_NAME));
+            }
+            backUpDaily(rig.backup().retain(4), 1);
+        }
+        taken.subList(1, 5).forEach(rig::assertRestores);
+        if (!losesCatalogue) {
+            assertKeepsNewest(4);
+        }
+    }
+
+    @Test
+    void shouldKeepWhatRestoresTheLastDaysOrWhatTheCountKeeps() {
+        backUpDaily(rig.backup().includeLog(true).retainFor(Duration.ofHours(60)), 6);
+        assertKeepsNewest(4);
+        rig.verified(context -> rig.backup().restoreUntil(context, null, Instant.ofEpochMilli(rig.timeMs).minus(Duration.ofHours(60))));
+        assertEquals(List.of(), rig.backup().retain(2).retainFor(Duration.ofHours(60)).prune());
+        rig.timeMs += 365 * DAY_MS;
+        assertEquals(1, rig.backup().retain(3).retainFor(Duration.ofDays(1)).prune().size());
+        rig.backup().retainFor(Duration.ofDays(1)).prune();
+        assertKeepsNewest(2);
+        assertEquals(2, rig.files(BACKUP, "MANIFEST").size());
+        assertEquals(1, rig.files(BACKUP, ".log").size());
+    }
+
+    private void fillVolume(final long freeBytes) {
+        rig.io.capacityBytes(BACKUP, 1L << 30);
+        rig.io.capacityBytes(BACKUP, (1L << 30) - rig.io.usableSpaceBytes(BACKUP) + freeBytes);
+    }
+
+    @Test
+    void shouldPruneFirstOnAFullVolumeButNeverTheLastBackup() {
+        backUpDaily(rig.backup(), 6);
+        fillVolume(1 << 20);
+        assertRefused("make room", () -> backUpDaily(rig.backup(), 1));
+        assertKeepsNewest(6);
+        backUpDaily(rig.backup().retain(3), 1);
+        assertKeepsNewest(3);
+        for (int attempt = 0; attempt < 2; attempt++) {
+            fillVolume(0);
+            assertThrows(RuntimeException.class, () -> backUpDaily(rig.backup().retain(2), 1));
+            assertKeepsNewest(1);
+        }
+    }
+
+    @Test
+    void shouldNotPruneWhileTheNewestBackupIsDamaged() {
+        backUpDaily(rig.backup(), 3);
+        final Path newest = rig.files(BACKUP, "pages.dat").get(2);
+        rig.flip(newest, rig.io.sizeOf(newest) - 3);
+        assertRefused("the newest backup is not intact", () -> rig.backup().retain(2).prune());
+        assertTrue(rig.backup().verify().get(0).contains("pages.dat"));
+        rig.assertRestores(taken.get(0));
+    }
+
+    @Test
+    void shouldKeepWhatARestoreOrAReaderIsUsing() {
+        final List<String> warnings = new ArrayList<>();
+        final Backup writer = rig.backup().includeLog(true).retain(2).onWarning(warnings::add);
+        backUpDaily(writer, 2);
+        final Backup slow = rig.backup().progress((name, copiedBytes, allBytes) -> backUpDaily(writer, 5 - taken.size()));
+        rig.verified(context -> slow.restoreUntil(context, null, taken.get(1) - 1));
+        assertEquals(3, warnings.size());
+        try (KeyValueStore reader = rig.backup().openUntil(rig.context(rig.io, DATA), taken.get(0))) {
+            assertRefused("reader is using the backup", writer::prune);
+            assertEquals(2, reader.count());
+        }
+        writer.prune();
+        assertKeepsNewest(2);
+    }
+
+    @Test
+    void shouldReportALostBackupUntilTheNextOneHasWarnedOfIt() {
+        backUpDaily(rig.backup(), 5);
+        DirectoryTree.delete(rig.io, BACKUP.resolve(rig.backup().points().get(3).snapshot()));
+        rig.backup().retain(3).prune();
+        final String loss = "entries " + taken.remove(3) + " to ";
+        assertTrue(rig.backup().verify().get(0).contains(loss));
+        assertTrue(rig.take(rig.backup(), Source.ENGINE).warnings().get(0).contains(loss));
+        assertKeepsNewest(3);
+    }
+
+    @Test
+    void shouldNeverPruneTheSnapshotsOfAStore() {
+        rig.settings.put("snapshot.dir", "/large");
+        rig.launch(Path.of("/spread"));
+        rig.put(1);
+        rig.snapshot();
+        for (final String dir : List.of("/large", "/spread", "/missing")) {
+            assertRefused("this is not a backup", () -> EngineInternals.newBackup(rig.io, Path.of(dir)).retain(2).prune());
+        }
+    }
+}

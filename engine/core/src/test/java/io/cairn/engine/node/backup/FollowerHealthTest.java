@@ -1,0 +1,174 @@
+package io.cairn.engine.node.backup;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.BackupFollower;
+import io.cairn.engine.Cairn;
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.node.backup.BackupRig.Source;
+import io.cairn.snapshot.directory.DirectoryTree;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+import static io.cairn.engine.node.backup.BackupRig.BACKUP;
+import static io.cairn.engine.node.backup.BackupRig.DATA;
+import static io.cairn.engine.node.backup.BackupRig.assertRefused;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A follower notices and mends damage, ends at a fork, and is cheap while its source is idle. Its threads are stepped by hand. */
+final class FollowerHealthTest {
+    private final BackupRig rig = new BackupRig();
+    private BackupFollower follower;
+
+    @BeforeEach
+    void launch() {
+        rig.settings.put("snapshot.incremental", "false");
+        rig.launch(DATA);
+        rig.put(3);
+    }
+
+    @AfterEach
+    void close() {
+        CloseHelper.quietClose(follower);
+        rig.close();
+    }
+
+    private void follow(final Source source) {
+        final CommittedLog log = source == Source.DIRECTORY ? CommittedLog.ofDirectory(rig.io, DATA) :
+            CommittedLog.ofCluster(least -> BackupSession.open(EngineInternals.source(rig.engine), least, rig::step));
+        follower = EngineInternals.follow(rig.backup().retain(3), log, backup -> rig.take(backup, source), rig.engine.historyId(), 1 << 20);
+        for (int i = 0; i < 3; i++) {
+            rig.put(1);
+            EngineInternals.pollLog(follower);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"MANIFEST", "pages.dat", ".log", "backup.info", ".catalog"})
+    void shouldSayThatAFileIsGoneAndMendTheBackup(final String name) {
+        follow(Source.SESSION);
+        rig.io.delete(rig.files(BACKUP, name).get(0));
+        rig.timeMs += 5_000;
+        rig.io.capacityBytes(BACKUP, 1);
+        assertFalse(EngineInternals.maintain(follower));
+        assertTrue(follower.status().problem().contains(name + " was deleted"), follower.status().toString());
+
+        rig.io.capacityBytes(null, 0);
+        assertTrue(EngineInternals.maintain(follower));
+        assertEquals("", follower.status().problem());
+        assertTrue(follower.status().warnings().get(0).contains(name + " was deleted"));
+        assertEquals(List.of(), rig.backup().verify());
+        assertTrue(rig.verified(rig.backup()::restore) >= rig.digests.lastKey());
+    }
+
+    @Test
+    void shouldMendATruncatedLogFileBeforeItCloses() {
+        follow(Source.DIRECTORY);
+        rig.io.damageSize(rig.files(BACKUP, ".log").get(1), 100);
+        follower.close();
+        assertTrue(follower.status().warnings().get(0).contains("was changed"));
+        rig.digests.keySet().forEach(rig::assertRestores);
+    }
+
+    @Test
+    void shouldNotCountRestartsAsBackupsNorKeepTheirSnapshots() {
+        for (int day = 0; day < 3; day++) {
+            rig.put(1);
+            rig.take(rig.backup(), Source.ENGINE);
+        }
+        final List<Backup.Point> points = rig.backup().points();
+        for (int restart = 0; restart < 6; restart++) {
+            follow(Source.SESSION);
+            follower.close();
+        }
+        assertEquals(points, rig.backup().points());
+        assertEquals(5, rig.files(BACKUP, "MANIFEST").size(), "three backups, the newest snapshot and its fallback");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 3, 4, 30})
+    void shouldEndWhenTheSourceIsRolledBack(final int laterWrites) {
+        BackupRig.copyTree(rig.io, DATA, rig.io, Path.of("/older"));
+        rig.launch(DATA);
+        follow(Source.DIRECTORY);
+        final Map<Path, Long> before = BackupRig.fingerprints(rig.io, file -> file.startsWith(BACKUP));
+        rig.stop();
+        DirectoryTree.delete(rig.io, DATA);
+        rig.io.rename(Path.of("/older"), DATA);
+        rig.launch(DATA);
+        rig.put(laterWrites);
+        for (int turn = 0; turn < 3; turn++) {
+            EngineInternals.pollLog(follower);
+            EngineInternals.maintain(follower);
+        }
+        assertFalse(follower.status().isRunning());
+        assertRefused("name another directory", follower::close);
+        assertRefused("name another directory", () -> follow(Source.SESSION));
+        assertEquals(before, BackupRig.fingerprints(rig.io, file -> file.startsWith(BACKUP)));
+    }
+
+    @Test
+    void shouldEndAtOnceWhenTheSourceIsRestoredFromItsLastEntry() {
+        follow(Source.DIRECTORY);
+        rig.stop();
+        DirectoryTree.delete(rig.io, DATA);
+        final long index = rig.backup().restore(rig.context(rig.io, DATA)).index();
+        rig.launch(DATA);
+        rig.put(1);
+        EngineInternals.pollLog(follower);
+        assertRefused("the source now has history", follower::close);
+        assertEquals(index, rig.backup().ranges().get(0).lastIndex());
+    }
+
+    @Test
+    void shouldFollowADirectoryThroughEverySegment() {
+        follow(Source.DIRECTORY);
+        for (int i = 0; i < 40; i++) {
+            final long index = rig.put(1, 5_000);
+            EngineInternals.pollLog(follower);
+            assertEquals(index, follower.status().index());
+        }
+    }
+
+    @Test
+    void shouldReadOnlyWhatIsNewInADirectory(@TempDir final Path dir) throws IOException {
+        final StorageIo files = new MappedStorageIo();
+        try (Cairn store = Cairn.open(dir.resolve("data")); CommittedLog log = CommittedLog.ofDirectory(files, dir.resolve("data"))) {
+            store.put(new byte[1], new byte[300_000]);
+            final LogFollower polled = new LogFollower(files, dir.resolve("backup"), log, System::currentTimeMillis, 1 << 20);
+            EngineInternals.following(new Backup(dir.resolve("backup")), polled).take(dir.resolve("data"));
+            final List<Long> readBytes = new ArrayList<>();
+            for (int poll = 0; poll < 9; poll++) {
+                final long index = store.put(new byte[2], new byte[10]);
+                final long before = bytesReadByThisThread();
+                polled.poll();
+                readBytes.add(bytesReadByThisThread() - before);
+                assertTrue(polled.progress().index() >= index);
+            }
+            // The first poll scans the log, and so does one that meets a new segment.
+            assertTrue(readBytes.stream().sorted().toList().get(4) < 128 << 10, readBytes.toString());
+        }
+    }
+
+    private static long bytesReadByThisThread() throws IOException {
+        final Path counters = Path.of("/proc/thread-self/io");
+        Assumptions.assumeTrue(Files.isReadable(counters), "the kernel does not count the bytes that a thread reads");
+        return Long.parseLong(Files.readAllLines(counters).get(0).replace("rchar: ", ""));
+    }
+}
