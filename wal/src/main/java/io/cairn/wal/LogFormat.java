@@ -93,6 +93,13 @@ public final class LogFormat {
         return identity.clusterId() ^ identity.createdMs();
     }
 
+    /** Returns the term in a log's hard state, which is 0 until a node has used the log. Throws if it cannot be read. */
+    public static long storedTerm(final StorageIo storageIo, final Path dir) {
+        try (StableFile file = StableFile.open(storageIo, dir, null)) {
+            return new StableStore(file).term();
+        }
+    }
+
     private static boolean isLeftByFormatting(final String name) {
         return SegmentNames.isSpare(name) || name.equals(StableFile.FILE_NAME) || name.equals(LogIdentity.TEMPORARY_NAME);
     }

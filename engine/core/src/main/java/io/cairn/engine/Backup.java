@@ -209,9 +209,12 @@ public final class Backup {
     /**
      * Like {@link #take(Path)}, for a node whose snapshots are outside its data directory.
      *
-     * @param snapshots the node's {@code snapshot.dir}.
+     * @param snapshots the node's {@code snapshot.dir}, or null for the default.
      */
     public SnapshotCopy.Result take(final Path dataDirectory, final Path snapshots) {
+        if (snapshots == null) {
+            return take(dataDirectory);
+        }
         checkDistinct(snapshots);
         try (DirectorySource source = new DirectorySource(storageIo, dataDirectory)) {
             return write(source.open(snapshots, isStaleAllowed, nowMs()));

@@ -4,11 +4,13 @@ import io.cairn.engine.Backup;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;
@@ -120,7 +122,7 @@ final class BackupCommand extends DirectoryCommand implements Runnable {
             return;
         }
         final SnapshotCopy.Result result = cluster == null ? takeFromDirectory(backup) : takeFromCluster(backup);
-        print(result, backup.report());
+        print(result, backup.report(), new BackupCatalog(new MappedStorageIo(), target, ReadPace.NONE).isSalvaged(backup.report().index()));
     }
 
     /** A bare number and the unit m are refused: taking days for milliseconds, or months for minutes, would delete backups. */
@@ -178,7 +180,7 @@ final class BackupCommand extends DirectoryCommand implements Runnable {
         return json.endArray();
     }
 
-    private void print(final SnapshotCopy.Result result, final Backup.Report report) {
+    private void print(final SnapshotCopy.Result result, final Backup.Report report, final boolean isSalvaged) {
         report.warnings().forEach(root.console()::warn);
         if (!report.isCurrent() && !isStaleAllowed) {
             root.console().warn("this source cannot show that no write after entry " + report.index() + " was acknowledged; for a backup that is " +
@@ -189,11 +191,12 @@ final class BackupCommand extends DirectoryCommand implements Runnable {
         if (root.isJson()) {
             final Json json = new Json().object().put("name", manifest.name()).put("index", report.index()).put("createdMs", manifest.createdMs())
                 .put("copiedBytes", result.copiedBytes()).put("current", report.isCurrent()).put("damaged", report.warnings().size());
-            root.console().printLine(putGaps(json, report.gaps()).endObject().toString());
+            root.console().printLine(putGaps(isSalvaged ? json.put("salvaged", true) : json, report.gaps()).endObject().toString());
         } else {
             root.console().printLine("OK " + manifest.name() + " index=" + report.index() + " taken=" + Instant.ofEpochMilli(manifest.createdMs()) +
                 " copied=" + result.copiedBytes() +
-                report.gaps().stream().map(gap -> " gap=" + gap.firstIndex() + "-" + gap.lastIndex()).collect(Collectors.joining()));
+                report.gaps().stream().map(gap -> " gap=" + gap.firstIndex() + "-" + gap.lastIndex()).collect(Collectors.joining()) +
+                (isSalvaged ? " salvaged=true" : ""));
         }
     }
 

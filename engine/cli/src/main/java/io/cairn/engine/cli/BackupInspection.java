@@ -41,7 +41,8 @@ final class BackupInspection {
         findings.forEach(root::printText);
         root.printJson(putFindings(new Json().object().put("whole", findings.isEmpty()).put("backups", points.size()), findings).endObject());
         if (!findings.isEmpty()) {
-            throw new CliFailure(findings.get(0) + "; take a new backup, which mends what the source still has");
+            throw new CliFailure(dir + ": " + findings.size() + (findings.size() == 1 ? " finding" : " findings") +
+                "; take a new backup, which mends what the source still has");
         }
         root.printText("OK backups=" + points.size());
     }

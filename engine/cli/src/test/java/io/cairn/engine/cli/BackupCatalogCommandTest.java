@@ -82,8 +82,8 @@ final class BackupCatalogCommandTest {
         }
         final Path segment = files("data/wal").get(0);
         Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("Ghent", "Ghost"), ISO_8859_1);
-        assertEquals(0, CliRun.of("backup", path("data"), "--to", path("backup"), "--allow-stale").code);
         for (final CliRun run : List.of(
+            CliRun.of("backup", path("data"), "--to", path("backup"), "--allow-stale"),
             CliRun.of("restore", path("backup"), "--to", path("restored"), "--profile", "small"),
             CliRun.of("export", "--data-dir", path("backup"), path("of-backup")),
             CliRun.of("export", "--data-dir", path("data"), "--salvage", path("export")),
@@ -107,10 +107,11 @@ final class BackupCatalogCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"data, rwx------, rwx------", "data, rwxr-x---, rwxr-x---", "data/machine, rw-------, rwx------"})
+    @CsvSource({"data, rwx------, rwx------", "data, rwxr-x---, rwxr-x---", "data/machine, rw-------, rwx------", "., rwx------, rwx------"})
     void shouldGiveCopiesNoWiderPermissionsThanTheirSource(final String restricted, final String mode, final String allowed) throws IOException {
         try (Cairn cairn = open()) {
             cairn.put(bytes("city"), bytes("Turin"));
+            Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
             Files.setPosixFilePermissions(dir.resolve(restricted), PosixFilePermissions.fromString(mode));
             new Backup(dir.resolve("followed")).follow(cairn.engine()).close();
             cairn.engine().checkpoint(Files.createDirectory(dir.resolve("checkpoint"))).join();

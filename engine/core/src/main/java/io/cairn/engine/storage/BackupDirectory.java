@@ -2,6 +2,7 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
@@ -40,7 +41,9 @@ public final class BackupDirectory {
 
     /** Throws unless the directory is a backup, and not the {@code snapshot.dir} of a store. */
     public static void checkIsBackup(final StorageIo io, final Path dir) {
-        if (!isBackup(io, dir) || io.exists(dir.resolve(OwnerFile.NAME))) {
+        // Every release has locked its backups, and none its snapshot directories.
+        final boolean wasWrittenAsBackup = io.exists(dir.resolve(INFO_FILE_NAME)) || io.exists(dir.resolve(MappedStorageIo.LOCK_FILE_NAME));
+        if (!isBackup(io, dir) || !wasWrittenAsBackup || io.exists(dir.resolve(OwnerFile.NAME))) {
             throw new EngineException(dir + ": this is not a backup; name a directory that cairn backup wrote");
         }
     }

@@ -57,7 +57,7 @@ public final class CheckedLine {
         if (buffer == null) {
             return null;
         }
-        final String line = buffer.getStringWithoutLengthUtf8(0, buffer.capacity()).stripTrailing();
+        final String line = buffer.getStringWithoutLengthUtf8(0, buffer.capacity()).replace("\r\n", "\n").stripTrailing();
         final int crcAt = line.lastIndexOf(CRC);
         version = versionOf(line, crcAt);
         if (version > versionMax) {

@@ -1,15 +1,18 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.LogFormat;
+import io.cairn.wal.LogReader;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.layout.RecordDescriptor;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,12 +61,13 @@ public final class StoreDirectories {
         }
         final Path home = dir.resolve(defaultName);
         final Path parent = realPath(place).getParent();
-        final String remedy = "; set " + setting + " to the directory of " + dir + (io.exists(home) && !isSame(place, home) ? ", " + home : "");
+        final String remedy = "; set " + setting + " to this store's own directory" + (io.exists(home) && !isSame(place, home) ? ", " + home : "");
         final OwnerFile owner = OwnerFile.read(io, place);
         if (owner != null) {
             if (!isOwner(owner, place)) {
-                throw new EngineException(place + ": belongs to another store, last at " + owner.dataDirectory() + remedy +
-                    "; if this store has replaced that one and has the same data, delete " + OwnerFile.NAME + " in all its directories");
+                final boolean isTwin = isStore(dir) && storeId(dir).orElse(0) == owner.storeId();
+                throw new EngineException(place + ": belongs to another store, which was last opened as " + owner.dataDirectory() + remedy +
+                    (isTwin ? "; if you have moved that store by copying it, rename or delete its old data directory" : ""));
             }
         } else if (realPath(place).endsWith(defaultName) && !isSame(parent, dir) && isStore(parent)) {
             throw new EngineException(place + ": belongs to another store, " + parent + remedy);
@@ -99,10 +103,32 @@ public final class StoreDirectories {
             throw new EngineException(place + ": has no intact " + OwnerFile.NAME + ", so it may belong to another store" + remedy +
                 "; if this is the right one, delete " + dir.resolve(OwnerFile.NAME));
         }
-        final boolean isCopyWithOwnFiles = io.exists(dir.resolve(History.FILE_NAME)) && io.exists(home);
-        if (isCopyWithOwnFiles && !wasMovedFrom(place, home)) {
+        final Path own = place.equals(wal) ? LogLocation.find(io, dir) : home;
+        final boolean isCopyWithOwnFiles = io.exists(dir.resolve(History.FILE_NAME)) && io.exists(own);
+        if (isCopyWithOwnFiles && !wasMovedFrom(place, own)) {
             throw new EngineException(place + ": belongs to another store, because " + dir + " is a checkpoint or a restore with files of its own" +
-                remedy + "; if you have moved them, remove " + home);
+                remedy + "; if you have moved them, remove " + own);
+        }
+        if (place.equals(wal) && !wasEverOpened() && hasNodeUsedLog()) {
+            throw new EngineException(place + ": belongs to another store, because it has been used and " + dir + " has not" + remedy +
+                "; to take that log over, move it to " + home);
+        }
+    }
+
+    private boolean wasEverOpened() {
+        final boolean isUsedOriginal = isStore(dir) && !io.exists(dir.resolve(History.FILE_NAME));
+        return isUsedOriginal || io.exists(dir.resolve(LogLocation.FILE_NAME)) || io.exists(dir.resolve(BootstrapFile.FILE_NAME));
+    }
+
+    /** The log of a new copy has no term, unless its last entry begins the copy's history. */
+    private boolean hasNodeUsedLog() {
+        if (LogFormat.storedTerm(io, wal) == 0) {
+            return false;
+        }
+        try (LogReader last = new LogReader(io, wal)) {
+            last.seek(Math.max(last.firstIndex(), last.floor()));
+            final boolean isConfiguration = last.next() && last.type() == RecordDescriptor.CONFIGURATION;
+            return !isConfiguration || ConfigurationCodec.decode(last.payload(), 0, last.payload().capacity()).historyId() != History.read(io, dir);
         }
     }
 

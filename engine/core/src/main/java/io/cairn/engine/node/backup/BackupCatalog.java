@@ -7,6 +7,7 @@ import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -38,6 +40,7 @@ public final class BackupCatalog {
     private final LogArchive log;
     /** Null if the file is missing or damaged, or is all that is left of a deleted backup. */
     private final CatalogFile storedCatalog;
+    private final boolean isCatalogDamaged;
     /** The results of {@link #promised} and {@link #spans()}, or null before their first call. */
     private CatalogFile promised;
     private List<Span> spans;
@@ -54,7 +57,9 @@ public final class BackupCatalog {
         this.log = log;
         BackupDirectory.checkHasNoStore(io, dir);
         storedInfo = BackupInfo.read(io, dir);
+        final boolean hasCatalog = io.exists(dir.resolve(CatalogFile.FILE_NAME));
         final CatalogFile found = CatalogFile.read(io, dir);
+        isCatalogDamaged = hasCatalog && found == null;
         archive = new SnapshotArchive(new SnapshotContext().dir(dir).storageIo(io).conclude());
         final Map<SnapshotManifest, Boolean> hasFiles = new IdentityHashMap<>();
         for (final SnapshotManifest top : archive.list()) {
@@ -113,7 +118,7 @@ public final class BackupCatalog {
     CatalogFile deliverable(final CatalogFile earlier) {
         final List<BackupPoint> points = earlier.points().stream().filter(point -> covers(point.index()))
             .map(point -> point.withSnapshot(snapshots.floorEntry(point.index()).getValue().name())).toList();
-        return new CatalogFile(floorIndex(), earlier.committedIndex(), points, spans());
+        return new CatalogFile(floorIndex(), earlier.committedIndex(), earlier.hasSeenFork(), points, spans());
     }
 
     /** Returns the backups that can be restored, oldest first. */
@@ -143,8 +148,14 @@ public final class BackupCatalog {
         if (incomplete != null) {
             problems.add(dir + ": " + incomplete);
         }
+        catalogDamage().ifPresent(problems::add);
         promised().missingFrom(spans()).forEach(lost -> problems.add(lossText(lost)));
         return problems;
+    }
+
+    Optional<String> catalogDamage() {
+        return Optional.of(dir.resolve(CatalogFile.FILE_NAME) + ": the catalogue is damaged, so it cannot show whether backups were lost")
+            .filter(text -> isCatalogDamaged);
     }
 
     String lossText(final BackupWriter.Gap lost) {
@@ -196,6 +207,9 @@ public final class BackupCatalog {
     }
 
     private SnapshotManifest snapshot(final String name) {
+        if (storedInfo != null && storedInfo.index() > 0 && new SnapshotVerifier(io).names(dir).isEmpty()) {
+            throw new SnapshotException(dir + ": its snapshots have been deleted; bring them back, or restore another backup");
+        }
         return name == null && !snapshots.isEmpty() ? snapshots.lastEntry().getValue() : new SnapshotCopy(io, dir, dir).find(name);
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.snapshot.ReadPace;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ final class BackupFiles {
     /** Reads the directory again. A catalogue that has been lost since this object wrote it is put back first. */
     BackupCatalog catalog() {
         if (recorded != null && BackupCatalog.isBackup(io, dir) && CatalogFile.read(io, dir) == null) {
-            recorded.write(io, dir);
+            record(recorded);
         }
         return new BackupCatalog(io, dir, log);
     }
@@ -35,6 +36,17 @@ final class BackupFiles {
     void record(final CatalogFile catalog) {
         catalog.write(io, dir);
         recorded = catalog;
+        watch.onReplaced(dir.resolve(CatalogFile.FILE_NAME));
+    }
+
+    /** Records a fork and returns its refusal. The same source would otherwise be accepted later, once it has compacted the evidence. */
+    LogFollower.EndedException onFork(final LogFollower.EndedException refusal) {
+        try {
+            record(catalog().promised().withSeenFork(true));
+        } catch (final StorageException unrecorded) {
+            refusal.addSuppressed(unrecorded);
+        }
+        return refusal;
     }
 
     LogArchive log() {

@@ -123,7 +123,8 @@ public final class BackupPruner {
         promised.missingFrom(catalog.spans()).stream().filter(lost -> lost.firstIndex() > floorIndex)
             .forEach(lost -> spans.add(new BackupCatalog.Span(lost.firstIndex(), 0, lost.lastIndex(), 0)));
         spans.sort(Comparator.comparingLong(BackupCatalog.Span::firstIndex));
-        return new Plan(new CatalogFile(floorIndex, promised.committedIndex(), kept, spans), own.subList(0, first), snapshots, leftovers, log);
+        final CatalogFile next = new CatalogFile(floorIndex, promised.committedIndex(), promised.hasSeenFork(), kept, spans);
+        return new Plan(next, own.subList(0, first), snapshots, leftovers, log);
     }
 
     /** A snapshot that no backup starts from, such as that of a restarted follower, is not needed if the log leads to it. */

@@ -149,7 +149,31 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (follower != null) {
             follower.checkHistory(historyId(copy.find(null)));
         }
-        return copy.run(null);
+        try {
+            return copy.run(null);
+        } catch (final SnapshotException failure) {
+            if (existing == null) {
+                checkNotRolledBack(copy.find(null));
+            }
+            throw failure;
+        }
+    }
+
+    /** A source whose snapshot is not newer than the backup's fails before it is prepared. If it has forked, that must be recorded too. */
+    private void checkNotRolledBack(final SnapshotManifest newest) {
+        synchronized (files) {
+            final BackupCatalog catalog = files.catalog();
+            if (catalog.snapshots().ceilingKey(newest.index()) != null && catalog.info().historyId() == historyId(newest)) {
+                final LogPoint sourceEnd = readTail(LogPoint.of(newest));
+                checkEntries(new Continuity(options, catalog, source.log(), List.of(newest)), catalog.info(), sourceEnd);
+            }
+        }
+    }
+
+    /** Finds the {@link #tail}, and returns the last entry that the source has for this backup. */
+    private LogPoint readTail(final LogPoint snapshot) {
+        tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, logPace(), isSalvaging);
+        return tail == null ? snapshot : tail.end();
     }
 
     static void checkOutsideOfNode(final StorageIo io, final Path dir) {
@@ -221,8 +245,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         }
         existing = files.catalog();
         final LogPoint snapshot = LogPoint.of(top);
-        tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, logPace(), isSalvaging);
-        acceptSource(incoming, tail == null ? snapshot : tail.end());
+        acceptSource(incoming, readTail(snapshot));
         final boolean includesLog = options.includesLog();
         for (final Path damaged : existing.log().verify(includesLog && follower == null ? 0 : top.index())) {
             existing.log().quarantine(damaged);
@@ -243,18 +266,15 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private void acceptSource(final List<SnapshotManifest> incoming, final LogPoint sourceEnd) {
         final Continuity continuity = new Continuity(options, existing, source.log(), incoming);
         previousInfo = continuity.checkHistory(historyId(incoming.get(incoming.size() - 1)), source.clockOffsetMsOr(0));
-        if (tail != null && sourceEnd.isBefore(previousInfo.index(), previousInfo.term())) {
-            throw new LogFollower.EndedException(dir + " already reaches entry " + previousInfo.index() + ", and the source's log is older: it " +
-                "ends at entry " + sourceEnd.index() + "; back up a current node, or name another directory");
-        }
         final boolean isTakenOver = continuity.isUnused() && existing.hasHistory() && existing.info().historyId() != previousInfo.historyId();
         if (isTakenOver) {
             existing.log().filesWithin(0, Long.MAX_VALUE).forEach(io::delete);
             existing.log().sync();
             existing.log().load();
         }
-        continuity.checkEntries(sourceEnd);
-        promised = existing.promised();
+        checkEntries(continuity, previousInfo, sourceEnd);
+        existing.catalogDamage().ifPresent(damage -> warnings.add(damage + "; it is derived from the files"));
+        promised = existing.promised().withSeenFork(false);
         if (mayCopyUncommitted() && promised.committedIndex() == CatalogFile.ALL_COMMITTED) {
             promised = promised.withCommittedIndex(continuity.lastCommitted().index());
         }
@@ -262,6 +282,20 @@ public final class BackupWriter implements SnapshotCopy.Target {
         BackupLock.admitReaders(io, dir);
         if (!previousInfo.equals(BackupInfo.read(io, dir))) {
             previousInfo.write(io, dir);
+        }
+    }
+
+    private void checkEntries(final Continuity continuity, final BackupInfo info, final LogPoint sourceEnd) {
+        if (tail != null && sourceEnd.isBefore(info.index(), info.term())) {
+            final LogFollower.EndedException refusal = new LogFollower.EndedException(dir + " already reaches entry " + info.index() +
+                ", and the source's log is older: it ends at entry " + sourceEnd.index() + "; back up a current node, or name another directory");
+            // A member may only lag, but a single node has lost those entries.
+            throw mayCopyUncommitted() ? refusal : files.onFork(refusal);
+        }
+        try {
+            continuity.checkEntries(sourceEnd);
+        } catch (final LogFollower.EndedException fork) {
+            throw files.onFork(fork);
         }
     }
 
@@ -345,7 +379,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
             info.write(io, dir);
             final List<Gap> gaps = reportLosses(after, end);
             if (follower != null) {
-                follower.onFinished(after, catalog, info, gaps);
+                follower.onFinished(after, catalog, info, gaps, options.retention());
             }
             return new Outcome(
                 new SnapshotCopy.Result(result.manifest(), result.copiedBytes() + files.log().writtenBytes()), end.index(), end.timestampMs(),
@@ -354,12 +388,13 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     private CatalogFile nextCatalog(final BackupCatalog after, final LogPoint end, final boolean isSalvaged) {
-        CatalogFile catalog = after.deliverable(promised);
+        // A follower's log thread may have met a fork since this run was prepared.
+        CatalogFile catalog = after.deliverable(promised).withSeenFork(after.promised().hasSeenFork());
         final boolean endsWithOwnEntry = end.index() == copiedIndex || follower != null;
         if (endsWithOwnEntry && !mayCopyUncommitted()) {
             catalog = catalog.withCommittedIndex(CatalogFile.ALL_COMMITTED);
         }
-        if (follower != null && !isSalvaged && !follower.isBackupDue(after, catalog)) {
+        if (follower != null && !isSalvaged && !follower.isBackupDue(after, catalog, options.retention())) {
             return catalog;
         }
         return catalog.withPoint(new BackupPoint(previousInfo.historyId(), end.index(), end.timestampMs(), options.clock().time(),

@@ -19,16 +19,17 @@ import java.util.stream.Stream;
  *
  * @param floorIndex retention has given up the restore points of the present history before this entry.
  * @param committedIndex the entries after this one were read from a member's directory, and may never be committed; or {@link #ALL_COMMITTED}.
+ * @param hasSeenFork true from the refusal of a source with other entries, until a source proves that it has those of the backup.
  * @param points the backups, oldest first.
  * @param spans the entries that a restore can stop at, oldest first. What lies between two spans is a gap.
  */
-record CatalogFile(long floorIndex, long committedIndex, List<BackupPoint> points, List<BackupCatalog.Span> spans) {
+record CatalogFile(long floorIndex, long committedIndex, boolean hasSeenFork, List<BackupPoint> points, List<BackupCatalog.Span> spans) {
     static final String FILE_NAME = ".catalog";
     static final long ALL_COMMITTED = -1;
-    static final CatalogFile EMPTY = new CatalogFile(0, ALL_COMMITTED, List.of(), List.of());
+    static final CatalogFile EMPTY = new CatalogFile(0, ALL_COMMITTED, false, List.of(), List.of());
 
     private static final int LENGTH_MAX = 256 << 20;
-    private static final Pattern HEAD = Pattern.compile("floor=(\\d+) committed=(-?\\d+)");
+    private static final Pattern HEAD = Pattern.compile("floor=(\\d+) committed=(-?\\d+) fork=(true|false)");
     private static final Pattern POINT = Pattern.compile(
         "backup history=(\\p{XDigit}+) index=(\\d+) time=(-?\\d+) taken=(-?\\d+) snapshot=(\\S+) salvaged=(true|false) counted=(true|false)");
     private static final Pattern SPAN = Pattern.compile("range first=(\\d+) time=(-?\\d+) last=(\\d+) time=(-?\\d+)");
@@ -45,7 +46,7 @@ record CatalogFile(long floorIndex, long committedIndex, List<BackupPoint> point
             Boolean.parseBoolean(line.group(6)), Boolean.parseBoolean(line.group(7)))).toList();
         final List<BackupCatalog.Span> spans = SPAN.matcher(text).results()
             .map(line -> new BackupCatalog.Span(number(line, 1), number(line, 2), number(line, 3), number(line, 4))).toList();
-        return new CatalogFile(number(head, 1), number(head, 2), points, spans);
+        return new CatalogFile(number(head, 1), number(head, 2), Boolean.parseBoolean(head.group(3)), points, spans);
     }
 
     private static long number(final MatchResult line, final int group) {
@@ -54,7 +55,7 @@ record CatalogFile(long floorIndex, long committedIndex, List<BackupPoint> point
 
     /** Replaces the file atomically and durably, unless it says the same already. */
     void write(final StorageIo io, final Path dir) {
-        final List<String> lines = new ArrayList<>(List.of("floor=" + floorIndex + " committed=" + committedIndex));
+        final List<String> lines = new ArrayList<>(List.of("floor=" + floorIndex + " committed=" + committedIndex + " fork=" + hasSeenFork));
         for (final BackupPoint point : points) {
             lines.add("backup history=" + History.name(point.historyId()) + " index=" + point.index() + " time=" + point.timestampMs() +
                 " taken=" + point.takenMs() + " snapshot=" + point.snapshot() + " salvaged=" + point.isSalvaged() + " counted=" + point.isCounted());
@@ -78,13 +79,17 @@ record CatalogFile(long floorIndex, long committedIndex, List<BackupPoint> point
     }
 
     CatalogFile withCommittedIndex(final long index) {
-        return new CatalogFile(floorIndex, index, points, spans);
+        return new CatalogFile(floorIndex, index, hasSeenFork, points, spans);
+    }
+
+    CatalogFile withSeenFork(final boolean isSeen) {
+        return new CatalogFile(floorIndex, committedIndex, isSeen, points, spans);
     }
 
     /** Adds the newest backup. It takes the place of one with the same last entry, so that repeating a backup does not push older ones out. */
     CatalogFile withPoint(final BackupPoint newest) {
         final Stream<BackupPoint> older = points.stream().filter(point -> point.index() < newest.index());
-        return new CatalogFile(floorIndex, committedIndex, Stream.concat(older, Stream.of(newest)).toList(), spans);
+        return new CatalogFile(floorIndex, committedIndex, hasSeenFork, Stream.concat(older, Stream.of(newest)).toList(), spans);
     }
 
     /** Returns the promised entries that lie in none of the given spans. */

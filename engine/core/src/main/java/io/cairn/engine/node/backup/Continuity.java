@@ -122,6 +122,10 @@ final class Continuity {
                     throw forkError(dir, Math.min(point.index(), held.index()));
                 });
         }
+        if (backup.promised().hasSeenFork() && !sourceHas(held)) {
+            throw new LogFollower.EndedException(dir + " has refused a source with another history before, and this one cannot show that it has " +
+                "entry " + held.index() + "; the backup may have the only copy of some writes: keep it, and name another directory");
+        }
     }
 
     /** In one history, neither terms nor log times fall, and an index and a term name one entry. */

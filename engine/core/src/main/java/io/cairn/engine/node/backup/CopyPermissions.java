@@ -23,6 +23,7 @@ public record CopyPermissions(int mode, Object group) {
     private static final int GROUP = 0070;
     private static final int OTHERS = 0007;
     private static final int READ = 0444;
+    private static final int ENTER = 0111;
     private static final String MODE = "unix:mode";
     private static final String GID = "unix:gid";
 
@@ -33,7 +34,7 @@ public record CopyPermissions(int mode, Object group) {
         return of(source.io(), source.home(), source.snapshots());
     }
 
-    /** Returns what a store or a backup allows, judged by its directories and by one of the files that Cairn has created there. */
+    /** Returns what a store or a backup allows, judged by its directories, their parents, and one of the files that Cairn has created there. */
     public static CopyPermissions of(final StorageIo io, final Path home, final Path snapshots) {
         if (!(io instanceof MappedStorageIo)) {
             return OWNER_ONLY;
@@ -44,7 +45,14 @@ public record CopyPermissions(int mode, Object group) {
                 final int readers = Files.exists(file) ? modeOf(file) & READ : READ;
                 allowed &= readers | readers >> 1 | readers >> 2;
             }
-            return new CopyPermissions(allowed | OWNER, Files.getAttribute(home, GID));
+            final Object group = Files.getAttribute(home, GID);
+            for (Path parent = home.toRealPath().getParent(); parent != null; parent = parent.getParent()) {
+                if ((modeOf(parent) & OTHERS & ENTER) == 0) {
+                    final boolean admitsGroup = (modeOf(parent) & GROUP & ENTER) != 0 && Files.getAttribute(parent, GID).equals(group);
+                    allowed &= admitsGroup ? GROUP : 0;
+                }
+            }
+            return new CopyPermissions(allowed | OWNER, group);
         } catch (final IOException | UnsupportedOperationException unknown) {
             return OWNER_ONLY;
         }

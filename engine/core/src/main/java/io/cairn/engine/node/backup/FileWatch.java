@@ -5,6 +5,7 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -22,6 +23,7 @@ final class FileWatch {
     /** Watches the files of this catalogue and no others. A file that was watched before keeps its stamp, so that no change is overlooked. */
     void watch(final BackupCatalog catalog) {
         final Set<Path> paths = new HashSet<>();
+        Optional.of(dir.resolve(CatalogFile.FILE_NAME)).filter(io::exists).ifPresent(paths::add);
         catalog.snapshots().values().stream().flatMap(top -> catalog.archive().chain(top.name()).stream()).distinct().flatMap(catalog::filesOf)
             .forEach(paths::add);
         catalog.log().files().forEach(file -> paths.add(file.path()));
@@ -31,6 +33,11 @@ final class FileWatch {
 
     void add(final Path file) {
         stamps.computeIfAbsent(file, path -> FileStamp.of(io, path));
+    }
+
+    /** Takes note that the writer itself has replaced a file. */
+    void onReplaced(final Path file) {
+        stamps.computeIfPresent(file, (path, earlier) -> FileStamp.of(io, path));
     }
 
     /** Stops watching a file, or all files in a directory. */
@@ -48,12 +55,6 @@ final class FileWatch {
                 return watched.getKey() + (now == FileStamp.MISSING ? " was deleted" : " was changed");
             }
         }
-        if (stamps.isEmpty()) {
-            return null;
-        }
-        if (BackupInfo.read(io, dir) == null) {
-            return dir.resolve(BackupInfo.FILE_NAME) + " was deleted or changed";
-        }
-        return io.exists(dir.resolve(CatalogFile.FILE_NAME)) ? null : dir.resolve(CatalogFile.FILE_NAME) + " was deleted";
+        return stamps.isEmpty() || BackupInfo.read(io, dir) != null ? null : dir.resolve(BackupInfo.FILE_NAME) + " was deleted or changed";
     }
 }

@@ -325,6 +325,9 @@ final class LogArchive {
         } catch (final RuntimeException ex) {
             // It would keep a full volume full.
             CloseHelper.quietClose(() -> io.delete(temporary));
+            if (ex instanceof StorageException failure && failure.kind() == StorageException.Kind.NO_SPACE) {
+                throw new StorageException(failure.kind(), dir, "the volume is full; keep fewer backups, or give it more space", ex);
+            }
             throw ex;
         }
         writtenBytes += position;

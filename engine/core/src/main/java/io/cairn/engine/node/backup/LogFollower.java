@@ -65,6 +65,8 @@ public final class LogFollower {
     private volatile boolean isUnfinished;
     /** The bytes of log to copy until the next snapshot is due. */
     private volatile long bytesUntilSnapshot;
+    /** The wall-clock time at which a retention by age needs the next backup. */
+    private volatile long backupDueMs = Long.MAX_VALUE;
     private final BackupMaintenance maintenance;
     private volatile Progress progress = new Progress(0, 0, List.of());
 
@@ -173,7 +175,7 @@ public final class LogFollower {
         final boolean isUnproven = !isContinued || missCount > 0;
         final boolean isPositionCommitted = committedIndex < 0 || committedIndex >= position.index();
         if (isUnproven && isPositionCommitted && Continuity.match(source, position) == Continuity.Match.DIFFERENT) {
-            throw Continuity.forkError(dir, position.index());
+            throw files.onFork(Continuity.forkError(dir, position.index()));
         }
         if (!isContinued) {
             source.close();
@@ -289,7 +291,7 @@ public final class LogFollower {
 
     /** Returns true if a snapshot should be added. Thread-safe. */
     public boolean isSnapshotDue() {
-        return isBroken || isUnfinished || bytesUntilSnapshot <= 0 || maintenance.damage() != null;
+        return isBroken || isUnfinished || bytesUntilSnapshot <= 0 || clock.time() >= backupDueMs || maintenance.damage() != null;
     }
 
     /** Returns what a restore would reach now. Thread-safe. */
@@ -328,13 +330,13 @@ public final class LogFollower {
      * Returns true if a snapshot counts as a new backup. One that is added for a restart or a repair does not, if the log leads to it from the last
      * backup. Otherwise a loop of restarts would push all older backups out.
      */
-    boolean isBackupDue(final BackupCatalog after, final CatalogFile catalog) {
+    boolean isBackupDue(final BackupCatalog after, final CatalogFile catalog, final Retention retention) {
         if (catalog.points().isEmpty()) {
             return true;
         }
         final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
         final boolean isBeforeGap = last.index() < catalog.spans().get(catalog.spans().size() - 1).firstIndex();
-        return isBeforeGap || last.historyId() != historyId || bytesUntilBackup(after, last) <= 0;
+        return isBeforeGap || last.historyId() != historyId || bytesUntilBackup(after, last) <= 0 || clock.time() >= retention.nextDueMs(last);
     }
 
     private long bytesUntilBackup(final BackupCatalog catalog, final BackupPoint last) {
@@ -343,7 +345,9 @@ public final class LogFollower {
     }
 
     /** Called by the writer once its snapshot is durable, and recorded in {@code catalog} and {@code written}. */
-    void onFinished(final BackupCatalog after, final CatalogFile catalog, final BackupInfo written, final List<BackupWriter.Gap> newGaps) {
+    void onFinished(
+        final BackupCatalog after, final CatalogFile catalog, final BackupInfo written, final List<BackupWriter.Gap> newGaps,
+        final Retention retention) {
         info = written;
         recent.clear();
         if (written.index() < position.index()) {
@@ -352,7 +356,9 @@ public final class LogFollower {
             copiedAtMs = written.currentAtMs();
         }
         files.watch().watch(after);
-        bytesUntilSnapshot = bytesUntilBackup(after, catalog.points().get(catalog.points().size() - 1));
+        final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
+        bytesUntilSnapshot = bytesUntilBackup(after, last);
+        backupDueMs = retention.nextDueMs(last);
         newGaps.forEach(gap -> gaps.put(gap.firstIndex(), gap));
         progress = new Progress(written.index(), Math.max(written.currentAtMs(), copiedAtMs), List.copyOf(gaps.values()));
         isUnfinished = false;

@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which backups to keep. A backup stays if either limit keeps it.
@@ -12,6 +13,11 @@ public record Retention(int count, long ageMs) {
     public static final Retention ALL = new Retention(0, 0);
     /** So that a damaged backup has another to fall back to, even after a long pause or a jump of the clock. */
     private static final int COUNT_MIN = 2;
+
+    /** Returns when a follower must add a backup however little is written, because old entries expire only together with a backup. */
+    long nextDueMs(final BackupPoint last) {
+        return ageMs == 0 ? Long.MAX_VALUE : last.takenMs() + Math.min(ageMs, TimeUnit.DAYS.toMillis(1));
+    }
 
     /**
      * Returns the position of the oldest backup to keep.

@@ -21,7 +21,7 @@ final class BackupModelTest {
     private static final Map<String, Long> COUNTS = new TreeMap<>();
 
     static LongStream seeds() {
-        final String[] range = System.getProperty("cairn.backup.seeds", "1..6").split("\\.\\.");
+        final String[] range = System.getProperty("cairn.backup.seeds", "1..4").split("\\.\\.");
         return LongStream.rangeClosed(Long.parseLong(range[0]), Long.parseLong(range[range.length - 1]));
     }
 

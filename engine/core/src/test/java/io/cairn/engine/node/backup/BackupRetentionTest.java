@@ -161,6 +161,7 @@ final class BackupRetentionTest {
         rig.launch(Path.of("/spread"));
         rig.put(1);
         rig.snapshot();
+        rig.io.delete(Path.of("/large/cairn.owner"));
         for (final String dir : List.of("/large", "/spread", "/missing")) {
             assertRefused("this is not a backup", () -> EngineInternals.newBackup(rig.io, Path.of(dir)).retain(2).prune());
         }

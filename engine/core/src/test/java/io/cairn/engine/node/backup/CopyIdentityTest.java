@@ -16,12 +16,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 
 import static io.cairn.engine.node.backup.BackupRig.DATA;
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
 
 /** A copy is refused the directories of its source, and a store that was moved still opens. */
 final class CopyIdentityTest {
@@ -81,6 +83,22 @@ final class CopyIdentityTest {
     }
 
     @Test
+    void shouldRefuseTheLogOfAnEarlierReleaseToItsRestoreAndToANewDirectory() {
+        rig.settings.put("wal.dir", ELSEWHERE.toString());
+        checkpointAndGoOn();
+        final Path restored = Path.of("/restored");
+        rig.backup().restore(rig.context(rig.io, restored).set("wal.dir", "/other/new"));
+        for (int start = 0; start < 2; start++) {
+            unmark(Path.of("/"));
+            rig.settings.put("wal.dir", ELSEWHERE.toString());
+            assertRefusedWithoutAChange(Path.of("/new"));
+            assertRefusedWithoutAChange(restored);
+            rig.settings.put("wal.dir", "/other/new");
+            assertEquals(copiedDigest, rig.digestOf(rig.io, restored));
+        }
+    }
+
+    @Test
     void shouldRefuseARestoreInThePlaceOfItsSourceTheOldLog() {
         rig.settings.put("wal.dir", ELSEWHERE.toString());
         checkpointAndGoOn();
@@ -118,6 +136,16 @@ final class CopyIdentityTest {
         }
         rig.io.rename(COPY, Path.of("/moved"));
         assertEquals(copiedDigest, rig.digestOf(rig.io, Path.of("/moved")));
+    }
+
+    @Test
+    void shouldNotGiveThePermissionsOfTheSourcesGroupToAnother(@TempDir final Path dir) throws IOException {
+        Files.setAttribute(dir, "unix:mode", 0775);
+        final int group = (int)Files.getAttribute(dir, "unix:gid");
+        new CopyPermissions(0750, group).restrict(new MappedStorageIo(), dir, warning -> fail(warning));
+        assertEquals("rwxr-x---", PosixFilePermissions.toString(Files.getPosixFilePermissions(dir)));
+        new CopyPermissions(0750, group + 1).restrict(new MappedStorageIo(), dir, warning -> fail(warning));
+        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(dir)));
     }
 
     @Test

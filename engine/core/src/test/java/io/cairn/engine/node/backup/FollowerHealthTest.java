@@ -20,9 +20,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 import static io.cairn.engine.node.backup.BackupRig.BACKUP;
 import static io.cairn.engine.node.backup.BackupRig.DATA;
@@ -107,7 +110,9 @@ final class FollowerHealthTest {
         BackupRig.copyTree(rig.io, DATA, rig.io, Path.of("/older"));
         rig.launch(DATA);
         follow(Source.DIRECTORY);
-        final Map<Path, Long> before = BackupRig.fingerprints(rig.io, file -> file.startsWith(BACKUP));
+        final Predicate<Path> isData = file -> file.startsWith(BACKUP) && !file.endsWith(CatalogFile.FILE_NAME);
+        final Map<Path, Long> before = BackupRig.fingerprints(rig.io, isData);
+        rig.settings.put("log.trailing.entries", "0");
         rig.stop();
         DirectoryTree.delete(rig.io, DATA);
         rig.io.rename(Path.of("/older"), DATA);
@@ -120,7 +125,61 @@ final class FollowerHealthTest {
         assertFalse(follower.status().isRunning());
         assertRefused("name another directory", follower::close);
         assertRefused("name another directory", () -> follow(Source.SESSION));
-        assertEquals(before, BackupRig.fingerprints(rig.io, file -> file.startsWith(BACKUP)));
+        while (rig.engine.firstIndex() <= follower.status().index() + 1) {
+            rig.put(10, 6_000);
+            rig.snapshot();
+        }
+        assertRefused("name another directory", () -> rig.take(rig.backup().retain(2), Source.ENGINE));
+        assertEquals(before, BackupRig.fingerprints(rig.io, isData));
+    }
+
+    @Test
+    void shouldAcceptItsSourceAgainAfterItHasRefusedAnOldCopy() {
+        BackupRig.copyTree(rig.io, DATA, rig.io, Path.of("/older"));
+        rig.put(2);
+        rig.take(rig.backup(), Source.ENGINE);
+        assertRefused("the source's log is older", () -> rig.backup().take(Path.of("/older")));
+        assertTrue(CatalogFile.read(rig.io, BACKUP).hasSeenFork());
+        rig.put(2);
+        rig.take(rig.backup(), Source.ENGINE);
+        assertFalse(CatalogFile.read(rig.io, BACKUP).hasSeenFork());
+    }
+
+    @Test
+    void shouldLetOldEntriesExpireHoweverLittleIsWritten() {
+        follower = EngineInternals.follow(rig.backup().retainFor(Duration.ofDays(2)),
+            CommittedLog.ofNode(EngineInternals.source(rig.engine), rig::step), backup -> rig.take(backup, Source.ENGINE), 0, 1 << 20);
+        final List<Long> indexes = new ArrayList<>();
+        for (int day = 0; day < 5; day++) {
+            rig.timeMs += TimeUnit.DAYS.toMillis(1);
+            indexes.add(rig.put(1));
+            EngineInternals.maintain(follower);
+        }
+        assertEquals(indexes.get(2), rig.backup().ranges().get(0).firstIndex());
+    }
+
+    @Test
+    void shouldReportADamagedCatalogueAndPutItBack() {
+        follow(Source.SESSION);
+        final List<Backup.Point> points = rig.backup().points();
+        rig.io.damageSize(BACKUP.resolve(CatalogFile.FILE_NAME), 20);
+        assertTrue(rig.backup().verify().get(0).contains("the catalogue is damaged"));
+        follower.close();
+        assertEquals(List.of(), rig.backup().verify());
+        assertEquals(points, rig.backup().points());
+    }
+
+    @Test
+    void shouldKeepOtherWritersOutAfterItsLockFileWasDeleted(@TempDir final Path dir) throws IOException {
+        final Backup backup = new Backup(dir);
+        try (BackupFollower real = EngineInternals.follow(backup, CommittedLog.ofNode(EngineInternals.source(rig.engine), rig::step),
+            copy -> rig.take(copy, Source.ENGINE), 0, 1 << 20)) {
+            Files.delete(dir.resolve("lock"));
+            Files.delete(dir.resolve(".readers/lock"));
+            EngineInternals.maintain(real);
+            assertRefused("in use", backup::prune);
+            assertTrue(Files.exists(dir.resolve(".readers/lock")));
+        }
     }
 
     @Test

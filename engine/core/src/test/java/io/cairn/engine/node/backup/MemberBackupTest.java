@@ -15,6 +15,7 @@ import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
+import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableInteger;
 import org.agrona.collections.MutableReference;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -161,6 +162,36 @@ final class MemberBackupTest {
             next.awaitEqualStates();
             assertEquals(cluster.member(cluster.leader()).digest(false).value(), next.member(1).digest(false).value());
         }
+    }
+
+    /** A member of an earlier release does not tell its history. */
+    @Test
+    void shouldNotFollowAnOlderMemberThroughARecovery() {
+        final CommittedLog member =
+            CommittedLog.ofCluster(least -> BackupSession.open(EngineInternals.source(cluster.member(0)), least, cluster::cycle));
+        final CommittedLog withoutHistory = new CommittedLog() {
+            @Override
+            long confirm(final LogPoint position) {
+                return member.confirm(position);
+            }
+
+            @Override
+            public DirectBuffer read(final long fromIndex, final long toIndex) {
+                return member.read(fromIndex, toIndex);
+            }
+
+            @Override
+            public void close() {
+                member.close();
+            }
+        };
+        final LogFollower follower = new LogFollower(new MappedStorageIo(), dir.resolve("backup"), withoutHistory, () -> 1, 1 << 20);
+        EngineAccess.takeBackup(EngineInternals.following(backup, follower), cluster.member(0), true, cluster::cycle);
+        IntStream.range(0, 3).forEach(cluster::stop);
+        cluster.recover(0);
+        cluster.launch(0);
+        cluster.put(1);
+        assertRefused("the cluster was recovered", follower::poll);
     }
 
     @Test
