@@ -31,7 +31,6 @@ final class Cells {
     private final char separator;
     private final List<byte[]> cells = new ArrayList<>(4);
     private final ByteArrayOutputStream cell = new ByteArrayOutputStream();
-    private boolean hasSeenSeparator;
     private boolean isInQuotes;
     private boolean isRowComplete = true;
 
@@ -61,7 +60,6 @@ final class Cells {
                 isFirst = false;
             } else if (value == separator && !isInQuotes) {
                 end();
-                hasSeenSeparator = true;
                 isFirst = true;
             } else {
                 cell.write(value);
@@ -80,9 +78,9 @@ final class Cells {
         cell.reset();
     }
 
-    /** Returns true if any line so far had a separator outside quotes. */
-    boolean hasSeenSeparator() {
-        return hasSeenSeparator;
+    /** Returns true if the row has a separator outside quotes. */
+    boolean hasSeparator() {
+        return cells.size() > 1;
     }
 
     /** Returns true if the last row is complete, meaning that no quoted cell is still open. */

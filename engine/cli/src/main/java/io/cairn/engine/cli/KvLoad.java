@@ -12,7 +12,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /** Implements {@code cairn kv load}. It parses each line of a file, and passes its row to a {@link LineWriter}. Not thread-safe. */
 final class KvLoad implements AutoCloseable {
@@ -44,13 +43,13 @@ final class KvLoad implements AutoCloseable {
     private final Bytes valueBytes = new Bytes();
     private final HeaderLines header = new HeaderLines();
     private final DecorationLines decorations = new DecorationLines();
+    private final SeparatorCheck separatorCheck;
     /** The next three are set by {@link #run}. */
     private LineWriter writer;
     private LoadProgress progress;
     private int valueBytesMax;
     private String formatError;
     private long rowStart;
-    private boolean hasCellRows;
 
     /**
      * Opens the input file. This happens before the data directory is opened, so a bad file name creates no directory.
@@ -59,6 +58,7 @@ final class KvLoad implements AutoCloseable {
      */
     KvLoad(final String name, final Console console, final boolean isJson, final InputFormat format) {
         this.name = name;
+        separatorCheck = new SeparatorCheck(format.cells());
         this.console = console;
         this.isJson = isJson;
         this.format = format;
@@ -147,11 +147,7 @@ final class KvLoad implements AutoCloseable {
             formatCheck.warnings(format.isEscaped() ? new HeaderLines() : header, format.isEscaped() ? new DecorationLines() : decorations)
                 .forEach(this::warn);
         }
-        if (hasCellRows && !cells.hasSeenSeparator()) {
-            final String separator = format.cells().name().toLowerCase(Locale.ROOT);
-            warn("no line has a " + separator + " between cells, so each was loaded as a key with an empty value; if another character separates "
-                + "key and value, choose it with --cells");
-        }
+        separatorCheck.warning().ifPresent(this::warn);
     }
 
     private void warn(final String warning) {
@@ -236,7 +232,7 @@ final class KvLoad implements AutoCloseable {
                 key) + "' or its value is not valid UTF-8; specify its encoding, such as --charset=windows-1252";
             return AMBIGUOUS_LINE;
         }
-        hasCellRows = true;
+        separatorCheck.onRow(cells, lines.lineNumber());
         return put(key, value);
     }
 

@@ -44,6 +44,14 @@ final class KvLoadTest {
     }
 
     @Test
+    void shouldWarnAlthoughSomeLinesHaveTheSeparatorOfTheCells() {
+        final String most = kv("data", "a|1,5\nb|2\nc|3\n", "load - --cells=comma").err;
+        assertTrue(most.contains("no comma between cells in 2 of 3 rows, first in line 2"), most);
+        final String few = kv("data", "a;1,5\nb;2,5\nc;3\n", "load - --cells=comma").err;
+        assertTrue(few.contains("no comma between cells in 1 of 3 rows, first in line 3"), few);
+    }
+
+    @Test
     void shouldWarnIfNoLineHasTheSeparatorOfTheCells() {
         final CliRun run = kv("data", "a;1\nb;2\n", "load - --cells=comma");
         assertEquals(0, run.code);
