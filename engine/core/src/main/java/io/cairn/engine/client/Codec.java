@@ -81,6 +81,9 @@ public interface Codec<T> {
      * Returns a codec for chronicle-bytes objects, which calls {@code writeMarshallable} and {@code readMarshallable}. It has no name.
      * The first call opens the package {@code java.lang.reflect} to that library, as {@code --add-opens} would, because the library needs it.
      *
+     * <p>Fields are stored by position, without their names: if you reorder them, stored values are read into the wrong fields. The codec refuses to
+     * encode a Java record, with an {@link IllegalArgumentException}, because it could not read it back.
+     *
      * @param factory creates the empty object that {@code readMarshallable} fills.
      */
     static <T extends BytesMarshallable> Codec<T> marshallable(final Supplier<T> factory) {

@@ -8,10 +8,25 @@ import org.agrona.UnsafeApi;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Implements {@link Codec#marshallable}. It is a separate class so that other codecs do not load chronicle-bytes. */
 final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
+    private static final ClassValue<Optional<Class<?>>> UNREADABLE_RECORD = new ClassValue<>() {
+        @Override
+        protected Optional<Class<?>> computeValue(final Class<?> type) {
+            return findRecord(type, new HashSet<>());
+        }
+    };
+
     static {
         openReflectionToChronicle();
     }
@@ -20,6 +35,45 @@ final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
 
     MarshallableCodec(final Supplier<T> factory) {
         this.factory = factory;
+    }
+
+    /** The library fills an existing object, and cannot set the fields of a record. A record that reads itself into mutable parts is fine. */
+    private static void requireReadable(final Class<?> type) {
+        final Class<?> record = UNREADABLE_RECORD.get(type).orElse(null);
+        if (record != null) {
+            throw new IllegalArgumentException(
+                "Codec.marshallable could not read the record " + record.getName() + " back; make it a class, or store it as JSON with Codec.of");
+        }
+    }
+
+    /** Searches a type and the types of its fields, as far as the library reads them by reflection. */
+    private static Optional<Class<?>> findRecord(final Type type, final Set<Type> seen) {
+        if (type instanceof ParameterizedType generic) {
+            return findRecord(Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments())), seen);
+        }
+        if (!(type instanceof Class<?> plain) || !seen.add(type)) {
+            return Optional.empty();
+        }
+        if (plain.isArray()) {
+            return findRecord(plain.getComponentType(), seen);
+        }
+        if (!isReadByReflection(plain)) {
+            return Optional.empty();
+        }
+        if (plain.isRecord() && plain.getRecordComponents().length > 0) {
+            return Optional.of(plain);
+        }
+        return findRecord(Stream.<Class<?>>iterate(plain, Objects::nonNull, Class::getSuperclass).flatMap(each -> Stream.of(each.getDeclaredFields()))
+            .filter(field -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0).map(Field::getGenericType), seen);
+    }
+
+    private static Optional<Class<?>> findRecord(final Stream<Type> types, final Set<Type> seen) {
+        return types.flatMap(type -> findRecord(type, seen).stream()).findFirst();
+    }
+
+    private static boolean isReadByReflection(final Class<?> type) {
+        return Stream.of(type.getMethods())
+            .anyMatch(method -> "readMarshallable".equals(method.getName()) && method.getDeclaringClass() == BytesMarshallable.class);
     }
 
     /**
@@ -44,6 +98,7 @@ final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
 
     @Override
     public byte[] encode(final T value) {
+        requireReadable(value.getClass());
         final Bytes<byte[]> bytes = Bytes.allocateElasticOnHeap();
         try {
             value.writeMarshallable(bytes);
