@@ -20,7 +20,10 @@ import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.codec.ScanDirection;
 import io.cairn.fsm.codec.ScanKeysDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
+import io.cairn.fsm.key.IndexKeys;
 import org.agrona.DirectBuffer;
+
+import java.util.function.IntPredicate;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
@@ -107,6 +110,11 @@ public final class CommandReader {
 
     /** Counts the operations of the batch that was just read. A row of more than {@code inlineLengthMax} bytes is large. */
     public void countBatch(final int inlineLengthMax, final BatchCensus census) {
+        countBatch(inlineLengthMax, tableId -> false, census);
+    }
+
+    /** Like {@link #countBatch(int, BatchCensus)}, with a note for each key that is set in one of the given tables. */
+    public void countBatch(final int inlineLengthMax, final IntPredicate mayNote, final BatchCensus census) {
         census.reset(batch.operations());
         batch.firstOperation();
         for (int i = 0; i < batch.operations(); i++) {
@@ -121,8 +129,20 @@ public final class CommandReader {
                 census.rows += rows;
                 census.rowBytes += rowBytes + (rows - 1) * batch.key().length();
                 census.largeRows += rowBytes > inlineLengthMax ? rows : 0;
+                if (mayNote.test(batch.tableId())) {
+                    final int noteBytes = IndexKeys.HEADER_BYTES + batch.key().length();
+                    census.rows++;
+                    census.rowBytes += noteBytes;
+                    census.largeRows += noteBytes > inlineLengthMax ? 1 : 0;
+                }
             }
         }
+    }
+
+    /** Returns the table of a command that sets one key, without decoding it: each has the id first. For any other the result is meaningless. */
+    public static int tableOfSetKey(final DirectBuffer command, final int offset, final int length) {
+        final int header = MessageHeaderDecoder.ENCODED_LENGTH;
+        return length < header + Integer.BYTES ? -1 : command.getInt(offset + header, LITTLE_ENDIAN);
     }
 
     BatchReader batch() {

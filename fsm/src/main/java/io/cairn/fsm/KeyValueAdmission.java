@@ -9,16 +9,19 @@ import io.cairn.fsm.codec.GrantLeaseDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
 import io.cairn.fsm.codec.RenewLeaseDecoder;
 import io.cairn.fsm.codec.RevokeLeaseDecoder;
+import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.PageDescriptor;
 import org.agrona.DirectBuffer;
 
+import java.util.function.IntPredicate;
+
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Validates key-value commands before they are logged and estimates their cost in pages and ticks. The results do not depend on the state. Owned by
- * the Sequencer thread.
+ * Validates key-value commands before they are logged and estimates their cost in pages and ticks. Of the state, it knows only which tables
+ * have indexes. Owned by the Sequencer thread.
  */
 final class KeyValueAdmission {
     /**
@@ -46,8 +49,10 @@ final class KeyValueAdmission {
     private final int shortKeyBytesMax;
     private final int valueBytesMax;
     private final int pageSize;
+    private final IntPredicate mayNote;
 
-    KeyValueAdmission(final int valueBytesMax, final int pageSize) {
+    KeyValueAdmission(final int valueBytesMax, final int pageSize, final IntPredicate mayNote) {
+        this.mayNote = mayNote;
         this.valueBytesMax = valueBytesMax;
         this.pageSize = pageSize;
         shortKeyBytesMax = PageDescriptor.keyLengthMax(pageSize);
@@ -75,7 +80,8 @@ final class KeyValueAdmission {
             // A renewal adds nothing. It counts as a delete, so that leases outlast a full state or disk.
             case RenewLeaseDecoder.TEMPLATE_ID -> -PAGES_PER_LEASE;
             case BatchDecoder.TEMPLATE_ID -> reader.read(command, offset, length, valueBytesMax) < 0 ? 0 : batchPages(reader.batch());
-            default -> keyPages(firstLength(command, offset)) + valuePages(length) + OVERHEAD_PAGES;
+            default -> keyPages(firstLength(command, offset)) + valuePages(length) + OVERHEAD_PAGES +
+                notePages(CommandReader.tableOfSetKey(command, offset, length), firstLength(command, offset));
         };
     }
 
@@ -98,6 +104,11 @@ final class KeyValueAdmission {
                 final int rows = isExpiringPut(batch) ? 2 : 1;
                 bytes += rows * (ENTRY_OVERHEAD_BYTES + batch.key().length()) + batch.value().length();
                 pages += batch.key().length() > shortKeyBytesMax ? 1 : 0;
+                if (mayNote.test(batch.tableId())) {
+                    final int noteBytes = IndexKeys.HEADER_BYTES + batch.key().length();
+                    bytes += ENTRY_OVERHEAD_BYTES + noteBytes;
+                    pages += noteBytes > shortKeyBytesMax ? 1 : 0;
+                }
             }
         }
         return (int)Math.min(bound, pages + 2 * bytes / pageSize);
@@ -145,10 +156,15 @@ final class KeyValueAdmission {
             } else {
                 pages += keyPages(keyBytes) + valuePages(batch.value().length()) + PAGES_PER_REMOVED_EXPIRY;
                 pages += isExpiringPut(batch) ? PAGES_PER_KEY + valuePages(keyBytes) : 0;
+                pages += notePages(batch.tableId(), keyBytes);
                 isFreeing = false;
             }
         }
         return isFreeing ? -pages : pages;
+    }
+
+    private int notePages(final int tableId, final int keyBytes) {
+        return mayNote.test(tableId) ? keyPages(IndexKeys.HEADER_BYTES + keyBytes) : 0;
     }
 
     private static boolean isExpiringPut(final BatchReader batch) {

@@ -23,7 +23,7 @@ import org.agrona.DirectBuffer;
  * keys and then takes effect.
  *
  * <p>Owned by the Applier thread. The admission methods, such as {@link #validate} and {@link #pagesBound}, run on the Sequencer and access nothing
- * that the Applier modifies.
+ * that the Applier modifies, except through {@link #mayNote}.
  */
 public final class KeyValueStateMachine implements StateMachine {
     /** The name of the default table, which always exists. */
@@ -44,6 +44,8 @@ public final class KeyValueStateMachine implements StateMachine {
     private UserTables tables;
     private ExpiryIndex expiries;
     private LeaseTable leases;
+    /** Replaced only by {@link #restore}, before other threads use this machine. */
+    private IndexNotes notes;
     private KeyValueOperations operations;
     private BatchOperations batches;
     private KeyValueQueries queries;
@@ -61,13 +63,14 @@ public final class KeyValueStateMachine implements StateMachine {
             throw new IllegalStateException("a machine is opened once");
         }
         this.context = context;
-        admission = new KeyValueAdmission(context.valueBytesMax(), context.tables().arena().pageSize());
+        admission = new KeyValueAdmission(context.valueBytesMax(), context.tables().arena().pageSize(), this::mayNote);
         bindToTables();
     }
 
     @Override
     public void apply(final LogEntry entry, final Reply reply) {
         expire(entry);
+        notes.refresh();
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
         if (prefetchedCount > 0) {
             prefetchedCount--;
@@ -83,11 +86,17 @@ public final class KeyValueStateMachine implements StateMachine {
                     reply.only(ApplyStatus.UNKNOWN_TABLE);
                 } else {
                     operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
+                    notes.onSet(reader.tableId(), reader.key(), entry);
                 }
             }
             case DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID, PutIfAbsentDecoder.TEMPLATE_ID,
                 DeleteRangeDecoder.TEMPLATE_ID -> applyToTable(templateId, entry, reply);
-            case BatchDecoder.TEMPLATE_ID -> batches.apply(reader.batch(), entry, reply);
+            case BatchDecoder.TEMPLATE_ID -> {
+                batches.apply(reader.batch(), entry, reply);
+                if (reply.status() == ApplyStatus.OK) {
+                    notes.onBatch(reader.batch(), entry);
+                }
+            }
             case CreateTableDecoder.TEMPLATE_ID -> createTable(entry, reply);
             case DropTableDecoder.TEMPLATE_ID -> dropTable(entry, reply);
             case GrantLeaseDecoder.TEMPLATE_ID -> leases.grant(reader.lease().leaseId(), reader.lease().number(), entry, reply);
@@ -95,6 +104,7 @@ public final class KeyValueStateMachine implements StateMachine {
             case RevokeLeaseDecoder.TEMPLATE_ID -> leases.revoke(reader.lease().leaseId(), entry, reply);
             default -> reply.only(ApplyStatus.BAD_COMMAND);
         }
+        notes.refresh();
     }
 
     @Override
@@ -242,6 +252,15 @@ public final class KeyValueStateMachine implements StateMachine {
         return leases.count();
     }
 
+    /**
+     * Returns true if a put into a table may also write a note for its secondary indexes. Any thread may call this.
+     *
+     * @hidden
+     */
+    public boolean mayNote(final int tableId) {
+        return notes.mayNote(tableId);
+    }
+
     /** Decodes a table name that has already been validated as ASCII. */
     static String tableName(final Bytes name) {
         return name.buffer().getStringWithoutLengthAscii(name.offset(), name.length());
@@ -257,7 +276,7 @@ public final class KeyValueStateMachine implements StateMachine {
         }
         buffer.suspend(!expiries.isEmpty());
         final BTree tree = tables.tree(reader.tableId());
-        if (tree == null || !buffer.accepts(reader.key(), reader.value())) {
+        if (tree == null || notes.watches(reader.tableId()) || !buffer.accepts(reader.key(), reader.value())) {
             return false;
         }
         buffer.append(reader.tableId(), tree, reader.key(), reader.value());
@@ -274,6 +293,7 @@ public final class KeyValueStateMachine implements StateMachine {
         tables = new UserTables(context.tables());
         expiries = new ExpiryIndex(context.tables());
         leases = new LeaseTable(context.tables(), tables, expiries);
+        notes = new IndexNotes(tables);
         operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
         lookups = new LookupBatch(context.tables().arena());
         batches = new BatchOperations(tables, operations, leases, lookups, context.tables().arena().memory());
@@ -298,8 +318,14 @@ public final class KeyValueStateMachine implements StateMachine {
                 if (!operations.delete(tree, reader.key(), entry)) {
                     reply.only(ApplyStatus.NOT_FOUND);
                 }
+                notes.onDeleted(reader.tableId(), reader.key());
             }
-            case IncrementDecoder.TEMPLATE_ID -> operations.increment(tree, reader.key(), reader.number(), entry, reply);
+            case IncrementDecoder.TEMPLATE_ID -> {
+                operations.increment(tree, reader.key(), reader.number(), entry, reply);
+                if (reply.status() == ApplyStatus.OK) {
+                    notes.onSet(reader.tableId(), reader.key(), entry);
+                }
+            }
             case CompareAndSetDecoder.TEMPLATE_ID ->
                 putIf(operations.isEqual(tree, reader.key(), reader.second(), entry.timestampMs()), tree, entry, reply);
             case PutIfAbsentDecoder.TEMPLATE_ID -> putIf(!operations.isPresent(tree, reader.key(), entry.timestampMs()), tree, entry, reply);
@@ -310,6 +336,7 @@ public final class KeyValueStateMachine implements StateMachine {
     private void putIf(final boolean isMatched, final BTree tree, final LogEntry entry, final Reply reply) {
         if (isMatched) {
             operations.put(tree, reader.key(), reader.value(), reader.number(), entry, 0);
+            notes.onSet(reader.tableId(), reader.key(), entry);
         } else {
             reply.only(ApplyStatus.NOT_MATCHED);
         }
@@ -318,6 +345,7 @@ public final class KeyValueStateMachine implements StateMachine {
     private void deleteRange(final BTree tree, final LogEntry entry, final Reply reply) {
         final long removed = operations.deleteRange(
             tree, tables.readTable(reader.tableId()).cursor(), reader.key(), reader.second(), reader.number(), entry.timestampMs());
+        notes.onRangeDeleted(reader.tableId());
         if (reader.number() > 0) {
             final Bytes end = operations.removeHasMore() ? operations.stopKey() : reader.second();
             entry.details().add(ChangeDetails.RANGE_END, reader.tableId(), end.buffer(), end.offset(), end.length());
@@ -336,6 +364,7 @@ public final class KeyValueStateMachine implements StateMachine {
             reply.only(ApplyStatus.TABLES_FULL);
         } else {
             final int tableId = tables.create(name);
+            notes.onTableCreatedOrDropped();
             entry.details().addTable(tableId);
             reply.appendInt(tableId);
         }
@@ -351,6 +380,7 @@ public final class KeyValueStateMachine implements StateMachine {
         } else {
             expiries.sweep().onKeysDeleted(tables.tree(existing).size());
             tables.drop(name);
+            notes.onTableCreatedOrDropped();
             entry.details().addTable(existing);
         }
     }

@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.census.TreeCensus;
+import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.space.DirtyPageBound;
 import org.agrona.DirectBuffer;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Each command is applied to a state in which every page is clean, and the pages that it leaves dirty are counted. */
@@ -59,13 +61,45 @@ final class DirtyPageBoundTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"8, 20000, 256", "900, 1000, 256", "32768, 10, 16"})
+    void shouldBoundTheNotesOfAnIndexedTable(final int keyBytes, final int loadedRows, final int batchRows) {
+        final Random random = new Random(keyBytes);
+        final KeyValueCommands commands = new KeyValueCommands();
+        final UnsafeBuffer key = new UnsafeBuffer(new byte[keyBytes]);
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            final int indexes = fixture.tables().create(IndexKeys.TABLE_NAME).tableId();
+            fixture.restart();
+            fixture.nextEntry(null, 0, 0).rules(IndexKeys.FEATURE_LEVEL, 0);
+            final UnsafeBuffer header = new UnsafeBuffer(IndexKeys.header(0, 0));
+            for (final int length : new int[] {IndexKeys.RECORD_BYTES, IndexKeys.HEADER_BYTES}) {
+                fixture.apply(batchBytes, 0, commands.encodePut(batchBytes, 0, indexes, header, 0, length, key, 0, 1, 0), reply);
+                assertTrue(fixture.machine().mayNote(0));
+                assertFalse(fixture.machine().mayNote(indexes));
+            }
+            for (int row = 0; row < loadedRows; row++) {
+                key.putLong(0, random.nextLong());
+                fixture.apply(batchBytes, 0, commands.encodeIncrement(batchBytes, 0, 0, key, 0, keyBytes, 1), reply);
+            }
+            batch.begin(batchBytes, 0);
+            for (int row = 0; row < batchRows; row++) {
+                key.putLong(0, random.nextLong());
+                batch.put(0, key, 0, keyBytes, key, 0, 1, 0);
+            }
+            applyWithinBound(fixture, batchBytes, batch.length());
+            key.putLong(0, random.nextLong());
+            applyWithinBound(fixture, batchBytes, commands.encodePut(batchBytes, 0, 0, key, 0, keyBytes, key, 0, 1, 1_000));
+            assertEquals(2 + loadedRows + batchRows + 1, fixture.tables().table(indexes).size());
+        }
+    }
+
     @Test
     void shouldReserveLittleMoreThanALeafForEachDelete() {
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
             load(fixture, 40_000, 940, 0);
             final TreeCensus census = fixture.tables().census();
             assertEquals(fixture.arena().livePages(), census.branchPages() + census.leafPages());
-            final long pages = new DirtyPageBound(PAGE_BYTES).forState(census, fixture.arena().livePages(), 0).deletes(4_000);
+            final long pages = new DirtyPageBound(PAGE_BYTES, tableId -> false).forState(census, fixture.arena().livePages(), 0).deletes(4_000);
             assertTrue(pages > 4_000 && pages < 4_200, pages + " pages");
         }
     }
@@ -81,7 +115,7 @@ final class DirtyPageBoundTest {
 
     private void applyWithinBound(final MachineFixture fixture, final DirectBuffer command, final int length) {
         final long baseEpoch = fixture.tables().freeze().epoch();
-        final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize());
+        final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize(), fixture.machine()::mayNote);
         final boolean isTimerDue = fixture.machine().nextTimerMs() <= fixture.timestampMs();
         long pagesMax = Long.MAX_VALUE;
         for (final TreeCensus census : new TreeCensus[] {TreeCensus.UNKNOWN, fixture.tables().census()}) {

@@ -220,7 +220,7 @@ final class LeaseTableTest {
     private int apply(final DirectBuffer command, final int length) {
         assertEquals(ApplyStatus.OK, fixture.machine().validate(command, 0, length));
         final long baseEpoch = fixture.tables().freeze().epoch();
-        final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize())
+        final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize(), tableId -> false)
             .forState(fixture.tables().census(), fixture.arena().livePages(), fixture.machine().timerPagesBound());
         final long pagesMax = bound.command(command, 0, length) + (fixture.machine().nextTimerMs() <= fixture.timestampMs() ? bound.expiry() : 0);
         fixture.machine().apply(entry.wrap(++index, term, fixture.timestampMs(), command, 0, length), reply.reset());

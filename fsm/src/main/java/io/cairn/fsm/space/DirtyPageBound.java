@@ -17,6 +17,8 @@ import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.page.PageDescriptor;
 import org.agrona.DirectBuffer;
 
+import java.util.function.IntPredicate;
+
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
@@ -40,11 +42,14 @@ public final class DirtyPageBound {
     private final BatchCensus batch = new BatchCensus();
     private final int pageSize;
     private final int inlineLengthMax;
+    private final IntPredicate mayNote;
     private TreeCensus census = TreeCensus.UNKNOWN;
     private long livePages;
     private long expiringKeys;
 
-    public DirtyPageBound(final int pageSize) {
+    /** @param mayNote the state's {@link KeyValueStateMachine#mayNote}. */
+    public DirtyPageBound(final int pageSize, final IntPredicate mayNote) {
+        this.mayNote = mayNote;
         this.pageSize = pageSize;
         inlineLengthMax = PageDescriptor.inlineLengthMax(pageSize) - StoredValue.EXPIRING_HEADER;
     }
@@ -70,15 +75,19 @@ public final class DirtyPageBound {
             return changedPages(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
         }
         if (templateId == BatchDecoder.TEMPLATE_ID && reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) >= 0) {
-            reader.countBatch(inlineLengthMax, batch);
+            reader.countBatch(inlineLengthMax, mayNote, batch);
             return batch();
         }
         if (LeaseCommands.isCommand(templateId)) {
             final long keys = templateId == RevokeLeaseDecoder.TEMPLATE_ID ? Math.min(Limits.EXPIRIES_PER_ENTRY_MAX, expiringKeys) : 0;
             return changedPages(keys + 2, LEASE_PUTS, keys);
         }
-        // The second put is the row of the expiry index.
-        return changedPages(0, 2, 1) + newPages(length, length > inlineLengthMax ? 1 : 0);
+        // The second put is the row of the expiry index, and a third is the note.
+        final long rowPages = newPages(length, length > inlineLengthMax ? 1 : 0);
+        if (mayNote.test(CommandReader.tableOfSetKey(command, offset, length))) {
+            return changedPages(0, 3, 1) + rowPages + Math.min(rowPages, newPages(Limits.KEY_BYTES_MAX, 1));
+        }
+        return changedPages(0, 2, 1) + rowPages;
     }
 
     /** Returns the bound for a batch that deletes this many keys. */

@@ -68,6 +68,17 @@ final class CodecRecord {
         return NO_WRITES.contains(ex.status());
     }
 
+    /** Makes writes that a reader can do without, and ignores it if the store takes none. */
+    static void tryWrite(final Runnable writes) {
+        try {
+            writes.run();
+        } catch (final KeyValueException ex) {
+            if (!refusesWrites(ex)) {
+                throw ex;
+            }
+        }
+    }
+
     /** Returns null if the table does not exist. */
     static KeyValueTable find(final KeyValueStore store, final String tableName) {
         try {

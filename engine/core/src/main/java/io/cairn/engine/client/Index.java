@@ -74,11 +74,11 @@ public final class Index<V, I> {
         return name;
     }
 
-    /** Returns the range of one key of this index. The index's {@link KeyCodec} makes all other ranges. */
+    /** Returns the range of one key of this index, which a table refuses. The index's {@link KeyCodec} makes all other ranges. */
     public KeyRange equalTo(final I key) {
         final byte[] bytes = keys.encode(key);
         return KeyRange.between(bytes, RangeBounds.successor(bytes))
-            .encodedAs(new RangeEncoding(keys.partEncodings(), keys.isUnescaped() ? RangeEncoding.Keys.PLAIN : RangeEncoding.Keys.ANY));
+            .encodedAs(new RangeEncoding(keys.partEncodings(), keys.isUnescaped() ? RangeEncoding.Keys.PLAIN : RangeEncoding.Keys.ANY, name));
     }
 
     KeyCodec<I> keys() {

@@ -3,30 +3,81 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * The indexes of one typed table: those that the store records, and the definitions that the table was opened with. Immutable. The record is read
+ * The indexes of one typed table: those that the store records, and the definitions that the table was opened with. Thread-safe. The record is read
  * anew in every transaction, so a change to it makes transactions in flight run again.
- *
- * @param rows the table without its indexes.
- * @param entries the table {@link KeyValueStore#INDEXES_TABLE}.
- * @param declared the definitions, by name.
  */
-record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable entries, Map<String, Index<V, ?>> declared) {
+final class IndexCatalog<V> {
     /** Each further attempt means that another client changed the record meanwhile. */
-    private static final int ATTEMPTS_MAX = 64;
+    static final int ATTEMPTS_MAX = 64;
+
+    private final KeyValueStore store;
+    private final TypedTable<?, V> rows;
+    private final KeyValueTable entries;
+    private final Map<String, Index<V, ?>> declared;
+    private final boolean declaresUnique;
+    private final IndexFindings findings = new IndexFindings();
+    /** The last record under which the functions were tested; null before the first test. */
+    private volatile Sampled sampled;
+
+    private record Sampled(byte[] stored, IndexRecord record) {
+    }
+
+    /**
+     * @param rows the table without its indexes.
+     * @param entries the table {@link KeyValueStore#INDEXES_TABLE}.
+     * @param declared the definitions, by name.
+     */
+    IndexCatalog(final KeyValueStore store, final TypedTable<?, V> rows, final KeyValueTable entries, final Map<String, Index<V, ?>> declared) {
+        this.store = store;
+        this.rows = rows;
+        this.entries = entries;
+        this.declared = declared;
+        declaresUnique = declared.values().stream().anyMatch(Index::isUnique);
+    }
 
     /** Returns a catalog without definitions, or null if no table of the store has ever had an index. */
     static <V> IndexCatalog<V> find(final TypedTable<?, V> table) {
         final KeyValueStore store = table.raw().store();
         final KeyValueTable entries = CodecRecord.find(store, KeyValueStore.INDEXES_TABLE);
         return entries == null ? null : new IndexCatalog<>(store, table, entries, Map.of());
+    }
+
+    KeyValueStore store() {
+        return store;
+    }
+
+    TypedTable<?, V> rows() {
+        return rows;
+    }
+
+    KeyValueTable entries() {
+        return entries;
+    }
+
+    Map<String, Index<V, ?>> declared() {
+        return declared;
+    }
+
+    boolean declaresUnique() {
+        return declaresUnique;
+    }
+
+    IndexFindings findings() {
+        return findings;
+    }
+
+    NoteLists notes() {
+        return new NoteLists(entries, table().id());
     }
 
     KeyValueTable table() {
@@ -38,32 +89,47 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
         return "index '" + indexName + "' of table '" + table().name() + "'";
     }
 
+    /** Names a row in a message, even if a raw write gave it a key that the codec cannot read. */
+    String describeRow(final byte[] key) {
+        try {
+            return DecodeFailures.formatKey(rows.decodeKey(key));
+        } catch (final RuntimeException undecodable) {
+            return DecodeFailures.formatKey(key);
+        }
+    }
+
     IndexRecord read() {
         return parse(entries.get(IndexRecord.key(table().id())));
     }
 
+    /** Reads the record in a transaction. If it has changed, first tests the declared functions on a sample. */
     IndexRecord read(final Transaction transaction) {
-        return parse(transaction.table(entries).get(IndexRecord.key(table().id())));
+        final byte[] stored = transaction.table(entries).get(IndexRecord.key(table().id()));
+        final Sampled last = sampled;
+        if (last != null && Arrays.equals(last.stored(), stored)) {
+            return last.record();
+        }
+        final IndexRecord record = parse(stored);
+        Transactions.runBeside(transaction, () -> record.indexes().stream().filter(index -> index.isComplete() && isDeclared(index))
+            .forEach(index -> new IndexSample<>(this, index).test()));
+        sampled = new Sampled(stored, record);
+        return record;
     }
 
-    private IndexRecord parse(final byte[] stored) {
+    IndexRecord parse(final byte[] stored) {
         final IndexRecord record = IndexRecord.parse(table().id(), table().name(), stored);
         // An export of an older release includes the indexes. After its import, their table ids may be those of other tables.
         return record.tableName().equals(table().name()) ? record : new IndexRecord(table().id(), table().name(), record.nextNumber(), List.of());
     }
 
-    /** Returns the definition of a recorded index. Throws if the table was opened without it, because a write would then leave it behind. */
-    Index<V, ?> definitionOf(final Recorded recorded) {
+    boolean isDeclared(final Recorded recorded) {
         final Index<V, ?> index = declared.get(recorded.name());
-        if (index == null) {
-            throw new IllegalStateException("table '" + table().name() + "' was opened without its index '" + recorded.name() +
-                "', and so takes no writes; open it with all its indexes, or call dropIndex");
-        }
-        if (!recorded.isDefinedAs(index)) {
-            throw new IllegalArgumentException(describe(recorded.name()) + " is " + (recorded.isUnique() ? "" : "not ") + "unique and has keys of " +
-                recorded.codecName() + "; define it so, give the new one another name, or call dropIndex");
-        }
-        return index;
+        return index != null && recorded.isDefinedAs(index);
+    }
+
+    /** Returns true if this table object may write the entries of an index. */
+    boolean hasFunction(final Recorded recorded) {
+        return isDeclared(recorded) && !findings.hasOtherFunction(recorded);
     }
 
     /** Returns the recorded form of a declared index. Throws if there is none. */
@@ -72,19 +138,51 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
         if (recorded == null) {
             throw new IllegalStateException(describe(name) + " was dropped or never built; open the table with it on a store that takes writes");
         }
-        definitionOf(recorded);
+        if (!isDeclared(recorded)) {
+            throw new IllegalArgumentException(describe(name) + " is " + (recorded.isUnique() ? "" : "not ") + "unique and has keys of " +
+                recorded.codecName() + "; define it so, give the new one another name, or call dropIndex");
+        }
         return recorded;
+    }
+
+    /** Like {@link #require}, for an index that has all rows. */
+    Recorded requireComplete(final Transaction transaction, final String name) {
+        final Recorded index = require(read(transaction), name);
+        if (!index.isComplete()) {
+            throw incomplete(index);
+        }
+        return index;
+    }
+
+    IllegalStateException incomplete(final Recorded index) {
+        return new IllegalStateException(describe(index.name()) + " is not complete; call build(), which waits until it is");
+    }
+
+    /** @param verb "have", or "would have" for a write or a build that is refused. */
+    DuplicateKeyException duplicate(final Recorded index, final byte[] first, final byte[] second, final String verb) {
+        return new DuplicateKeyException(index.name(), describe(index.name()) + " is unique, and the rows " + describeRow(first) + " and " +
+            describeRow(second) + " " + verb + " the same key in it; change or delete one of them");
+    }
+
+    /** Like {@link #entryKey}, for stored bytes. Returns null also if they cannot be indexed, so that such a row can be replaced. */
+    byte[] entryKeyIfAny(final Recorded recorded, final byte[] rowKey, final byte[] stored) {
+        try {
+            final byte[] entry = entryKey(recorded, rowKey, rows.decodeValue(rowKey, stored));
+            return entry == null || entry.length > Limits.KEY_BYTES_MAX ? null : entry;
+        } catch (final RuntimeException neverIndexed) {
+            return null;
+        }
     }
 
     /** Returns the key of the entry that a row has in an index, or null if it has none. */
     byte[] entryKey(final Recorded recorded, final byte[] rowKey, final V value) {
-        final byte[] indexKey = value == null ? null : definitionOf(recorded).keyOf(value);
+        final byte[] indexKey = value == null ? null : declared.get(recorded.name()).keyOf(value);
         return indexKey == null ? null : recorded.entryKey(indexKey, rowKey);
     }
 
     /**
-     * Changes the record, and returns the one before. The entries of an index that leaves the record are deleted in the same batch, so no crash can
-     * leave them behind.
+     * Changes the record, and returns the one before. The entries and notes of an index that leaves the record are deleted in the same batch, so no
+     * crash can leave them behind.
      */
     IndexRecord change(final UnaryOperator<IndexRecord> change) {
         final byte[] key = IndexRecord.key(table().id());
@@ -95,11 +193,28 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
             if (after.equals(before)) {
                 return before;
             }
-            final WriteBatch batch = new WriteBatch().ifEqual(entries.id(), key, stored).put(entries.id(), key, after.encode());
+            final List<Recorded> added = after.indexes().stream().filter(index -> index.number() >= before.nextNumber()).toList();
+            final byte[] setting = notes().setting();
+            if (!added.isEmpty() && stored == null) {
+                // The record comes before the request for notes, because it makes the engine reserve space for them.
+                entries.putIfAbsent(key, before.encode());
+                continue;
+            }
+            if (!added.isEmpty() && setting == null) {
+                notes().request(stored);
+                continue;
+            }
+            final WriteBatch batch = new WriteBatch().ifEqual(entries.id(), key, stored).ifEqual(entries.id(), notes().tableHeader(), setting)
+                .put(entries.id(), key, after.encode());
+            added.forEach(index -> batch.put(entries.id(), index.notesHeader(), setting));
+            if (after.indexes().isEmpty()) {
+                notes().deleteAll(batch);
+            }
             for (final Recorded old : before.indexes()) {
                 final Recorded now = after.find(old.name());
                 if (now == null || now.number() != old.number()) {
                     batch.deleteRange(entries.id(), old.progressKey(), RangeBounds.prefixEnd(old.progressKey()));
+                    batch.deleteRange(entries.id(), old.notesHeader(), RangeBounds.prefixEnd(old.notesHeader()));
                 } else if (now.isComplete() && !old.isComplete()) {
                     batch.delete(entries.id(), old.progressKey());
                 }
@@ -108,7 +223,11 @@ record IndexCatalog<V>(KeyValueStore store, TypedTable<?, V> rows, KeyValueTable
                 return before;
             }
         }
-        throw new KeyValueException(ApplyStatus.NOT_MATCHED, "table '" + table().name() + "': other clients keep changing its indexes; try again");
+        throw keepsChanging();
+    }
+
+    KeyValueException keepsChanging() {
+        return new KeyValueException(ApplyStatus.NOT_MATCHED, "table '" + table().name() + "': other clients keep changing its indexes; try again");
     }
 
     /** Deletes the indexes of tables that were dropped without them. Table ids are never used again, so no table can need these entries. */

@@ -3,144 +3,209 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.PagedIterator.Part;
+import io.cairn.fsm.ApplyStatus;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BiFunction;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
-/**
- * Builds and checks one index while the table is in use. Why a build misses no row:
- * <ol>
- * <li>The index is recorded as incomplete. Every transaction that writes a row has the record as a condition, so those that commit later maintain
- * the index.</li>
- * <li>The build then lists the keys, up to the one that is last at its start. A row that the list lacks was written after step 1.</li>
- * <li>A transaction reads some of the listed rows again, and writes their entries and its progress. It conflicts with any write to those rows, so it
- * never adds the entry of an outdated value. After a crash, any program continues behind the stored progress.</li>
- * <li>The index is recorded as complete, and only then used by lookups.</li>
- * </ol>
- */
+/** Builds, verifies, repairs and checks one index while the table is in use. docs/decisions/indexes.md argues why none of these misses a row. */
 record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
     private static final int ROWS_MAX = 256;
 
-    /** Returns once the index is complete. Starts over if another client begins a rebuild meanwhile. */
-    void build() {
+    /**
+     * Returns once the index is complete. Starts over if another client replaces it meanwhile.
+     *
+     * @param throwsIfUnfit true to throw for a duplicate, or another row that cannot have an entry. Otherwise such a row gets a note.
+     */
+    void build(final boolean throwsIfUnfit) {
         for (Recorded index = recorded(); !index.isComplete(); index = recorded()) {
             final Recorded building = index;
-            if (addRows(building)) {
+            catalog.findings().adopt(building);
+            if (addRows(building, throwsIfUnfit)) {
+                new IndexCatchUp<>(catalog, building, throwsIfUnfit).run();
                 catalog.change(record -> record.completing(building));
             }
         }
     }
 
+    /** Repairs the index in place. The entries of another function are of no use, so in that case it starts from an empty index. */
     void rebuild() {
-        catalog.change(record -> record.without(name).with(catalog.declared().get(name)));
-        build();
+        final Recorded index = sampled();
+        if (!catalog.hasFunction(index)) {
+            catalog.change(record -> record.without(name).with(catalog.declared().get(name)));
+        } else if (addRows(index, false)) {
+            new KeyPass(catalog.store(), catalog.entries(), index.entries(KeyRange.all())).run((transaction, keys) -> {
+                final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
+                return forEachStale(state, index, keys, state.entries()::delete);
+            }, (key, reason) -> { });
+            catalog.change(IndexRecord::touched);
+        }
+        build(true);
+        catchUp(true);
     }
 
     Recorded recorded() {
         return catalog.require(catalog.read(), name);
     }
 
-    /** Returns false if the index's record has changed. */
-    private boolean addRows(final Recorded index) {
-        final List<Row> last = catalog.table().pageKeys(KeyRange.all().reversed().atMost(1)).rows();
-        if (last.isEmpty()) {
-            return true;
-        }
-        final byte[] progress = catalog.entries().get(index.progressKey());
-        final BatchSize size = new BatchSize(ROWS_MAX);
-        KeyRange rest = KeyRange.all().below(last.get(0).key(), true).after(progress == null ? new byte[0] : progress);
-        while (index.equals(recorded())) {
-            final List<byte[]> keys = size.firstBatch(catalog.table().page(rest.atMost(size.rows())).rows()).stream().map(Row::key).toList();
-            if (keys.isEmpty()) {
-                return true;
-            }
-            if (size.tryWrite(keys.size(), true, () -> catalog.store().runTransaction(transaction -> addBatch(transaction, index, keys)))) {
-                rest = rest.after(keys.get(keys.size() - 1));
-            }
-        }
-        return false;
+    /** Like {@link #recorded}, after the function has been tested under the present record. */
+    private Recorded sampled() {
+        return catalog.require(catalog.store().transaction(catalog::read), name);
     }
 
-    /** Writes nothing if the record has changed. It never changes back, so the caller then notices that too. */
-    private void addBatch(final Transaction transaction, final Recorded index, final List<byte[]> keys) {
-        if (index.equals(catalog.read(transaction).find(name))) {
-            new IndexedTransaction<>(catalog, transaction).addToIndex(index, keys);
-            transaction.table(catalog.entries()).put(index.progressKey(), keys.get(keys.size() - 1));
+    /** Verifies the index if that is due, and replaces its notes with entries. */
+    IndexCatchUp<V> catchUp(final boolean throwsIfUnfit) {
+        final Recorded index = sampled();
+        if (index.isComplete() && catalog.hasFunction(index)) {
+            verify(index);
         }
+        return new IndexCatchUp<>(catalog, index, throwsIfUnfit).run();
     }
 
-    /** Returns the recorded index. Throws unless it is complete, because lookups would miss rows. */
-    Recorded requireComplete(final Transaction transaction) {
-        final Recorded index = catalog.require(catalog.read(transaction), name);
+    /** Catches up as far as the store takes writes. */
+    void tryCatchUp() {
+        CodecRecord.tryWrite(() -> catchUp(false));
+    }
+
+    /** Compares the index with all rows, unless that was done under the table's present setting, and records that. */
+    private void verify(final Recorded index) {
+        final NoteLists notes = catalog.notes();
+        final byte[] recordKey = IndexRecord.key(index.tableId());
+        for (int attempt = 0; attempt < IndexCatalog.ATTEMPTS_MAX; attempt++) {
+            final byte[] stored = catalog.entries().get(recordKey);
+            final IndexRecord record = catalog.parse(stored);
+            if (!record.indexes().contains(index)) {
+                return;
+            }
+            final byte[] setting = requestNotesIfDue(stored);
+            if (NoteLists.isVerified(catalog.entries().get(index.notesHeader()), setting)) {
+                return;
+            }
+            catalog.findings().compareOnce(index, setting, () -> addRows(index, false));
+            if (setting == null) {
+                notes.request(stored);
+            } else {
+                final int entriesId = catalog.entries().id();
+                catalog.store().write(
+                    notes.ifRecordIs(stored).put(entriesId, index.notesHeader(), setting).put(entriesId, recordKey, record.touched().encode()));
+            }
+        }
+        throw catalog.keepsChanging();
+    }
+
+    /** Returns the table's setting. A note without a confirmation shows that the feature level has risen since the last request. */
+    private byte[] requestNotesIfDue(final byte[] storedRecord) {
+        final NoteLists notes = catalog.notes();
+        final byte[] setting = notes.setting();
+        if (NoteLists.isConfirmed(setting)) {
+            return setting;
+        }
+        if (setting == null || !catalog.entries().page(NoteLists.notesOf(notes.tableHeader()).atMost(1)).rows().isEmpty()) {
+            CodecRecord.tryWrite(() -> notes.request(storedRecord));
+        }
+        return notes.setting();
+    }
+
+    /** Gives each row its entry or a note. Returns false if the index's record has changed. */
+    private boolean addRows(final Recorded index, final boolean throwsIfUnfit) {
+        final byte[] progress = index.isComplete() ? null : catalog.entries().get(index.progressKey());
+        final KeyRange rest = progress == null ? KeyRange.all() : KeyRange.all().above(progress, false);
+        return new KeyPass(catalog.store(), catalog.table(), rest).run((transaction, keys) -> addBatch(transaction, index, keys, throwsIfUnfit),
+            (key, reason) -> {
+                if (throwsIfUnfit && reason.status() != ApplyStatus.NOT_MATCHED) {
+                    throw reason;
+                }
+                catalog.store().runTransaction(transaction -> {
+                    if (isUnchanged(transaction, index)) {
+                        new IndexEntries<>(catalog, transaction).noteUnread(index, key);
+                    }
+                });
+            });
+    }
+
+    /** Writes nothing if the record has changed, because nobody would delete the entries of an index that is gone. */
+    private int addBatch(final Transaction transaction, final Recorded index, final List<byte[]> listed, final boolean throwsIfUnfit) {
+        if (!isUnchanged(transaction, index)) {
+            return 0;
+        }
+        final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
+        final List<byte[]> keys = state.readLeading(listed);
+        state.add(index, keys, (key, reason) -> {
+            if (throwsIfUnfit) {
+                throw reason;
+            }
+            state.note(index, key);
+        });
         if (!index.isComplete()) {
-            throw new IllegalStateException(catalog.describe(name) + " is not complete; call build(), which waits until it is");
+            state.entries().put(index.progressKey(), keys.get(keys.size() - 1));
         }
-        return index;
+        return keys.size();
+    }
+
+    private boolean isUnchanged(final Transaction transaction, final Recorded index) {
+        return index.equals(catalog.read(transaction).find(name));
     }
 
     /** Compares one page at a time, each in a transaction that only reads, so that concurrent writes show no false differences. */
     TableIndex.Check check() {
-        final Recorded index = catalog.store().transaction(this::requireComplete);
-        final long missing = countKeys(catalog.table(), KeyRange.all(), index, (transaction, keys) -> rowsWithoutEntry(transaction, index, keys));
-        final long stale =
-            countKeys(catalog.entries(), index.entries(KeyRange.all()), index, (transaction, keys) -> entriesWithoutRow(transaction, index, keys));
-        return new TableIndex.Check(missing, stale);
+        final Recorded index = catalog.store().transaction(transaction -> catalog.requireComplete(transaction, name));
+        tryCatchUp();
+        return new TableIndex.Check(countKeys(catalog.table(), KeyRange.all(), index, this::forEachMissing),
+            countKeys(catalog.entries(), index.entries(KeyRange.all()), index, this::forEachStale));
     }
 
-    private long countKeys(
-        final KeyValueTable table, final KeyRange range, final Recorded index, final BiFunction<Transaction, List<byte[]>, List<byte[]>> select) {
-        final Function<KeyRange, Part<byte[]>> pages = part -> {
-            final KeyValueTable.Page page = table.page(part.atMost(Math.min(part.limit(), ROWS_MAX)));
+    /** Examines some leading keys, passes on those that differ, and returns how many it has examined. */
+    private interface Comparison<V> {
+        int apply(IndexEntries<V> state, Recorded index, List<byte[]> keys, Consumer<byte[]> onDifference);
+    }
+
+    private long countKeys(final KeyValueTable table, final KeyRange range, final Recorded index, final Comparison<V> comparison) {
+        return new PagedIterator<byte[]>(range, part -> {
+            final KeyValueTable.Page page = table.pageKeys(part.atMost(Math.min(part.limit(), ROWS_MAX)));
             final List<byte[]> keys = page.rows().stream().map(Row::key).toList();
-            return new Part<>(catalog.store().transaction(transaction -> {
+            return catalog.store().transaction(transaction -> {
                 requireUnchanged(transaction, index);
-                return select.apply(transaction, keys);
-            }), page.hasMore() ? keys.get(keys.size() - 1) : null);
-        };
-        return new PagedIterator<>(range, pages).stream().count();
+                final List<byte[]> found = new ArrayList<>();
+                final int count = comparison.apply(new IndexEntries<>(catalog, transaction), index, keys, found::add);
+                return new Part<>(found, page.hasMore() || count < keys.size() ? keys.get(count - 1) : null);
+            });
+        }).stream().count();
     }
 
-    /** Throws if the index was dropped or rebuilt since an earlier page, because its entries have then moved. */
-    void requireUnchanged(final Transaction transaction, final Recorded index) {
-        if (!index.equals(requireComplete(transaction))) {
+    /** Throws if the index was dropped or replaced since an earlier page, because its entries are then gone. */
+    private void requireUnchanged(final Transaction transaction, final Recorded index) {
+        if (!index.equals(catalog.requireComplete(transaction, name))) {
             throw new IllegalStateException(catalog.describe(name) + " was rebuilt while it was being read; start again");
         }
     }
 
-    private List<byte[]> rowsWithoutEntry(final Transaction transaction, final Recorded index, final List<byte[]> keys) {
-        final Transaction rows = transaction.table(catalog.table());
-        final Transaction entries = transaction.table(catalog.entries());
-        final List<byte[]> values = rows.multiGet(keys);
-        final List<byte[]> entryKeys = new ArrayList<>();
-        for (int i = 0; i < keys.size(); i++) {
-            entryKeys.add(catalog.entryKey(index, keys.get(i), catalog.rows().decodeValue(keys.get(i), values.get(i))));
-        }
-        entries.multiGet(entryKeys.stream().filter(Objects::nonNull).toList());
-        final List<byte[]> found = new ArrayList<>();
-        for (int i = 0; i < keys.size(); i++) {
-            final Row row = entryKeys.get(i) == null ? null : rows.getRow(keys.get(i));
-            if (row != null && !new Row(entryKeys.get(i), row.key(), row.expiryMs()).equals(entries.getRow(entryKeys.get(i)))) {
-                found.add(row.key());
+    /** A row that only waits for the next catch-up is not missing. */
+    private int forEachMissing(final IndexEntries<V> state, final Recorded index, final List<byte[]> listed, final Consumer<byte[]> action) {
+        final List<byte[]> keys = state.readLeading(listed);
+        for (final byte[] key : state.rowsWithoutEntry(index, keys, (unfit, reason) -> action.accept(unfit))) {
+            if (!state.isNoted(index, key) || state.otherOwner(index, catalog.entryKeyIfAny(index, key, state.rows().get(key)), key) != null) {
+                action.accept(key);
             }
         }
-        return found;
+        return keys.size();
     }
 
-    private List<byte[]> entriesWithoutRow(final Transaction transaction, final Recorded index, final List<byte[]> entryKeys) {
-        final Transaction rows = transaction.table(catalog.table());
-        final List<byte[]> keys = transaction.table(catalog.entries()).multiGet(entryKeys);
-        rows.multiGet(keys.stream().filter(Objects::nonNull).toList());
-        final List<byte[]> found = new ArrayList<>();
+    private int forEachStale(final IndexEntries<V> state, final Recorded index, final List<byte[]> entryKeys, final Consumer<byte[]> action) {
+        final List<byte[]> keys = state.entries().multiGet(entryKeys);
+        int unexamined = state.readLeading(keys.stream().filter(Objects::nonNull).toList()).size();
         for (int i = 0; i < keys.size(); i++) {
-            final byte[] key = keys.get(i);
-            if (key != null && !Arrays.equals(entryKeys.get(i), catalog.entryKey(index, key, catalog.rows().decodeValue(key, rows.get(key))))) {
-                found.add(entryKeys.get(i));
+            if (keys.get(i) == null) {
+                continue;
+            }
+            if (unexamined-- == 0) {
+                return i;
+            }
+            if (state.isStale(index, entryKeys.get(i), keys.get(i))) {
+                action.accept(entryKeys.get(i));
             }
         }
-        return found;
+        return keys.size();
     }
 }

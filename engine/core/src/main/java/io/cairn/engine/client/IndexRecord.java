@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.io.ByteArrayOutputStream;
@@ -17,13 +18,23 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
  * @param nextNumber the number of the next index to add. No number is used twice, so that no build can be taken for a later one.
  */
 record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded> indexes) {
+    /** The lists of notes of indexes that are not unique start here. */
+    static final int FIRST_PLAIN_LIST = Integer.MIN_VALUE;
+
     private static final String VERSION = "1";
 
     /** One index, whose entries have keys that start with the table's id and the index's number. */
     record Recorded(int tableId, int number, String name, boolean isUnique, String codecName, boolean isComplete) {
+        static final int PREFIX_BYTES = 2 * Integer.BYTES;
+
         /** Returns the key that holds the progress of the build. It is the prefix of all entries, and sorts before them. */
         byte[] progressKey() {
-            return ByteBuffer.allocate(2 * Integer.BYTES).putInt(tableId).putInt(number).array();
+            return ByteBuffer.allocate(PREFIX_BYTES).putInt(tableId).putInt(number).array();
+        }
+
+        /** Returns the header of this index's notes. Those of unique indexes come first, so that a writer sees them all with one read. */
+        byte[] notesHeader() {
+            return IndexKeys.header(tableId, isUnique ? number : FIRST_PLAIN_LIST + number);
         }
 
         /** Returns the key of a row's entry. The row's key is ignored if the index is unique. */
@@ -110,6 +121,11 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
             emptied = emptied.without(index.name()).with(index.name(), index.isUnique(), index.codecName());
         }
         return emptied;
+    }
+
+    /** Returns a copy that skips a number. Storing it makes every program test its functions again. */
+    IndexRecord touched() {
+        return new IndexRecord(tableId, tableName, nextNumber + 1, indexes);
     }
 
     IndexRecord without(final String name) {

@@ -2,6 +2,8 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.fsm.key.IndexKeys;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,18 +12,23 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A table within a transaction, whose writes also change the entries of its recorded indexes. An entry gets the expiry of its row, so both vanish at
- * the same log time. A write that throws has changed nothing, so the body may catch that and go on.
+ * A table within a transaction, whose writes also change the entries of its recorded indexes, or leave notes for those whose function it lacks. A
+ * write that throws has changed nothing, so the body may catch that and go on.
  */
 final class IndexedTransaction<V> implements Transaction {
     private final IndexCatalog<V> catalog;
     private final Transaction rows;
     private final Transaction entries;
+    private final IndexEntries<V> state;
+    private final boolean mayDefer;
 
-    IndexedTransaction(final IndexCatalog<V> catalog, final Transaction transaction) {
+    /** @param mayDefer true if the body is the application's, whose later writes may resolve a duplicate. */
+    IndexedTransaction(final IndexCatalog<V> catalog, final Transaction transaction, final boolean mayDefer) {
         this.catalog = catalog;
-        rows = transaction.table(catalog.table());
-        entries = transaction.table(catalog.entries());
+        this.mayDefer = mayDefer;
+        state = new IndexEntries<>(catalog, transaction);
+        rows = state.rows();
+        entries = state.entries();
     }
 
     @Override
@@ -61,80 +68,97 @@ final class IndexedTransaction<V> implements Transaction {
 
     /** Reads with a few queries what puts of these rows would read one by one. */
     void prefetch(final List<Row> puts) {
+        uniqueKeys();
         rows.multiGet(puts.stream().map(Row::key).toList());
-        for (final Recorded index : catalog.read(rows).indexes()) {
-            if (index.isUnique()) {
-                entries.multiGet(puts.stream().map(row -> entryKey(index, row.key(), row.value())).filter(Objects::nonNull).toList());
+        for (final Recorded index : catalog.read(entries).indexes()) {
+            if (index.isUnique() && catalog.hasFunction(index)) {
+                entries.multiGet(puts.stream().map(row -> catalog.entryKeyIfAny(index, row.key(), row.value())).filter(Objects::nonNull).toList());
             }
         }
     }
 
-    /** Gives stored rows their entries in one index. A key that is absent is skipped. */
-    void addToIndex(final Recorded index, final List<byte[]> keys) {
-        final List<byte[]> values = rows.multiGet(keys);
-        final List<byte[]> entryKeys = new ArrayList<>();
-        for (int i = 0; i < keys.size(); i++) {
-            entryKeys.add(entryKey(index, keys.get(i), values.get(i)));
+    /** The first call of an attempt also arranges for its marker. */
+    @SuppressWarnings("unchecked") // The catalog owns the attachment, so both have the same type of values.
+    private UniqueKeys<V> uniqueKeys() {
+        if (!(entries instanceof AttemptTable attempt)) {
+            return new UniqueKeys<>(state);
         }
-        if (index.isUnique()) {
-            entries.multiGet(entryKeys.stream().filter(Objects::nonNull).toList());
-        }
-        for (int i = 0; i < keys.size(); i++) {
-            if (entryKeys.get(i) != null) {
-                requireFree(index, entryKeys.get(i), keys.get(i));
-                entries.putWithExpiryOf(entryKeys.get(i), keys.get(i), rows, keys.get(i));
-            }
-        }
-    }
-
-    private byte[] entryKey(final Recorded index, final byte[] key, final byte[] stored) {
-        return catalog.entryKey(index, key, catalog.rows().decodeValue(key, stored));
+        return attempt.attachment(catalog, UniqueKeys.class, () -> {
+            attempt.beforeCommit(() -> {
+                if (state.rawKeys().isEmpty()) {
+                    attempt.assumeAbsent(IndexKeys.marker(catalog.table().id()));
+                }
+            });
+            return new UniqueKeys<>(state);
+        });
     }
 
     /** Indexes the value as it is decoded, because that is the form from which its entries are found again. Null is a delete. */
     private void write(final byte[] key, final byte[] stored, final Runnable writeRow) {
-        final List<Recorded> indexes = catalog.read(rows).indexes();
-        indexes.forEach(catalog::definitionOf);
+        final UniqueKeys<V> uniqueKeys = uniqueKeys();
+        final List<Recorded> indexes = catalog.read(entries).indexes();
         final byte[] before = rows.get(key);
         final V value = catalog.rows().decodeValue(key, stored);
-        final List<byte[]> removed = new ArrayList<>();
-        final List<byte[]> added = new ArrayList<>();
+        final List<Runnable> changes = new ArrayList<>();
         for (final Recorded index : indexes) {
+            if (!catalog.hasFunction(index)) {
+                requireNoteSuffices(index);
+                changes.add(() -> state.note(index, key));
+                continue;
+            }
             final byte[] entry = catalog.entryKey(index, key, value);
-            final byte[] old = oldEntryKey(index, key, before);
-            // While a unique index is being built, the old entry may belong to a row with the same key.
-            if (old != null && !Arrays.equals(old, entry) && (!index.isUnique() || Arrays.equals(entries.get(old), key))) {
-                removed.add(old);
+            final byte[] old = catalog.entryKeyIfAny(index, key, before);
+            // The entry under a duplicate's key belongs to the other row.
+            final boolean ownsOld = old != null && (!index.isUnique() || Arrays.equals(entries.get(old), key));
+            final boolean keepsEntry = ownsOld && Arrays.equals(old, entry);
+            if (ownsOld && !keepsEntry) {
+                changes.add(() -> entries.delete(old));
             }
             if (entry != null) {
-                requireFree(index, entry, key);
-                added.add(entry);
+                final byte[] holder = index.isUnique() && !keepsEntry ? uniqueKeys.otherHolder(index, entry, key) : null;
+                changes.add(holder == null ? () -> state.putEntry(entry, key) : deferDuplicate(index, holder, key.clone()));
+            }
+            if (catalog.findings().isInDoubt(index)) {
+                changes.add(() -> state.note(index, key));
             }
         }
         writeRow.run();
-        removed.forEach(entries::delete);
-        added.forEach(entry -> entries.putWithExpiryOf(entry, key, rows, key));
+        changes.forEach(Runnable::run);
+        state.rawKeys().remove(key);
     }
 
-    /** Returns null also for a value that cannot be indexed. Only a write past the indexes stores one, and it must remain possible to replace it. */
-    private byte[] oldEntryKey(final Recorded index, final byte[] key, final byte[] stored) {
-        try {
-            return entryKey(index, key, stored);
-        } catch (final RuntimeException neverIndexed) {
-            return null;
+    /** A note cannot keep an index unique. Nor does it help if only older releases have used the index, because they read no notes. */
+    private void requireNoteSuffices(final Recorded index) {
+        final boolean isEnforced = index.isUnique() && index.isComplete();
+        if (isEnforced || entries.get(index.notesHeader()) == null) {
+            catalog.findings().requireNoMismatch(index);
+            throw new IllegalStateException("table '" + catalog.table().name() + "' was opened without its index '" + index.name() + "', which " +
+                (isEnforced ? "is unique" : "only an older release has used") + ", and so takes no writes; open it with that, or call dropIndex");
         }
     }
 
-    /** Throws if another row has this key of a unique index. An entry that a raw write has left behind does not count. */
-    private void requireFree(final Recorded index, final byte[] entry, final byte[] key) {
-        final byte[] owner = index.isUnique() ? entries.get(entry) : null;
-        if (owner != null && !Arrays.equals(owner, key) && Arrays.equals(entry, oldEntryKey(index, owner, rows.get(owner)))) {
-            throw new DuplicateKeyException(index.name(), catalog.describe(index.name()) + " is unique, and the rows " + describe(owner) + " and " +
-                describe(key) + " would have the same key in it; change or delete one of them");
+    /** Throws, or returns a change that gives the row a note until the end of the body, by when the other row must have let go of the key. */
+    private Runnable deferDuplicate(final Recorded index, final byte[] holder, final byte[] key) {
+        if (mayDefer && entries instanceof AttemptTable attempt && attempt.defersDuplicates()) {
+            return () -> {
+                state.note(index, key);
+                attempt.beforeCommit(() -> addDeferredEntry(index, key));
+            };
         }
+        throw catalog.duplicate(index, holder, key, "would have");
     }
 
-    private String describe(final byte[] key) {
-        return DecodeFailures.formatKey(catalog.rows().decodeKey(key));
+    private void addDeferredEntry(final Recorded index, final byte[] key) {
+        final byte[] entry = catalog.entryKeyIfAny(index, key, rows.get(key));
+        if (entry != null) {
+            final byte[] holder = uniqueKeys().otherHolder(index, entry, key);
+            if (holder != null) {
+                throw catalog.duplicate(index, holder, key, "would have");
+            }
+            state.putEntry(entry, key);
+        }
+        if (index.isComplete()) {
+            state.removeNote(index, key);
+        }
     }
 }

@@ -30,6 +30,7 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
         }
         final IndexCatalog<V> catalog =
             new IndexCatalog<>(store, plain, found == null ? store.createTable(KeyValueStore.INDEXES_TABLE) : found, declared);
+        CodecRecord.tryWrite(() -> prepareNotes(catalog));
         if (declared.isEmpty() && catalog.read().indexes().isEmpty()) {
             return plain;
         }
@@ -42,7 +43,24 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
                 throw ex;
             }
         }
+        // Inside the body of a transaction, the sample and the catch-up are left to the first use.
+        if (Transactions.tryRun(plain.raw(), catalog::read)) {
+            indexes.stream().filter(index -> !index.isDeferred()).forEach(index -> new IndexMaintenance<>(catalog, index.name()).tryCatchUp());
+        }
         return new TypedTable<>(plain.raw(), keys, new IndexedValues<>(values, catalog));
+    }
+
+    /** Repeats a request for notes that a lower feature level did not confirm, and removes the lists that no index needs. */
+    private static void prepareNotes(final IndexCatalog<?> catalog) {
+        final NoteLists notes = catalog.notes();
+        final byte[] setting = notes.setting();
+        if (setting != null) {
+            final byte[] stored = catalog.entries().get(IndexRecord.key(catalog.table().id()));
+            if (!NoteLists.isConfirmed(setting)) {
+                notes.request(stored);
+            }
+            notes.removeUnused(stored, catalog.parse(stored));
+        }
     }
 
     private static <V> void addAndBuild(final IndexCatalog<V> catalog) {
@@ -61,12 +79,13 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
             }
             return extended;
         });
+        catalog.read().indexes().forEach(catalog.findings()::adopt);
         final List<String> added = catalog.declared().keySet().stream().filter(name -> before.find(name) == null).toList();
         try {
             for (final Index<V, ?> index : catalog.declared().values()) {
                 final Recorded recorded = before.find(index.name());
                 if (!index.isDeferred() && (recorded == null || !recorded.isComplete())) {
-                    new IndexMaintenance<>(catalog, index.name()).build();
+                    new IndexMaintenance<>(catalog, index.name()).build(recorded == null);
                 }
             }
         } catch (final RuntimeException ex) {

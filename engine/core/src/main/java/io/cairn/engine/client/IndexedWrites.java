@@ -22,17 +22,17 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
 
     @Override
     public IndexedTransaction<V> in(final Transaction transaction) {
-        return new IndexedTransaction<>(catalog, transaction);
+        return new IndexedTransaction<>(catalog, transaction, true);
     }
 
     private <T> T run(final Function<IndexedTransaction<V>, T> body) {
-        return catalog.store().transaction(transaction -> body.apply(in(transaction)));
+        return catalog.store().transaction(transaction -> body.apply(new IndexedTransaction<>(catalog, transaction, false)));
     }
 
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
         return catalog.store().transaction(transaction -> {
-            in(transaction).put(key, value, timeToLive);
+            new IndexedTransaction<>(catalog, transaction, false).put(key, value, timeToLive);
             return transaction;
         }).commitIndex();
     }

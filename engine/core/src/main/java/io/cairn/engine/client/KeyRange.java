@@ -166,6 +166,12 @@ public final class KeyRange {
         return bound.length > 0 && (to.length == 0 || Arrays.compareUnsigned(bound, to) < 0) ? to(bound) : this;
     }
 
+    /** Returns true if a key is within all bounds. */
+    boolean contains(final byte[] key) {
+        final byte[] end = end();
+        return Arrays.compareUnsigned(key, lowerBound()) >= 0 && (end.length == 0 || Arrays.compareUnsigned(key, end) < 0);
+    }
+
     /** Returns the tightest inclusive lower bound; empty for none. */
     byte[] lowerBound() {
         final byte[] next = reversed || after.length == 0 ? OPEN : RangeBounds.successor(after);

@@ -67,11 +67,11 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
 
     /**
      * Like {@link #table(String, KeyCodec, Codec)}, with secondary indexes that all writes of the result maintain. A new index is recorded, and built
-     * from the existing rows before this returns, unless it is {@linkplain Index#deferred deferred}. If a recorded index is not among the given
-     * ones, the result refuses writes with an {@link IllegalStateException}.
+     * from the existing rows before this returns, unless it is {@linkplain Index#deferred deferred}. If a complete unique index is not among the
+     * given ones, the result refuses writes with an {@link IllegalStateException}.
      *
      * @throws IllegalArgumentException also if an index is recorded with another definition.
-     * @throws DuplicateKeyException if the rows do not fit a unique index. The indexes that this call added are then dropped again.
+     * @throws DuplicateKeyException if the rows do not fit a new unique index. The indexes that this call added are then dropped again.
      */
     default <K, V> TypedTable<K, V> table(
         final String name, final KeyCodec<K> keys, final Codec<V> values, final List<? extends Index<V, ?>> indexes) {

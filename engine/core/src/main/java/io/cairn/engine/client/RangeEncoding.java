@@ -6,14 +6,28 @@ import java.util.List;
  * How a {@link KeyCodec} encoded the bounds of a range. On keys of another encoding the same bytes would silently select other rows.
  *
  * @param parts the encoding of each part of a bound.
+ * @param indexName the index that made the range, or null if a codec did.
  */
-record RangeEncoding(List<String> parts, Keys keys) {
+record RangeEncoding(List<String> parts, Keys keys, String indexName) {
     /** The encoding of strings and arrays. */
     static final String TEXT = "text";
 
     /** The keys that the bounds fit. Strings and arrays have another encoding inside a tuple than as a whole key. */
     enum Keys {
         ANY, TUPLES, PLAIN
+    }
+
+    RangeEncoding(final List<String> parts, final Keys keys) {
+        this(parts, keys, null);
+    }
+
+    /** Like {@link #requireMatch}, but also refuses the range of an index, whose keys may be encoded like those of the table. */
+    static KeyRange requireOfTable(final KeyRange range, final KeyCodec<?> codec, final String name) {
+        if (range.encoding() != null && range.encoding().indexName() != null) {
+            throw new IllegalArgumentException("table '" + name + "' was given a range of the index '" + range.encoding().indexName() +
+                "', which would select other rows; pass it to the same method of by(index)");
+        }
+        return requireMatch(range, codec, "table", name);
     }
 
     /**

@@ -2,9 +2,14 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.PagedIterator.Part;
+import io.cairn.engine.client.attempt.AttemptTable;
+import org.agrona.collections.MutableBoolean;
+import org.agrona.collections.MutableLong;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,9 +20,8 @@ import java.util.stream.Stream;
  * One {@link Index} of a {@link TypedTable}. Lookups return the table's rows, in the order of their keys in the index and then of their own keys.
  * They throw {@link IllegalStateException} while the index is not complete. Thread-safe, except for the result of {@link #in}.
  *
- * <p>A lookup compares each row with its entry, and so never returns a row that does not match. It can miss a row that was written past the indexes:
- * through a raw table, a batch, or a typed table that was opened while the table had no index. {@link #check} finds those, and
- * {@link #rebuild} adds them.
+ * <p>A lookup returns exactly the matching rows, or throws. That includes rows that were written without the index, such as through a raw table: the
+ * engine notes their keys, and the lookup indexes them first, or filters them if the store takes no writes. A cluster needs feature level 5 for that.
  *
  * @param <K> the type of the table's keys.
  * @param <V> the type of the table's values.
@@ -34,7 +38,7 @@ public final class TableIndex<K, V, I> {
     /**
      * The differences between an index and its table.
      *
-     * @param missing the number of rows whose entry is absent, or has another expiry.
+     * @param missing the number of rows that lookups would miss, or that cannot have an entry, such as duplicates from raw writes.
      * @param stale the number of entries whose row is absent or has another key in the index. They only take space.
      */
     public record Check(long missing, long stale) {
@@ -42,6 +46,14 @@ public final class TableIndex<K, V, I> {
         public boolean isConsistent() {
             return missing == 0 && stale == 0;
         }
+    }
+
+    /**
+     * One page of a lookup.
+     *
+     * @param cursor selects the next page, which may be empty; null if there is none. It is safe in a URL, and holds the keys of a row unencrypted.
+     */
+    public record Page<K, V>(List<Map.Entry<K, V>> rows, String cursor) {
     }
 
     TableIndex(final TypedTable<K, V> table, final IndexCatalog<V> catalog, final Index<V, I> index, final Transaction transaction) {
@@ -61,17 +73,13 @@ public final class TableIndex<K, V, I> {
      * Returns the row with a key of a unique index, or null if there is none.
      *
      * @throws UnsupportedOperationException if the index is not unique.
+     * @throws DuplicateKeyException if a write without the index gave a second row this key. {@link #findAll} returns both.
      */
     public Map.Entry<K, V> get(final I key) {
         if (!index.isUnique()) {
             throw new UnsupportedOperationException(catalog.describe(index.name()) + " is not unique; use findAll");
         }
-        return read(reads -> {
-            final Recorded recorded = maintenance.requireComplete(reads);
-            final byte[] entryKey = recorded.entryKey(index.keys().encode(key), null);
-            final byte[] rowKey = reads.table(catalog.entries()).get(entryKey);
-            return rowKey == null ? null : matchingRow(recorded, entryKey, rowKey, reads.table(table.raw()).get(rowKey));
-        });
+        return read(index.equalTo(key), reader -> reader.get(index.keys().encode(key)));
     }
 
     /** Returns all rows with a key, from one consistent state. */
@@ -83,13 +91,70 @@ public final class TableIndex<K, V, I> {
      * Reads the rows of a range into memory, from one consistent state.
      *
      * @param range a range of the index's keys, from its {@link KeyCodec}, {@link Index#equalTo} or {@link KeyRange#all}. Its limit counts rows.
+     * @throws IllegalArgumentException if the range has {@link KeyRange#after} and the index is not unique. All methods that take a range check this.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
-        RangeEncoding.requireMatch(range, index.keys(), "index", index.name());
-        return read(reads -> {
-            final Recorded recorded = maintenance.requireComplete(reads);
-            return new PagedIterator<>(recorded.entries(range), part -> page(reads, recorded, part)).stream().toList();
-        });
+        requireOwnKeys(range);
+        return read(range, reader -> reader.all().toList());
+    }
+
+    /** Counts the rows of a range in one consistent state. It reads each of them, but keeps none. */
+    public long count(final KeyRange range) {
+        requireOwnKeys(range);
+        return read(range, reader -> reader.all().count());
+    }
+
+    /**
+     * Reads one page of a range, from one consistent state. The page ends at the range's limit, or after about a mebibyte of rows.
+     *
+     * @param cursor null for the first page, and then that of the page before. It stays valid in other processes, and after a rebuild.
+     */
+    public Page<K, V> page(final KeyRange range, final String cursor) {
+        requireOwnKeys(range);
+        final byte[] start = cursor == null ? new byte[0] : decodeCursor(cursor);
+        final int rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
+        final Part<Map.Entry<K, V>> page = read(range, reader -> reader.fullPage(start, rowsMax));
+        return new Page<>(page.elements(), page.lastKey() == null ? null : Base64.getUrlEncoder().withoutPadding().encodeToString(page.lastKey()));
+    }
+
+    private byte[] decodeCursor(final String cursor) {
+        try {
+            final byte[] position = Base64.getUrlDecoder().decode(cursor);
+            KeyParts.readBytes(ByteBuffer.wrap(position));
+            return position;
+        } catch (final IllegalArgumentException | BufferUnderflowException ex) {
+            throw new IllegalArgumentException(catalog.describe(index.name()) + ": the cursor is not that of a page; pass null to start again", ex);
+        }
+    }
+
+    /**
+     * Deletes the table's rows within a range of this index, in the range's order and up to its limit, and returns their number. It works batch by
+     * batch, so it is atomic only {@linkplain #in within a transaction}. After a failure the rest remains, and the call can be repeated.
+     */
+    public long deleteRange(final KeyRange range) {
+        final Iterator<KeyValueTable.Row> found = stream(range).map(row -> new KeyValueTable.Row(table.keys().encode(row.getKey()),
+            table.encode(row.getValue()))).iterator();
+        final MutableLong count = new MutableLong();
+        new BatchSize(IndexReader.ROWS_MAX).writeAll(found, batch -> count.addAndGet(
+            transaction == null ? catalog.store().transaction(own -> deleteMatching(own, batch, range)) : deleteMatching(transaction, batch, range)));
+        return count.get();
+    }
+
+    /** Spares a row that has left the range since it was found. */
+    private long deleteMatching(final Transaction within, final List<KeyValueTable.Row> found, final KeyRange range) {
+        final List<byte[]> keys = found.stream().map(KeyValueTable.Row::key).toList();
+        final List<byte[]> values = within.table(table.raw()).multiGet(keys);
+        final Transaction rows = table.writes().in(within);
+        long count = 0;
+        for (int i = 0; i < keys.size(); i++) {
+            final V value = table.decodeValue(keys.get(i), values.get(i));
+            final byte[] indexKey = value == null ? null : catalog.declared().get(index.name()).keyOf(value);
+            if (indexKey != null && range.contains(indexKey)) {
+                rows.delete(keys.get(i));
+                count++;
+            }
+        }
+        return count;
     }
 
     /**
@@ -97,12 +162,13 @@ public final class TableIndex<K, V, I> {
      * may appear twice or not at all.
      */
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
-        RangeEncoding.requireMatch(range, index.keys(), "index", index.name());
-        final Recorded recorded = read(maintenance::requireComplete);
-        return new PagedIterator<>(recorded.entries(range), part -> read(reads -> {
-            maintenance.requireUnchanged(reads, recorded);
-            return page(reads, recorded, part);
-        })).stream();
+        requireOwnKeys(range);
+        final Recorded recorded = maintenance.recorded();
+        if (!recorded.isComplete()) {
+            throw catalog.incomplete(recorded);
+        }
+        return new PagedIterator<Map.Entry<K, V>>(
+            IndexReader.paging(range), part -> read(range, reader -> reader.fullPage(part.after(), part.limit()))).stream();
     }
 
     /** Returns true if the index has all rows, so that lookups work. */
@@ -112,15 +178,21 @@ public final class TableIndex<K, V, I> {
 
     /**
      * Adds the existing rows to an incomplete index, and returns once it is complete. Writes go on meanwhile. The build continues where an earlier
-     * one was stopped, and several programs may run it at once.
+     * one was stopped, and several programs may run it at once. It also indexes the rows that were written without the index.
      *
      * @throws DuplicateKeyException if the index is unique and two rows have the same key. Change one, and call this again.
      */
     public void build() {
-        maintenance.build();
+        maintenance.build(true);
+        CodecRecord.tryWrite(() -> maintenance.catchUp(true));
     }
 
-    /** Empties the index and {@linkplain #build builds} it again. Until that ends, lookups throw. */
+    /**
+     * Adds missing entries and deletes stale ones, while lookups work and a unique index refuses duplicates. Only an index that was built with
+     * another function is emptied first, and its lookups throw until the end.
+     *
+     * @throws DuplicateKeyException as {@link #build} does.
+     */
     public void rebuild() {
         maintenance.rebuild();
     }
@@ -130,26 +202,45 @@ public final class TableIndex<K, V, I> {
         return maintenance.check();
     }
 
-    private <T> T read(final Function<Transaction, T> body) {
-        return transaction == null ? catalog.store().transaction(body) : body.apply(transaction);
-    }
-
-    private Part<Map.Entry<K, V>> page(final Transaction reads, final Recorded recorded, final KeyRange part) {
-        final List<Transaction.Entry> entries = reads.table(catalog.entries()).scan(part);
-        final List<byte[]> values = reads.table(table.raw()).multiGet(entries.stream().map(Transaction.Entry::value).toList());
-        final List<Map.Entry<K, V>> rows = new ArrayList<>();
-        for (int i = 0; i < entries.size(); i++) {
-            final Map.Entry<K, V> row = matchingRow(recorded, entries.get(i).key(), entries.get(i).value(), values.get(i));
-            if (row != null) {
-                rows.add(row);
-            }
+    private void requireOwnKeys(final KeyRange range) {
+        RangeEncoding.requireMatch(range, index.keys(), "index", index.name());
+        if (!index.isUnique() && range.after().length > 0) {
+            throw new IllegalArgumentException(catalog.describe(index.name()) +
+                " is not unique, so after(key) would skip the other rows with that key; use page(range, cursor), or a range with a bound");
         }
-        return new Part<>(rows, entries.size() < part.limit() ? null : entries.get(entries.size() - 1).key());
     }
 
-    /** Returns null for an entry that a write past the indexes has left behind. */
-    private Map.Entry<K, V> matchingRow(final Recorded recorded, final byte[] entryKey, final byte[] rowKey, final byte[] stored) {
-        final Map.Entry<K, V> row = stored == null ? null : table.entry(rowKey, stored);
-        return row != null && Arrays.equals(entryKey, catalog.entryKey(recorded, rowKey, row.getValue())) ? row : null;
+    /** Runs a lookup, after a catch-up if there are notes. The result is exact either way. */
+    private <T> T read(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        if (transaction != null) {
+            final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
+            catchUpBeside(state);
+            return lookup.apply(new IndexReader<>(table, state, index.name(), range, false));
+        }
+        final Function<Transaction, IndexReader<K, V>> open =
+            own -> new IndexReader<>(table, new IndexEntries<>(catalog, own), index.name(), range, true);
+        final MutableBoolean isBehind = new MutableBoolean();
+        final T result = catalog.store().transaction(open.andThen(reader -> {
+            isBehind.set(reader.isBehind());
+            return isBehind.get() ? null : lookup.apply(reader);
+        }));
+        if (!isBehind.get()) {
+            return result;
+        }
+        maintenance.tryCatchUp();
+        return catalog.store().transaction(open.andThen(lookup));
+    }
+
+    /** Catches up once in an attempt, before it reads the notes, because it would conflict with their removal. */
+    private void catchUpBeside(final IndexEntries<V> state) {
+        if (state.rows() instanceof AttemptTable attempt) {
+            final MutableBoolean isDone = attempt.attachment(maintenance, MutableBoolean.class, MutableBoolean::new);
+            if (!isDone.get() && catalog.notes().isBehind(catalog.requireComplete(transaction, index.name()))) {
+                Transactions.runBeside(state.rows(), maintenance::tryCatchUp);
+            }
+            isDone.set(true);
+        } else if (Transactions.tryRun(table.raw(), catalog::read)) {
+            maintenance.tryCatchUp();
+        }
     }
 }

@@ -22,7 +22,7 @@ import java.util.stream.StreamSupport;
  * batches, use {@link #raw()} with the codecs.
  *
  * <p>If the table has {@linkplain Index indexes}, each write is a transaction that also changes them. Inside another transaction, use {@link #in}.
- * Writes through {@link #raw()}, or through a table from the constructor, bypass the indexes.
+ * Writes through {@link #raw()}, or through a table from the constructor, are indexed by the next lookup, and are not checked for uniqueness.
  *
  * <p>If a stored key or value cannot be decoded, an {@link IllegalArgumentException} names the table and the key. An exception of another type from a
  * codec without a name is thrown as it is, with that one as a suppressed exception.
@@ -121,7 +121,8 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     }
 
     /**
-     * Sets a key, without an expiry, if its stored bytes equal the encoding of the expected value. Returns true if the key was set.
+     * Sets a key, without an expiry, if its value has the same encoding as the expected one. A value that is stored in an older format is
+     * decoded and encoded again for that. Returns true if the key was set.
      *
      * @param expected null if the key must be absent.
      */
@@ -131,7 +132,27 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
     /** Like {@link #compareAndSet(Object, Object, Object)}, with a time to live. */
     public boolean compareAndSet(final K key, final V expected, final V value, final Duration timeToLive) {
-        return writes().compareAndSet(keys.encode(key), expected == null ? null : encode(expected), encode(value), timeToLive);
+        final byte[] keyBytes = keys.encode(key);
+        final byte[] expectedBytes = expected == null ? null : encode(expected);
+        final byte[] wanted = encode(value);
+        byte[] stored = expectedBytes;
+        // Beyond the second, an attempt is made only if another writer has succeeded meanwhile.
+        while (!writes().compareAndSet(keyBytes, stored, wanted, timeToLive)) {
+            stored = expected == null ? null : raw.get(keyBytes);
+            if (stored == null || !isEncodedAs(stored, expectedBytes)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** It does not use {@code equals}, which may compare only an id, and would then lose updates. */
+    private boolean isEncodedAs(final byte[] stored, final byte[] expected) {
+        try {
+            return Arrays.equals(encode(values.decode(stored.clone())), expected);
+        } catch (final RuntimeException undecodable) {
+            return false;
+        }
     }
 
     /**
@@ -281,12 +302,13 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     }
 
     /**
-     * Empties all recorded indexes and marks them incomplete, whether or not this table was opened with them. Call it around writes that bypass them.
-     * Lookups then throw until {@link TableIndex#build()}, or the next open with the indexes, has built them.
+     * Protects lookups from writes that bypass the indexes. It does nothing if the engine notes such writes, as it does from feature level 5 on.
+     * Otherwise it empties all recorded indexes, whether or not this table was opened with them. Lookups then throw until {@link TableIndex#build()},
+     * or the next open with the indexes, has built them.
      */
     public void invalidateIndexes() {
         final IndexCatalog<V> recorded = IndexCatalog.find(this);
-        if (recorded != null) {
+        if (recorded != null && !NoteLists.isConfirmed(recorded.notes().setting())) {
             recorded.change(IndexRecord::emptied);
         }
     }
@@ -369,7 +391,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     }
 
     private KeyRange requireMatchingKeys(final KeyRange range) {
-        return RangeEncoding.requireMatch(range, keys, "table", raw.name());
+        return RangeEncoding.requireOfTable(range, keys, raw.name());
     }
 
     byte[] encode(final V value) {

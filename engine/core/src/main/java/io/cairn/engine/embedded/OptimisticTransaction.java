@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.DuplicateKeyException;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
@@ -14,6 +15,7 @@ import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.CloseHelper;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,6 +36,8 @@ import java.util.function.ToIntFunction;
 final class OptimisticTransaction {
     /** The attempt whose body is running on this thread. */
     private static final ThreadLocal<OptimisticTransaction> CURRENT = new ThreadLocal<>();
+    /** A read on the caller's thread has no reply that would bound its bytes, so it takes this many keys. */
+    private static final int LOCAL_KEYS_MAX = 16;
 
     private final EmbeddedTable defaultTable;
     /** Null if the attempt reads the live state. */
@@ -45,6 +49,11 @@ final class OptimisticTransaction {
     private final Set<Long> leaseIds = new LinkedHashSet<>();
     /** The enclosing attempt on this thread, or null. */
     private final OptimisticTransaction outer = CURRENT.get();
+    private final KeyQueues.Locker locker;
+    private final List<Runnable> beforeCommit = new ArrayList<>();
+    private final boolean defersDuplicates;
+    /** True once a write has met a duplicate that it would have deferred if this attempt did that. */
+    private boolean hasRefusedToDefer;
     /** Null until the body writes past its transaction. */
     private OutsideWrites outsideWrites;
     private boolean hasInconsistentReads;
@@ -52,7 +61,9 @@ final class OptimisticTransaction {
     private long commitIndex = -1;
 
     /** @param pinned the version to read, which is closed when the body ends; null to read the live state. */
-    OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned) {
+    OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned, final KeyQueues.Locker locker, final boolean defersDuplicates) {
+        this.locker = locker;
+        this.defersDuplicates = defersDuplicates;
         this.defaultTable = defaultTable;
         this.pinned = pinned;
     }
@@ -109,7 +120,9 @@ final class OptimisticTransaction {
     <T> T run(final Function<Transaction, T> body) {
         try {
             CURRENT.set(this);
-            return body.apply(table(defaultTable));
+            final T result = body.apply(table(defaultTable));
+            beforeCommit.forEach(Runnable::run);
+            return result;
         } finally {
             isEnded = true;
             CURRENT.set(outer);
@@ -143,6 +156,30 @@ final class OptimisticTransaction {
         leaseIds.add(leaseId);
     }
 
+    void beforeCommit(final Runnable task) {
+        beforeCommit.add(task);
+    }
+
+    boolean defersDuplicates() {
+        hasRefusedToDefer = !defersDuplicates;
+        return defersDuplicates;
+    }
+
+    /** Returns true if the body ended with a duplicate that its later writes might have resolved. */
+    boolean mayResolve(final Throwable thrown) {
+        return hasRefusedToDefer && thrown instanceof DuplicateKeyException;
+    }
+
+    void yieldKeys() {
+        locker.close();
+    }
+
+    /** Reads that are forgotten cannot be validated, just like those that contradict each other. */
+    void forgetReads() {
+        tables.values().forEach(TransactionTable::clearReads);
+        hasInconsistentReads = true;
+    }
+
     void checkActive() {
         if (isEnded) {
             throw new IllegalStateException("the transaction is over: use it only inside its body");
@@ -163,6 +200,14 @@ final class OptimisticTransaction {
             }
             return List.of();
         }
+    }
+
+    /** Like {@link #rows}, for so many leading keys that their values are of bounded size. */
+    List<Row> leadingRows(final EmbeddedTable table, final List<byte[]> keys) {
+        if (pinned != null) {
+            return LeadingRows.read(pinned, table.id(), keys);
+        }
+        return readSpan.isLocal() ? rows(table, keys.subList(0, Math.min(keys.size(), LOCAL_KEYS_MAX))) : LeadingRows.read(table, keys, readSpan);
     }
 
     /** Notes the outcome of this attempt's batch, and returns true if it was applied. */
@@ -225,7 +270,18 @@ final class OptimisticTransaction {
                 " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
         }
         leaseIds.forEach(batch::ifLeaseAlive);
-        tables.values().forEach(table -> table.addWrites(batch));
+        // The keys of a lease are removed in the order of their writes, and a row must not outlast its index entries.
+        TransactionTable indexes = null;
+        for (final TransactionTable table : tables.values()) {
+            if (table.holdsIndexes()) {
+                indexes = table;
+            } else {
+                table.addWrites(batch);
+            }
+        }
+        if (indexes != null) {
+            indexes.addWrites(batch);
+        }
         return batch;
     }
 

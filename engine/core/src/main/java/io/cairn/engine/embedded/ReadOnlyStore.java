@@ -164,6 +164,11 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
         }
 
         @Override
+        public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
+            throw readOnlyError();
+        }
+
+        @Override
         public void delete(final byte[] key) {
             throw readOnlyError();
         }

@@ -28,6 +28,11 @@ final class ReadSpan {
         }
     }
 
+    /** Returns true if the first read ran on the caller's thread. */
+    boolean isLocal() {
+        return !isEmpty && firstTimeMs != TIME_OF_ENTRY;
+    }
+
     /** Returns true if all reads saw one version. Always true after a single read, which is atomic. */
     boolean isOneVersion() {
         return isOneVersion;

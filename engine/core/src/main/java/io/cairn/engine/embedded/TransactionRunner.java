@@ -38,6 +38,8 @@ final class TransactionRunner {
     private int conflicts;
     private int versionsLost;
     private boolean canPin = true;
+    /** True once a duplicate has escaped the body. Later attempts check unique indexes at their end, so that rows can swap their keys. */
+    private boolean defersDuplicates;
 
     private enum NextStep { LIVE, PINNED, DONE }
 
@@ -57,7 +59,7 @@ final class TransactionRunner {
     private <T> T run(final Function<Transaction, T> body) {
         NextStep next = NextStep.LIVE;
         for (int count = 0; count < ATTEMPTS_MAX; count++) {
-            final OptimisticTransaction attempt = new OptimisticTransaction(store, next == NextStep.PINNED ? pin() : null);
+            final OptimisticTransaction attempt = new OptimisticTransaction(store, next == NextStep.PINNED ? pin() : null, locker, defersDuplicates);
             final T result;
             final WriteBatch batch;
             try {
@@ -70,6 +72,10 @@ final class TransactionRunner {
                         throw unrepeatableError(attempt, thrown);
                     }
                     throw thrown;
+                }
+                if (attempt.mayResolve(thrown)) {
+                    defersDuplicates = true;
+                    continue;
                 }
                 if (!hasLostVersion(attempt) && !mayStemFromInconsistentReads(attempt, thrown)) {
                     throw thrown;

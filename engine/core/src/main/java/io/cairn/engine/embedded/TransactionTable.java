@@ -7,12 +7,16 @@ import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
+import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -20,11 +24,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
 
 /** The read set and write set of one transaction attempt on one table. */
-final class TransactionTable implements Transaction {
+final class TransactionTable implements Transaction, AttemptTable {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final OptimisticTransaction transaction;
@@ -35,6 +40,9 @@ final class TransactionTable implements Transaction {
     private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
     private final List<ScannedRange> scans = new ArrayList<>();
     private final NavigableMap<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+    /** Both are null until they are first asked for, which only the indexes of this table do. */
+    private Set<byte[]> unindexedKeys;
+    private Map<Object, Object> attachments;
 
     /** A buffered write. A null value is a delete. A put has a time to live, a preserved expiry, or neither. */
     private record Write(byte[] value, Duration timeToLive, long expiryMs) {
@@ -42,6 +50,10 @@ final class TransactionTable implements Transaction {
 
     /** A scanned range and its row count, for detecting phantoms: if the rows read and the count are unchanged, no key was inserted. */
     private record ScannedRange(KeyBounds requested, KeyBounds covered, int rowCount) {
+        boolean isSameCondition(final ScannedRange other) {
+            return rowCount == other.rowCount && Arrays.equals(covered.low(), other.covered.low()) &&
+                Arrays.equals(covered.high(), other.covered.high());
+        }
     }
 
     TransactionTable(final OptimisticTransaction transaction, final EmbeddedTable table) {
@@ -111,15 +123,14 @@ final class TransactionTable implements Transaction {
         final List<Row> stored = fetch(range, fetchMax);
         final byte[] last = stored.size() == fetchMax ? stored.get(fetchMax - 1).key() : null;
         final KeyBounds covered = last == null ? asked : range.isReversed() ? asked.from(last) : asked.to(RangeBounds.successor(last));
-        scans.add(new ScannedRange(asked, covered.shortened(), stored.size()));
+        final ScannedRange scanned = new ScannedRange(asked, covered.shortened(), stored.size());
+        if (scans.size() > Limits.BATCH_RANGES_MAX || scans.stream().noneMatch(scanned::isSameCondition)) {
+            scans.add(scanned);
+        }
 
         final NavigableMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);
         for (final Row row : stored) {
-            if (!reads.containsKey(row.key())) {
-                reads.put(row.key(), row);
-            } else if (!Arrays.equals(valueOf(reads.get(row.key())), row.value())) {
-                transaction.onInconsistentRead();
-            }
+            onRead(row.key(), row);
             merged.put(row.key(), row.value());
         }
         writes.forEach((key, write) -> {
@@ -132,6 +143,14 @@ final class TransactionTable implements Transaction {
             .limit(rowsMax)
             .map(row -> new Entry(row.getKey().clone(), row.getValue().clone()))
             .toList();
+    }
+
+    private void onRead(final byte[] key, final Row row) {
+        if (!reads.containsKey(key)) {
+            reads.put(key, row);
+        } else if (!Arrays.equals(valueOf(reads.get(key)), valueOf(row))) {
+            transaction.onInconsistentRead();
+        }
     }
 
     private List<Row> fetch(final KeyRange range, final int rowsMax) {
@@ -149,7 +168,7 @@ final class TransactionTable implements Transaction {
 
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        writes.put(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
+        write(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
     }
 
     @Override
@@ -165,7 +184,7 @@ final class TransactionTable implements Transaction {
             throw new IllegalArgumentException("the source of the expiry belongs to another transaction; get it with table(...) of this one");
         }
         final Write current = sourceTable.visibleRow(copy(sourceKey, "sourceKey"));
-        writes.put(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
+        write(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
     }
 
     @Override
@@ -181,12 +200,109 @@ final class TransactionTable implements Transaction {
     @Override
     public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
         transaction.requireLease(leaseId);
-        writes.put(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
+        write(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
     }
 
     @Override
     public void delete(final byte[] key) {
-        writes.put(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
+        write(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
+    }
+
+    private void write(final byte[] key, final Write write) {
+        writes.put(key, write);
+        if (unindexedKeys != null) {
+            trackUnindexed(key, write);
+        }
+    }
+
+    private void trackUnindexed(final byte[] key, final Write write) {
+        if (write.value() == null) {
+            unindexedKeys.remove(key);
+        } else {
+            unindexedKeys.add(key);
+        }
+    }
+
+    @Override
+    public Set<byte[]> unindexedKeys() {
+        if (unindexedKeys == null) {
+            unindexedKeys = new TreeSet<>(Arrays::compareUnsigned);
+            writes.forEach(this::trackUnindexed);
+        }
+        return unindexedKeys;
+    }
+
+    @Override
+    public List<Map.Entry<byte[], byte[]>> peek(final byte[] from, final byte[] to, final int rowsMax) {
+        transaction.checkActive();
+        final Page page = transaction.page(table, KeyRange.between(from, to).atMost(rowsMax + 1));
+        final boolean hasFirst = !page.rows().isEmpty() && Arrays.equals(page.rows().get(0).key(), from);
+        onRead(from, hasFirst ? page.rows().get(0) : null);
+        final List<Map.Entry<byte[], byte[]>> rows = new ArrayList<>();
+        page.rows().forEach(row -> rows.add(Map.entry(row.key(), row.value())));
+        return page.hasMore() || rows.size() > rowsMax ? null : rows;
+    }
+
+    @Override
+    public int readAhead(final List<byte[]> keys) {
+        final List<Row> rows = keys.size() > 1 ? transaction.leadingRows(table, keys) : List.of();
+        for (int i = 0; i < rows.size(); i++) {
+            onRead(keys.get(i).clone(), rows.get(i));
+        }
+        return Math.max(1, rows.size());
+    }
+
+    @Override
+    public void assumeAbsent(final byte[] key) {
+        onRead(key, null);
+    }
+
+    @Override
+    public void forgetReads() {
+        transaction.forgetReads();
+    }
+
+    void clearReads() {
+        reads.clear();
+        expiriesRead.clear();
+        scans.clear();
+    }
+
+    @Override
+    public <T> T attachment(final Object owner, final Class<T> type, final Supplier<T> factory) {
+        if (attachments == null) {
+            attachments = new HashMap<>();
+        }
+        return type.cast(attachments.computeIfAbsent(owner, absent -> factory.get()));
+    }
+
+    @Override
+    public void beforeCommit(final Runnable task) {
+        transaction.beforeCommit(task);
+    }
+
+    @Override
+    public boolean defersDuplicates() {
+        return transaction.defersDuplicates();
+    }
+
+    @Override
+    public <T> T detached(final Supplier<T> task) {
+        final OptimisticTransaction running = OptimisticTransaction.suspend();
+        try {
+            return task.get();
+        } finally {
+            OptimisticTransaction.resume(running);
+        }
+    }
+
+    @Override
+    public void yieldKeys() {
+        transaction.yieldKeys();
+    }
+
+    boolean holdsIndexes() {
+        return IndexKeys.TABLE_NAME.equals(table.name());
     }
 
     private byte[] copy(final byte[] bytes, final String name) {

@@ -17,9 +17,11 @@ public final class FeatureLevel {
     public static final int COMPRESSED_SNAPSHOTS = 3;
     /** From this feature level on, the key-value machine accepts the commands and the condition of leases. */
     public static final int LEASES = 4;
+    /** From this feature level on, the key-value machine notes the writes that bypass secondary indexes. */
+    public static final int INDEX_NOTES = 5;
 
     /** The highest feature level that this program supports. */
-    public static final int CURRENT = 4;
+    public static final int CURRENT = INDEX_NOTES;
 
     private FeatureLevel() {
     }

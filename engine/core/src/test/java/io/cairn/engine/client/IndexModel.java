@@ -1,5 +1,14 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.wal.io.SimulatedStorageIo;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -7,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.SplittableRandom;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A table of users with two indexes, and the comparison of those with a sorted map. */
 final class IndexModel {
@@ -33,10 +43,38 @@ final class IndexModel {
         return store.table("users", KeyCodec.LONG, USERS, List.of(EMAIL, AGE));
     }
 
+    static <K, V> List<Map.Entry<K, V>> allPages(final TableIndex<K, V, ?> index, final KeyRange range) {
+        final List<Map.Entry<K, V>> rows = new ArrayList<>();
+        String cursor = null;
+        do {
+            final TableIndex.Page<K, V> page = index.page(range, cursor);
+            assertTrue(range.limit() == KeyRange.UNLIMITED || page.rows().size() <= range.limit());
+            rows.addAll(page.rows());
+            cursor = page.cursor();
+        } while (cursor != null);
+        return rows;
+    }
+
+    static void importRows(final KeyValueStore store, final NavigableMap<Long, User> rows) {
+        final ByteArrayOutputStream file = new ByteArrayOutputStream();
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1); HandDrivenCluster source = new HandDrivenCluster(Path.of("/source"), 1, 1)) {
+            source.disk(0, disk);
+            try (KeyValueStore other = source.launchAlone(0).keyValueStore()) {
+                other.table("users", KeyCodec.LONG, USERS).putAll(rows);
+                other.exportTo(file);
+            }
+            store.importFrom(new ByteArrayInputStream(file.toByteArray()), true);
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
+    }
+
     static void assertMatches(final NavigableMap<Long, User> model, final TypedTable<Long, User> users) {
         assertEquals(List.copyOf(model.entrySet()), users.scan(KeyRange.all()));
         final List<Map.Entry<Long, User>> byAge = model.entrySet().stream().sorted(Comparator.comparing(row -> row.getValue().age())).toList();
         assertEquals(byAge, users.by(AGE).scan(KeyRange.all()));
+        assertEquals(byAge, allPages(users.by(AGE), KeyRange.all().atMost(1 + byAge.size() / 10)));
+        assertEquals(byAge.size(), users.by(AGE).count(KeyRange.all()));
         assertEquals(byAge.stream().filter(row -> row.getValue().age() >= 0 && row.getValue().age() < 3).limit(20).toList(),
             users.by(AGE).stream(KeyCodec.INT.between(0, 3).atMost(20)).toList());
         assertEquals(byAge.stream().filter(row -> row.getValue().age() == 0).toList(), users.by(AGE).findAll(0));

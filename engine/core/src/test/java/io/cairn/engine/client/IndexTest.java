@@ -32,6 +32,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Declaring, building, bypassing and dropping indexes. */
 final class IndexTest {
+    /** The record, and the headers of the table's notes and of those of two indexes. */
+    private static final int ROWS_WITHOUT_ENTRIES = 4;
     private static final User ADA = new User("ada", 36);
     private static final User BOB = new User("bob", 36);
 
@@ -64,7 +66,7 @@ final class IndexTest {
     }
 
     @Test
-    void shouldRefuseWritesOfATableThatLacksARecordedIndex() {
+    void shouldRefuseWritesOfATableThatLacksAUniqueIndex() {
         final TypedTable<Long, User> earlier = cairn.table("users", LONG, USERS, List.of(AGE));
         final long index = IndexModel.open(cairn).put(1L, ADA);
         assertEquals(index + 1, cairn.put(new byte[1], new byte[1]));
@@ -134,7 +136,8 @@ final class IndexTest {
         earlier.put(1L, new User("eve", 36));
         assertNull(users.by(EMAIL).get("ada"));
         assertEquals(List.of(Map.entry(2L, BOB)), users.by(EMAIL).scan(KeyRange.all().atMost(1)));
-        assertEquals(new TableIndex.Check(1, 1), users.by(EMAIL).check());
+        assertEquals(1L, users.by(EMAIL).get("eve").getKey());
+        assertEquals(new TableIndex.Check(0, 1), users.by(EMAIL).check());
         users.put(3L, ADA);
         users.raw().put(LONG.encode(4L), new byte[] {-1});
         assertTrue(users.delete(4L));
@@ -152,7 +155,7 @@ final class IndexTest {
         model.subMap(10L, 1_110L).clear();
         IndexModel.assertMatches(model, users);
         assertEquals(400, users.deleteRange(KeyRange.all().reversed()));
-        assertEquals(1, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+        assertEquals(ROWS_WITHOUT_ENTRIES, cairn.table(KeyValueStore.INDEXES_TABLE).count());
     }
 
     @Test
@@ -177,7 +180,7 @@ final class IndexTest {
         assertEquals(List.of(), plain().indexNames());
         plain().put(2L, BOB);
         IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), IndexModel.open(cairn));
-        assertEquals(3, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+        assertEquals(ROWS_WITHOUT_ENTRIES + 2, cairn.table(KeyValueStore.INDEXES_TABLE).count());
     }
 
     /** An older release exports the indexes like any table, and the import gives their table's id to another. */
@@ -192,12 +195,12 @@ final class IndexTest {
             copy.createTable(KeyValueStore.INDEXES_TABLE).putAll(cairn.table(KeyValueStore.INDEXES_TABLE).scan(KeyRange.all()));
             assertEquals(List.of(), others.indexNames());
             IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), copy.table("others", LONG, USERS, List.of(EMAIL, AGE)));
-            assertEquals(3, copy.table(KeyValueStore.INDEXES_TABLE).count());
+            assertEquals(ROWS_WITHOUT_ENTRIES + 2, copy.table(KeyValueStore.INDEXES_TABLE).count());
         }
     }
 
     @Test
-    void shouldBuildTheIndexesOfATableAgainAfterAnImportIntoIt() throws IOException {
+    void shouldKeepTheIndexesOfATableThroughAnImportIntoIt() throws IOException {
         final TreeMap<Long, User> model = users(20);
         IndexModel.open(cairn).putAll(model);
         final ByteArrayOutputStream export = new ByteArrayOutputStream();
@@ -205,11 +208,10 @@ final class IndexTest {
         try (Cairn copy = Cairn.temporary()) {
             final TypedTable<Long, User> before = IndexModel.open(copy);
             assertThrows(IOException.class, () -> copy.importFrom(new ByteArrayInputStream(export.toByteArray(), 0, export.size() - 100), false));
-            assertFalse(before.by(AGE).isComplete());
-            IndexModel.open(copy);
+            assertEquals(before.count(), before.by(AGE).count(KeyRange.all()));
             copy.importFrom(new ByteArrayInputStream(export.toByteArray()), true);
-            assertThrows(IllegalStateException.class, () -> before.by(EMAIL).get("user7"));
-            IndexModel.assertMatches(model, IndexModel.open(copy));
+            assertThrows(DuplicateKeyException.class, () -> before.put(99L, model.get(19L)));
+            IndexModel.assertMatches(model, before);
         }
     }
 

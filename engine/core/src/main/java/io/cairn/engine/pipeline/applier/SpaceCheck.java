@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.link.SpaceLedger;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.PageCache;
@@ -51,6 +52,9 @@ final class SpaceCheck {
         changedBytes = cache.changedBytes(arena);
         ledger.livePages = arena.livePages();
         ledger.isCensusCurrent = false;
+        if (state.machine() instanceof KeyValueStateMachine keyValue) {
+            ledger.mayNote = keyValue::mayNote;
+        }
         endPause();
     }
 

@@ -22,7 +22,7 @@ public final class EntryCost {
     public EntryCost(final SpaceLedger ledger, final NodeState state) {
         this.ledger = ledger;
         pageSize = state.tables().arena().pageSize();
-        bound = new DirtyPageBound(pageSize);
+        bound = new DirtyPageBound(pageSize, tableId -> ledger.mayNote.test(tableId));
         isKeyValue = state.machine() instanceof KeyValueStateMachine;
     }
 

@@ -3,6 +3,8 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.census.TreeCensus;
 
+import java.util.function.IntPredicate;
+
 /**
  * The account of disk space that the Snapshotter, the Sequencer and the Applier share. It upholds one invariant: the free space covers the next
  * snapshot and one step of cleaning.
@@ -68,6 +70,8 @@ public final class SpaceLedger {
     /** The pages of the state, and its {@code timerPagesBound}. Writer: Applier. */
     public volatile long livePages;
     public volatile long timerPages;
+    /** The tables of the state in which a put may also write a note for secondary indexes. Writer: Applier. */
+    public volatile IntPredicate mayNote = tableId -> false;
 
     /** The dirty bytes and the page cache's changed bytes when the last snapshot was captured. Writer: Applier, before it hands over the state. */
     public volatile long capturedDirtyBytes;

@@ -1,0 +1,234 @@
+package io.cairn.engine.client;
+
+import io.cairn.engine.client.IndexRecord.Recorded;
+import io.cairn.engine.client.PagedIterator.Part;
+import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.fsm.key.IndexKeys;
+import io.cairn.fsm.key.RangeBounds;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * One lookup of a range of an index, within one transaction. It merges the entries with the noted rows, and tests each row with the function. Rows
+ * are ordered by <i>position</i>: the escaped key in the index, and then the row's own key. A position outlasts a rebuild, and so serves as a cursor.
+ */
+final class IndexReader<K, V> {
+    /** An entry has at most 64 KiB, so this also bounds the bytes of a page of entries. */
+    static final int ROWS_MAX = 256;
+
+    private static final int RETAINED_BYTES_MAX = 8 << 20;
+    /** About what a transaction keeps on the heap for a row and its entry, beside their bytes. */
+    private static final int ROW_OVERHEAD_BYTES = 256;
+
+    private final TypedTable<K, V> table;
+    private final IndexCatalog<V> catalog;
+    private final IndexEntries<V> state;
+    private final Recorded index;
+    private final KeyRange range;
+    private final boolean isOwnTransaction;
+    /** The first page of the table's list and of the index's, each with its header. */
+    private final List<Transaction.Entry> tableNotes;
+    private final List<Transaction.Entry> indexNotes;
+    /** The keys of the noted rows within the range, by position in the range's direction; null until they are needed. */
+    private NavigableMap<byte[], byte[]> noted;
+    /** What the transaction has read for this lookup since it last forgot its reads. */
+    private long retainedBytes;
+    /** The keys and values of all rows that have matched. */
+    private long foundBytes;
+
+    /** @param isOwnTransaction true if the transaction does nothing else, and so need not keep what it has read. */
+    IndexReader(final TypedTable<K, V> table, final IndexEntries<V> state, final String name, final KeyRange range, final boolean isOwnTransaction) {
+        this.table = table;
+        this.state = state;
+        this.range = range;
+        this.isOwnTransaction = isOwnTransaction;
+        catalog = state.catalog();
+        // The record lies just before the table's list, so one query reads both.
+        tableNotes = scanNotes(IndexRecord.key(table.raw().id()), catalog.notes().tableHeader());
+        index = catalog.requireComplete(state.entries(), name);
+        indexNotes = scanNotes(index.notesHeader(), index.notesHeader());
+    }
+
+    private List<Transaction.Entry> scanNotes(final byte[] from, final byte[] header) {
+        return state.entries().scan(KeyRange.all().to(RangeBounds.prefixEnd(header)).above(from, true).atMost(ROWS_MAX));
+    }
+
+    /** Returns true if a catch-up has work to do. */
+    boolean isBehind() {
+        return !isVerified() || Stream.concat(tableNotes.stream(), indexNotes.stream()).anyMatch(IndexReader::isNote);
+    }
+
+    private static boolean isNote(final Transaction.Entry row) {
+        return row.key().length > IndexKeys.HEADER_BYTES;
+    }
+
+    private boolean isVerified() {
+        return NoteLists.isVerified(headerValue(indexNotes), headerValue(tableNotes));
+    }
+
+    private static byte[] headerValue(final List<Transaction.Entry> page) {
+        return page.stream().filter(row -> row.key().length == IndexKeys.HEADER_BYTES).findFirst().map(Transaction.Entry::value).orElse(null);
+    }
+
+    /** Returns the row with a key of a unique index, or null. The range must be that of the key. */
+    Map.Entry<K, V> get(final byte[] indexKey) {
+        final NavigableMap<byte[], byte[]> candidates = new TreeMap<>(noted());
+        final byte[] entry = index.entryKey(indexKey, null);
+        final byte[] owner = state.entries().get(entry);
+        if (owner != null) {
+            candidates.put(position(entry, owner), owner);
+        }
+        Map.Entry<K, V> found = null;
+        for (final Map.Entry<byte[], byte[]> candidate : candidates.entrySet()) {
+            final Map.Entry<K, V> row = rowAt(candidate.getKey(), candidate.getValue(), state.rows().get(candidate.getValue()));
+            if (row != null) {
+                if (found != null) {
+                    throw catalog.duplicate(index, table.keys().encode(found.getKey()), candidate.getValue(), "have");
+                }
+                found = row;
+            }
+        }
+        return found;
+    }
+
+    /** Returns a range that only counts rows and carries a position, for {@link PagedIterator} to pass to {@link #page}. */
+    static KeyRange paging(final KeyRange range) {
+        return KeyRange.all().withLimit(range.limit());
+    }
+
+    Stream<Map.Entry<K, V>> all() {
+        return new PagedIterator<>(paging(range), part -> page(part.after(), part.limit())).stream();
+    }
+
+    /** Like {@link #page}, but goes on until it has the number of rows, about a mebibyte of them, or the end of the range. */
+    Part<Map.Entry<K, V>> fullPage(final byte[] after, final int limit) {
+        final List<Map.Entry<K, V>> rows = new ArrayList<>();
+        byte[] position = after;
+        while (position != null && rows.size() < limit && foundBytes < Transactions.PAGE_BYTES) {
+            final Part<Map.Entry<K, V>> part = page(position, limit - rows.size());
+            rows.addAll(part.elements());
+            position = part.lastKey();
+        }
+        return new Part<>(List.copyOf(rows), position);
+    }
+
+    /**
+     * Reads rows up to a number and a bounded size. It may find none although more follow.
+     *
+     * @param after the position after which to start; empty for the start of the range.
+     */
+    private Part<Map.Entry<K, V>> page(final byte[] after, final int limit) {
+        final int rowsMax = Math.min(limit, ROWS_MAX);
+        final NavigableMap<byte[], byte[]> merged = new TreeMap<>(noted().comparator());
+        (after.length == 0 ? noted : noted.tailMap(after, false)).entrySet().stream().limit(rowsMax)
+            .forEach(row -> merged.put(row.getKey(), row.getValue()));
+        // The scan includes the entry at the position, which in a unique index may belong to a later row.
+        for (final Transaction.Entry entry : state.entries().scan(entriesFrom(after).atMost(after.length == 0 ? rowsMax : rowsMax + 1))) {
+            merged.put(position(entry.key(), entry.value()), entry.value());
+        }
+        // Each source gave its first rowsMax positions, or all that it has, so the first rowsMax of both have no gap.
+        final List<byte[]> positions = (after.length == 0 ? merged : merged.tailMap(after, false)).keySet().stream().limit(rowsMax).toList();
+        final List<byte[]> keys = positions.stream().map(merged::get).toList();
+        final List<byte[]> values = readValues(keys);
+        final List<Map.Entry<K, V>> rows =
+            IntStream.range(0, values.size()).mapToObj(i -> rowAt(positions.get(i), keys.get(i), values.get(i))).filter(Objects::nonNull).toList();
+        final boolean isLast = positions.size() < rowsMax && values.size() == positions.size();
+        return new Part<>(rows, isLast ? null : positions.get(values.size() - 1));
+    }
+
+    private KeyRange entriesFrom(final byte[] position) {
+        final KeyRange entries = index.entries(range);
+        if (position.length == 0) {
+            return entries;
+        }
+        final ByteBuffer parts = ByteBuffer.wrap(position);
+        final byte[] entry = index.entryKey(KeyParts.readBytes(parts), Arrays.copyOfRange(position, parts.position(), position.length));
+        return range.isReversed() ? entries.below(entry, true) : entries.above(entry, true);
+    }
+
+    private byte[] position(final byte[] entry, final byte[] key) {
+        final int length = entry.length - Recorded.PREFIX_BYTES;
+        final int keyLength = index.isUnique() ? key.length : 0;
+        return ByteBuffer.allocate(length + keyLength).put(entry, Recorded.PREFIX_BYTES, length).put(key, 0, keyLength).array();
+    }
+
+    /** Returns null unless the row exists and has this position. */
+    private Map.Entry<K, V> rowAt(final byte[] position, final byte[] key, final byte[] stored) {
+        final Map.Entry<K, V> row = stored == null ? null : table.entry(key, stored);
+        final byte[] indexKey = row == null ? null : indexKey(key, row.getValue());
+        if (indexKey == null || !Arrays.equals(position, position(index.entryKey(indexKey, key), key))) {
+            return null;
+        }
+        foundBytes += key.length + stored.length;
+        return row;
+    }
+
+    private byte[] indexKey(final byte[] key, final V value) {
+        try {
+            return value == null ? null : catalog.declared().get(index.name()).keyOf(value);
+        } catch (final RuntimeException ex) {
+            throw new IllegalStateException(
+                catalog.describe(index.name()) + ": its function fails for the row " + catalog.describeRow(key) + "; change or delete that row", ex);
+        }
+    }
+
+    /** Throws unless each row without an entry is known to have a note. */
+    private NavigableMap<byte[], byte[]> noted() {
+        if (noted == null) {
+            catalog.findings().requireNoMismatch(index);
+            if (!isVerified() && !catalog.findings().wasCompared(index, headerValue(tableNotes))) {
+                throw new IllegalStateException(catalog.describe(index.name()) +
+                    " may lack rows that were written before an upgrade; open the table with it on a store that takes writes");
+            }
+            final Comparator<byte[]> ascending = Arrays::compareUnsigned;
+            noted = new TreeMap<>(range.isReversed() ? ascending.reversed() : ascending);
+            filterList(tableNotes, catalog.notes().tableHeader());
+            filterList(indexNotes, index.notesHeader());
+            filter(List.copyOf(state.rawKeys()));
+        }
+        return noted;
+    }
+
+    private void filterList(final List<Transaction.Entry> firstPage, final byte[] header) {
+        List<Transaction.Entry> page = firstPage;
+        while (!page.isEmpty()) {
+            filter(page.stream().filter(IndexReader::isNote).flatMap(note -> state.rowKeysOf(note.key()).stream()).toList());
+            page = page.size() < ROWS_MAX ? List.of() : scanNotes(RangeBounds.successor(page.get(ROWS_MAX - 1).key()), header);
+        }
+    }
+
+    private void filter(final List<byte[]> keys) {
+        int next = 0;
+        while (next < keys.size()) {
+            for (final byte[] stored : readValues(keys.subList(next, keys.size()))) {
+                final byte[] key = keys.get(next++);
+                final byte[] indexKey = indexKey(key, table.decodeValue(key, stored));
+                if (indexKey != null && range.contains(indexKey)) {
+                    noted.put(position(index.entryKey(indexKey, key), key), key);
+                }
+            }
+        }
+    }
+
+    private List<byte[]> readValues(final List<byte[]> keys) {
+        if (isOwnTransaction && retainedBytes > RETAINED_BYTES_MAX && state.rows() instanceof AttemptTable attempt) {
+            attempt.forgetReads();
+            retainedBytes = 0;
+        }
+        final List<byte[]> values = Transactions.leadingValues(state.rows(), keys);
+        for (int i = 0; i < values.size(); i++) {
+            retainedBytes += ROW_OVERHEAD_BYTES + keys.get(i).length + (values.get(i) == null ? 0 : values.get(i).length);
+        }
+        return values;
+    }
+}

@@ -1,0 +1,71 @@
+package io.cairn.engine.client;
+
+import io.cairn.engine.client.IndexRecord.Recorded;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.fsm.key.IndexKeys;
+import io.cairn.fsm.key.RangeBounds;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The lists of notes of one table (docs/formats/indexes.md). The header of the table's own list holds its <i>setting</i>: whether notes are
+ * requested or confirmed. The header of an index's list holds the setting under which that index was verified.
+ */
+record NoteLists(KeyValueTable entries, int tableId) {
+    byte[] tableHeader() {
+        return IndexKeys.header(tableId, 0);
+    }
+
+    /** Returns null if no notes were requested. */
+    byte[] setting() {
+        return entries.get(tableHeader());
+    }
+
+    static boolean isConfirmed(final byte[] setting) {
+        return setting != null && setting.length == 1 && setting[0] == IndexKeys.CONFIRMED;
+    }
+
+    static boolean isVerified(final byte[] indexHeaderValue, final byte[] setting) {
+        return setting != null && Arrays.equals(indexHeaderValue, setting);
+    }
+
+    /** Returns the range of a list, without its header. */
+    static KeyRange notesOf(final byte[] header) {
+        return KeyRange.between(RangeBounds.successor(header), RangeBounds.prefixEnd(header));
+    }
+
+    /** Returns true if an index is not verified, or if notes concern it. */
+    boolean isBehind(final Recorded index) {
+        final List<Row> ofTable = entries.page(KeyRange.prefix(tableHeader()).atMost(2)).rows();
+        final List<Row> ofIndex = entries.page(KeyRange.prefix(index.notesHeader()).atMost(2)).rows();
+        return ofTable.size() != 1 || ofIndex.size() != 1 || !isVerified(ofIndex.get(0).value(), ofTable.get(0).value());
+    }
+
+    /** Asks the state machine for notes, unless the table's record has changed. */
+    void request(final byte[] storedRecord) {
+        entries.store().write(ifRecordIs(storedRecord).put(entries.id(), tableHeader(), new byte[] {IndexKeys.REQUESTED}));
+    }
+
+    WriteBatch ifRecordIs(final byte[] storedRecord) {
+        return new WriteBatch().ifEqual(entries.id(), IndexRecord.key(tableId), storedRecord);
+    }
+
+    void deleteAll(final WriteBatch batch) {
+        batch.deleteRange(entries.id(), tableHeader(), RangeBounds.prefixEnd(IndexKeys.marker(tableId)));
+    }
+
+    /** Deletes the lists of indexes that are not recorded. A client of an older release leaves them behind when it drops an index. */
+    void removeUnused(final byte[] storedRecord, final IndexRecord record) {
+        final KeyRange lists = KeyRange.prefix(IndexKeys.marker(tableId)).atMost(1);
+        List<Row> next = entries.page(lists).rows();
+        while (!next.isEmpty()) {
+            final byte[] header = Arrays.copyOf(next.get(0).key(), IndexKeys.HEADER_BYTES);
+            final byte[] end = RangeBounds.prefixEnd(header);
+            if (record.indexes().stream().noneMatch(index -> Arrays.equals(header, tableHeader()) || Arrays.equals(header, index.notesHeader()))) {
+                entries.store().write(ifRecordIs(storedRecord).deleteRange(entries.id(), header, end));
+            }
+            next = entries.page(lists.from(end)).rows();
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.cairn.engine.client.attempt;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** What indexes and maps need of a table within one attempt of a transaction, beyond its public interface. Owned by the body's thread. */
+public interface AttemptTable {
+    /**
+     * Reads the first stored rows of a range with one query. Only the key {@code from} becomes a read of the transaction.
+     *
+     * @return null if the range has more rows than {@code rowsMax}, or than a reply holds.
+     */
+    List<Map.Entry<byte[], byte[]>> peek(byte[] from, byte[] to, int rowsMax);
+
+    /** Reads some leading keys together, so few that their values are of bounded size. Returns their number, which is at least 1. */
+    int readAhead(List<byte[]> keys);
+
+    /** Adds the condition that a key is absent, without reading it. */
+    void assumeAbsent(byte[] key);
+
+    /** Frees what the attempt has read in all tables. It can then no longer write, and stands only if all its reads see one version. */
+    void forgetReads();
+
+    /** Returns the keys that the attempt has set in this table. Later writes update the set, and the caller removes those that it has indexed. */
+    Set<byte[]> unindexedKeys();
+
+    /** Returns the object that this table keeps for an owner until the attempt ends. The first call creates it. */
+    <T> T attachment(Object owner, Class<T> type, Supplier<T> factory);
+
+    /** Runs a task after the body has returned, as a part of it. */
+    void beforeCommit(Runnable task);
+
+    /** Returns true if this attempt checks for duplicates at its end. If not, a duplicate that escapes the body causes an attempt that does. */
+    boolean defersDuplicates();
+
+    /** Runs a task as if no transaction were running on this thread. */
+    <T> T detached(Supplier<T> task);
+
+    /** Lets other transactions have the keys for which this one has queued, so that a detached one does not wait for it. */
+    void yieldKeys();
+}

@@ -1,0 +1,2 @@
+/** Internal: what the libraries over transactions need of their implementation. */
+package io.cairn.engine.client.attempt;

@@ -1,0 +1,120 @@
+package io.cairn.engine.client;
+
+import io.cairn.engine.Cairn;
+import io.cairn.engine.client.IndexModel.User;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+
+import static io.cairn.engine.client.IndexModel.AGE;
+import static io.cairn.engine.client.IndexModel.EMAIL;
+import static io.cairn.engine.client.IndexModel.USERS;
+import static io.cairn.engine.client.KeyCodec.LONG;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Ranges, pages and transactions of indexes. */
+@Timeout(120)
+final class IndexApiTest {
+    private final Cairn cairn = Cairn.temporary();
+    private final TypedTable<Long, User> users = IndexModel.open(cairn);
+    private final TreeMap<Long, User> model = IndexTest.users(100);
+
+    @AfterEach
+    void close() {
+        cairn.close();
+    }
+
+    @Test
+    void shouldDeleteAndCountByIndexAndRefuseItsRangeForTheTable() {
+        final Index<Long, Long> byCustomer = Index.of("customer", LONG, customer -> customer);
+        final TypedTable<Long, Long> orders = cairn.table("orders", LONG, Codec.DECIMAL, List.of(byCustomer));
+        orders.putAll(Map.of(1L, 7L, 2L, 7L, 3L, 7L, 7L, 3L));
+        final KeyRange seven = byCustomer.equalTo(7L);
+        assertThrows(IllegalArgumentException.class, () -> orders.deleteRange(seven));
+        assertThrows(IllegalArgumentException.class, () -> orders.scan(seven.reversed().atMost(1)));
+        assertEquals(3, orders.by(byCustomer).count(seven));
+        assertEquals(0, orders.by(byCustomer).deleteRange(seven.atMost(0)));
+        cairn.runTransaction(tx -> assertEquals(1, orders.by(byCustomer).in(tx).deleteRange(seven.reversed().atMost(1))));
+        assertNull(orders.get(3L));
+        assertEquals(2, orders.by(byCustomer).deleteRange(seven));
+        assertEquals(Map.of(7L, 3L), orders.asMap());
+    }
+
+    @Test
+    void shouldPageWithACursorThatOutlastsTheEntries() {
+        users.putAll(model);
+        final KeyRange ten = KeyRange.all().atMost(10);
+        assertThrows(IllegalArgumentException.class, () -> users.by(AGE).scan(ten.after(KeyCodec.INT.encode(0))));
+        assertEquals(99L, users.by(EMAIL).scan(ten.after(KeyCodec.STRING.encode("user98"))).get(0).getKey());
+        List.of("", "?", "abcd").forEach(cursor -> assertThrows(IllegalArgumentException.class, () -> users.by(AGE).page(ten, cursor)));
+        final String cursor = users.by(AGE).page(ten, null).cursor();
+        users.dropIndex("age");
+        assertEquals(IndexModel.open(cairn).by(AGE).scan(KeyRange.all()).subList(10, 20), users.by(AGE).page(ten, cursor).rows());
+    }
+
+    /** Small rows come first, so that a page size which only adapts to earlier rows fails. */
+    static void assertPagesAreBounded(final KeyValueStore store) {
+        final AtomicInteger largeRows = new AtomicInteger();
+        final Index<byte[], Integer> bySize = Index.of("size", KeyCodec.INT, value -> {
+            largeRows.addAndGet(value.length > 1 ? 1 : 0);
+            return value.length;
+        });
+        final TypedTable<Long, byte[]> blobs = store.table("blobs", LONG, Codec.BYTES, List.of(bySize));
+        blobs.putAll(LongStream.range(0, 500).mapToObj(key -> Map.entry(key, new byte[key < 400 ? 1 : 100_000])).toList());
+        largeRows.set(0);
+        assertEquals(400L, blobs.by(bySize).stream(KeyRange.all()).skip(400).findFirst().orElseThrow().getKey());
+        assertEquals(11, blobs.by(bySize).page(bySize.equalTo(100_000), null).rows().size());
+        assertTrue(largeRows.get() < 60, largeRows + " large rows were read");
+        assertEquals(500, blobs.by(bySize).count(KeyRange.all()));
+        assertEquals(500, blobs.by(bySize).deleteRange(KeyRange.all()));
+    }
+
+    @Test
+    void shouldBoundPagesByBytes() {
+        assertPagesAreBounded(cairn);
+    }
+
+    @Test
+    void shouldSwapUniqueKeysButCommitNoDuplicate() {
+        users.putAll(model);
+        final Consumer<Transaction> swap = tx -> {
+            users.in(tx).put(1L, model.get(2L));
+            users.in(tx).put(2L, model.get(1L));
+            assertEquals(1L, users.by(EMAIL).in(tx).get("user2").getKey());
+        };
+        assertTrue(assertThrows(DuplicateKeyException.class, () -> cairn.runTransaction(swap.andThen(tx -> users.in(tx).put(3L, model.get(2L)))))
+            .getMessage().contains("'3' and '1'"));
+        IndexModel.assertMatches(model, users);
+        cairn.runTransaction(swap);
+        model.put(1L, model.put(2L, model.get(1L)));
+        IndexModel.assertMatches(model, users);
+    }
+
+    @Test
+    void shouldLogOneEntryAndNoNoteForAPut() {
+        final long index = users.put(1L, model.get(1L));
+        final long rows = cairn.table(KeyValueStore.INDEXES_TABLE).count();
+        assertEquals(index + 1, users.put(2L, model.get(2L)));
+        assertEquals(rows + 2, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+    }
+
+    @Test
+    void shouldOpenAndLookUpOftenInATransactionThatWrites() {
+        new TypedTable<>(users.raw(), LONG, USERS).putAll(IndexTest.users(5_000));
+        cairn.runTransaction(tx -> {
+            final TypedTable<Long, User> inside = IndexModel.open(cairn);
+            LongStream.range(0, 300).forEach(key -> inside.in(tx).delete(inside.by(EMAIL).in(tx).get("user" + key).getKey()));
+        });
+        assertEquals(4_700, users.by(AGE).count(KeyRange.all()));
+    }
+}
