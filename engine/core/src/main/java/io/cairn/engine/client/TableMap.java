@@ -1,6 +1,8 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
 import java.time.Duration;
@@ -19,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Implements {@link TypedTable#asMap()}, and its views of a part of the keys. Immutable. Every update of a key reads it and then writes it on the
- * condition that its bytes are unchanged. That is repeated only if another writer has succeeded meanwhile, as in the JDK's concurrent maps.
+ * Implements {@link TypedTable#asMap()}, and its views of a part of the keys. Immutable. An update of a key is a transaction, so that the
+ * threads of one client take turns on a contended key.
  */
 final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNavigableMap<K, V> {
     private final TypedTable<K, V> table;
@@ -89,6 +91,40 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     /** Replaces the bytes of a key, where null means absent, and returns the previous ones. A change that returns its argument writes nothing. */
     private byte[] update(final byte[] key, final UnaryOperator<byte[]> change) {
+        final byte[][] previous = new byte[1][];
+        try {
+            if (canHold(key) && Transactions.tryRun(table.raw(), transaction -> previous[0] = update(transaction, key, change))) {
+                return previous[0];
+            }
+        } catch (final KeyValueException ex) {
+            if (ex.status() != ApplyStatus.NOT_MATCHED && ex.status() != ReplyStatus.TOO_LARGE) {
+                throw ex;
+            }
+        }
+        return compareAndUpdate(key, change);
+    }
+
+    private byte[] update(final Transaction transaction, final byte[] key, final UnaryOperator<byte[]> change) {
+        final Transaction rows = table.writes().in(transaction);
+        final byte[] stored = rows.get(key);
+        // The application's function does not know of this transaction, and may use the store.
+        final byte[] wanted = transaction instanceof AttemptTable attempt ? attempt.detached(() -> change.apply(stored)) : change.apply(stored);
+        if (wanted == stored) {
+            return stored;
+        }
+        if (wanted == null) {
+            rows.delete(key);
+        } else {
+            rows.put(key, wanted);
+        }
+        return stored;
+    }
+
+    /**
+     * Updates a key where a transaction cannot: inside another, at the very limit of a command's size, or after too many conflicts with other
+     * clients. It repeats only if another writer has succeeded meanwhile, as the JDK's concurrent maps do.
+     */
+    private byte[] compareAndUpdate(final byte[] key, final UnaryOperator<byte[]> change) {
         while (true) {
             final byte[] stored = read(key);
             final byte[] wanted = change.apply(stored);
