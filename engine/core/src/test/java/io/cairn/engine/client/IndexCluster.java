@@ -22,6 +22,8 @@ final class IndexCluster implements AutoCloseable {
     private int cyclesToKill = -1;
 
     IndexCluster(final long seed, final int featureLevel) {
+        // A tick between the reads of a lookup makes it run again.
+        members.set("log.tick.interval", "2s");
         advertise(featureLevel);
         for (int id = 0; id < MEMBERS; id++) {
             launch(id, new SimulatedStorageIo(seed + id));
