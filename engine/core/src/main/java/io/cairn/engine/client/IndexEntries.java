@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /** The rows of a table, and their index entries and notes, within one transaction. An entry gets the expiry of its row. */
 record IndexEntries<V>(IndexCatalog<V> catalog, Transaction rows, Transaction entries) {
@@ -44,8 +45,17 @@ record IndexEntries<V>(IndexCatalog<V> catalog, Transaction rows, Transaction en
     }
 
     boolean isNoted(final Recorded index, final byte[] key) {
-        return entries.get(IndexKeys.note(catalog.notes().tableHeader(), key)) != null ||
-            entries.get(IndexKeys.note(index.notesHeader(), key)) != null;
+        return notesOf(index, key).anyMatch(note -> entries.get(note) != null);
+    }
+
+    /** Returns the keys that have no note for an index, with few queries. */
+    List<byte[]> withoutNote(final Recorded index, final List<byte[]> keys) {
+        entries.multiGet(keys.stream().flatMap(key -> notesOf(index, key)).toList());
+        return keys.stream().filter(key -> !isNoted(index, key)).toList();
+    }
+
+    private Stream<byte[]> notesOf(final Recorded index, final byte[] key) {
+        return Stream.of(IndexKeys.note(catalog.notes().tableHeader(), key), IndexKeys.note(index.notesHeader(), key));
     }
 
     /** Leaves a row to the programs that have an index's function. An absent row needs no note. */

@@ -24,13 +24,15 @@ record IndexSample<V>(IndexCatalog<V> catalog, Recorded index) {
         Transactions.tryRun(catalog.table(), transaction -> {
             outcome.clear();
             final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
-            final List<byte[]> headers = state.entries().multiGet(List.of(index.notesHeader(), catalog.notes().tableHeader()));
-            final IndexRecord record = catalog.parse(state.entries().get(IndexRecord.key(index.tableId())));
-            if (record.indexes().contains(index) && NoteLists.isVerified(headers.get(0), headers.get(1))) {
+            final List<byte[]> head =
+                state.entries().multiGet(List.of(IndexRecord.key(index.tableId()), catalog.notes().tableHeader(), index.notesHeader()));
+            final IndexRecord record = catalog.parse(head.get(0));
+            final byte[] setting = head.get(1);
+            if (record.indexes().contains(index) && NoteLists.isVerified(head.get(2), setting)) {
                 // A row that this program cannot decode says nothing about its function.
                 final List<byte[]> missing = state.rowsWithoutEntry(index, state.readLeading(List.copyOf(keys)), (key, reason) -> { });
-                outcome.add(missing.stream().filter(key -> !state.isNoted(index, key)).findFirst()
-                    .map(key -> mismatch(key, NoteLists.isConfirmed(headers.get(1)))).orElse(null));
+                outcome.add(state.withoutNote(index, missing).stream().findFirst()
+                    .map(key -> mismatch(key, NoteLists.isConfirmed(setting))).orElse(null));
             }
         });
         outcome.forEach(mismatch -> catalog.findings().onSampled(index, mismatch));
