@@ -87,6 +87,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         final byte[] nameBytes = bytes(name);
         return calls.query(
             isAwaited,
+            calls.pending.mayChangeTableNames(),
             out -> out.client().tableByName(out.wrap(NAME, nameBytes)),
             (status, index, answer) -> {
                 if (status == ApplyStatus.NOT_FOUND) {
@@ -184,7 +185,8 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     }
 
     private CompletableFuture<List<String>> tableNames(final boolean isAwaited) {
-        return calls.query(isAwaited, out -> out.client().listTables(), (status, index, answer) -> names(answer));
+        return calls.query(
+            isAwaited, calls.pending.mayChangeTableNames(), out -> out.client().listTables(), (status, index, answer) -> names(answer));
     }
 
     private static List<String> names(final KeyValueReplies answer) {
@@ -214,7 +216,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         final int length = batch.lengthBytes();
         final DirectBuffer command = batch.buffer();
         return calls.command(
-            isAwaited,
+            isAwaited ? null : calls.pending.marksOfBatch(command, length),
             to -> to.copy(command, length),
             (status, index, answer) -> status == ApplyStatus.OK ? new BatchResult(true, index, -1) :
                 new BatchResult(false, index, answer.failedCondition()));

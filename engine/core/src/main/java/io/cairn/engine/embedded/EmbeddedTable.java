@@ -65,8 +65,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         blockingView = this;
     }
 
-    private <T> CompletableFuture<T> command(final Call.Command command, final Call.Decoder<T> decoder) {
-        return calls.command(isBlocking, command, decoder);
+    private <T> CompletableFuture<T> command(final byte[] key, final Call.Command command, final Call.Decoder<T> decoder) {
+        return calls.command(isBlocking ? null : calls.pending.marksOfKey(id, key), command, decoder);
     }
 
     private void preload(final byte[] key) {
@@ -80,13 +80,32 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         }
     }
 
-    <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
-        return calls.query(isBlocking, request, decoder);
+    /** Sends a query that may read any key of this table. */
+    private <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
+        return calls.query(isBlocking, isPending(), request, decoder);
     }
 
-    /** Sends a query without waiting for the reply, even on the blocking view. */
-    <T> CompletableFuture<T> queryAsync(final Call.Request request, final Call.Decoder<T> decoder) {
-        return calls.query(false, request, decoder);
+    /** Sends a query for the rows of these keys. */
+    <T> CompletableFuture<T> queryRows(final List<byte[]> keys, final Call.Decoder<T> decoder) {
+        return calls.query(isBlocking, isPending(keys), out -> out.client().getMany(id, keys), decoder);
+    }
+
+    /** Like {@link #queryRows}, but does not wait for the reply, even on the blocking view. */
+    <T> CompletableFuture<T> queryRowsAsync(final List<byte[]> keys, final Call.Decoder<T> decoder) {
+        return calls.query(false, isPending(keys), out -> out.client().getMany(id, keys), decoder);
+    }
+
+    /** Returns true if an asynchronous write of this store may still change this table. The two methods below ask the same about keys. */
+    private boolean isPending() {
+        return calls.pending.mayChangeTable(id);
+    }
+
+    private boolean isPending(final byte[] key) {
+        return calls.pending.mayChangeKey(id, key);
+    }
+
+    private boolean isPending(final List<byte[]> keys) {
+        return calls.pending.mayChangeKeys(id, keys);
     }
 
     @Override
@@ -125,7 +144,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     @Override
     public CompletableFuture<Long> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
         final long ttlMs = preparePut(key, value, timeToLive);
-        return command(to -> to.put(id, key, value, ttlMs), (status, index, answer) -> index);
+        return command(key, to -> to.put(id, key, value, ttlMs), (status, index, answer) -> index);
     }
 
     @Override
@@ -133,17 +152,17 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
         preload(key);
-        return command(to -> to.putIfAbsent(id, key, value, ttlMs), (status, index, answer) -> status == ApplyStatus.OK);
+        return command(key, to -> to.putIfAbsent(id, key, value, ttlMs), (status, index, answer) -> status == ApplyStatus.OK);
     }
 
     /** Returns the reader for a linearizable read on this thread, or null if the read must go through the pipeline. */
-    private LocalReads localReads() {
-        final LocalReads reads = calls.localReads();
+    private LocalReads localReads(final boolean followsWrites) {
+        final LocalReads reads = followsWrites ? null : calls.localReads();
         if (reads != null && reads.needsReadIndex()) {
             if (!isBlocking) {
                 return null;
             }
-            awaitReadIndex();
+            awaitReadIndex(false);
         }
         return reads;
     }
@@ -152,8 +171,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
      * Waits for a read index by sending a dummy get, which is answered only once the state is up to date. Raft confirms all waiting queries in one
      * round.
      */
-    private long awaitReadIndex() {
-        return await(blockingView.get(ANY_KEY, (status, index, answer) -> index));
+    private long awaitReadIndex(final boolean followsWrites) {
+        return await(blockingView.get(ANY_KEY, followsWrites, (status, index, answer) -> index));
     }
 
     @Override
@@ -170,13 +189,13 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     private byte[] getLocally(final byte[] key) {
         Objects.requireNonNull(key, "key");
-        final LocalReads reads = localReads();
+        final LocalReads reads = localReads(isPending(key));
         return reads == null ? LocalReads.DECLINED : reads.get(id, key);
     }
 
     /** Reads the live state on this thread, and records the version in the span. Returns null if the read must go through the pipeline. */
-    private <T> T readLocally(final ReadSpan span, final Function<LocalReads, T> read) {
-        final LocalReads reads = localReads();
+    private <T> T readLocally(final ReadSpan span, final boolean followsWrites, final Function<LocalReads, T> read) {
+        final LocalReads reads = localReads(followsWrites);
         final LiveState state = reads == null ? null : reads.state();
         if (state == null) {
             return null;
@@ -191,7 +210,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     private CompletableFuture<byte[]> queryValue(final byte[] key) {
-        return get(key, (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null : answer.value(new Bytes()).toArray());
+        return get(key, isPending(key), (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null : answer.value(new Bytes()).toArray());
     }
 
     @Override
@@ -200,11 +219,11 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     private CompletableFuture<Row> getRow(final byte[] key, final ReadSpan span) {
-        final List<Row> rows = readLocally(span, reads -> reads.rows(id, List.of(key)));
+        final List<Row> rows = readLocally(span, isPending(key), reads -> reads.rows(id, List.of(key)));
         if (rows != null) {
             return calls.result(isBlocking, rows.get(0));
         }
-        return get(key, (status, index, answer) -> {
+        return get(key, isPending(key), (status, index, answer) -> {
             span.add(index);
             return row(key, status, answer);
         });
@@ -219,7 +238,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     public CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
         final ReadSpan span = new ReadSpan();
         final List<byte[]> given = List.copyOf(keys);
-        final List<Row> rows = readLocally(span, reads -> reads.rows(id, given));
+        final List<Row> rows = readLocally(span, isPending(given), reads -> reads.rows(id, given));
         if (rows != null) {
             return calls.result(isBlocking, values(rows));
         }
@@ -238,15 +257,15 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         return cause instanceof KeyValueException refused && refused.status() == ApplyStatus.MALFORMED;
     }
 
-    private <T> CompletableFuture<T> get(final byte[] key, final Call.Decoder<T> decoder) {
-        return query(out -> out.client().get(id, out.wrap(KEY, key).buffer(), 0, key.length), decoder);
+    private <T> CompletableFuture<T> get(final byte[] key, final boolean followsWrites, final Call.Decoder<T> decoder) {
+        return calls.query(isBlocking, followsWrites, out -> out.client().get(id, out.wrap(KEY, key).buffer(), 0, key.length), decoder);
     }
 
     @Override
     public CompletableFuture<Boolean> deleteAsync(final byte[] key) {
         Objects.requireNonNull(key, "key");
         preload(key);
-        return command(to -> to.delete(id, key), (status, index, answer) -> status == ApplyStatus.OK);
+        return command(key, to -> to.delete(id, key), (status, index, answer) -> status == ApplyStatus.OK);
     }
 
     @Override
@@ -256,7 +275,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (keysMax < 0) {
             throw new IllegalArgumentException("at least one key is removed at a time, not " + keysMax + "; 0 for all");
         }
-        return command(
+        return calls.command(
+            isBlocking ? null : calls.pending.marksOfTable(id),
             encoder -> encoder.deleteRange(id, from, to, keysMax),
             (status, index, answer) -> new RangeRemoval(answer.removed(), answer.removeHasMore()));
     }
@@ -270,14 +290,14 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
         preload(key);
-        return command(to -> to.compareAndSet(id, key, expected, value, ttlMs), (status, index, answer) -> status == ApplyStatus.OK);
+        return command(key, to -> to.compareAndSet(id, key, expected, value, ttlMs), (status, index, answer) -> status == ApplyStatus.OK);
     }
 
     @Override
     public CompletableFuture<Long> incrementAsync(final byte[] key, final long delta) {
         Objects.requireNonNull(key, "key");
         preload(key);
-        return command(to -> to.increment(id, key, delta), (status, index, answer) -> answer.number());
+        return command(key, to -> to.increment(id, key, delta), (status, index, answer) -> answer.number());
     }
 
     @Override
@@ -299,7 +319,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (!isBlocking) {
             return blockingView.pageKeys(range);
         }
-        final LocalReads reads = localReads();
+        final LocalReads reads = localReads(isPending());
         final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, Integer.MAX_VALUE, false);
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return local.page();
@@ -323,7 +343,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     private CompletableFuture<Page> page(final KeyRange range, final ReadSpan span) {
-        final LocalReads.IndexedPage local = readLocally(span, reads -> reads.page(id, range, Integer.MAX_VALUE, true));
+        final LocalReads.IndexedPage local = readLocally(span, isPending(), reads -> reads.page(id, range, Integer.MAX_VALUE, true));
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return calls.result(isBlocking, local.page());
         }
@@ -339,7 +359,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     List<Row> readRows(final List<byte[]> keys, final ReadSpan span) {
-        final List<Row> rows = blockingView.readLocally(span, reads -> reads.rows(id, keys));
+        final List<Row> rows = blockingView.readLocally(span, isPending(keys), reads -> reads.rows(id, keys));
         return rows != null ? rows : new MultiGet(blockingView, keys).readLive(span);
     }
 
@@ -349,13 +369,13 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     /** Pins a version of all tables that is at least as recent as a read that begins now. Returns null if no version can be pinned. */
     PinnedReads tryPin() {
-        return group.tryPin(this::awaitReadIndex);
+        return group.tryPin(() -> awaitReadIndex(calls.pending.mayChangeAnything()));
     }
 
     /** Looks up another table of the same store, blocking. Returns null if it does not exist. */
     EmbeddedTable findTable(final String tableName) {
         final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);
-        return await(blockingView.query(out -> out.client().tableByName(out.wrap(KEY, bytes)),
+        return await(calls.query(true, calls.pending.mayChangeTableNames(), out -> out.client().tableByName(out.wrap(KEY, bytes)),
             (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null :
                 new EmbeddedTable(store, group, calls, tableName, answer.tableId())));
     }
@@ -371,7 +391,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     private long knownHistoryId() {
         if (group.historyId() == 0) {
-            awaitReadIndex();
+            awaitReadIndex(false);
         }
         return group.historyId();
     }
@@ -380,12 +400,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     @Override
     public RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
-        final LocalReads reads = blockingView.localReads();
+        final LocalReads reads = blockingView.localReads(isPending());
         final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX, true);
         if (local != null && !local.page().hasMore()) {
             return new VersionRows(local.index(), local.page().rows(), range);
         }
-        return new VersionRows(calls.version(local == null ? awaitReadIndex() : local.index()), id, range);
+        return new VersionRows(calls.version(local == null ? awaitReadIndex(isPending()) : local.index()), id, range);
     }
 
     private static ScanRange toScanRange(final CallWindow out, final KeyRange range) {

@@ -15,7 +15,7 @@ final class LeadingRows {
 
     static List<Row> read(final EmbeddedTable table, final List<byte[]> keys, final ReadSpan span) {
         final List<byte[]> asked = firstQuery(keys);
-        return table.call(blocking -> ((EmbeddedTable)blocking).query(out -> out.client().getMany(table.id(), asked), (status, index, answer) -> {
+        return table.call(blocking -> ((EmbeddedTable)blocking).queryRows(asked, (status, index, answer) -> {
             span.add(index);
             return decode(asked, answer);
         }));

@@ -48,13 +48,9 @@ final class MultiGet {
         int next = 0;
         while (next < keys.size()) {
             final int until = endOfQuery(next);
-            next = table.await(table.query(request(next, until), decoder(next, until, span)));
+            next = table.await(table.queryRows(keys.subList(next, until), decoder(next, until, span)));
         }
         return Arrays.asList(rows);
-    }
-
-    private Call.Request request(final int from, final int until) {
-        return out -> out.client().getMany(table.id(), keys.subList(from, until));
     }
 
     private Call.Decoder<Integer> decoder(final int from, final int until, final ReadSpan span) {
@@ -83,7 +79,7 @@ final class MultiGet {
                 groupEnd = endOfQuery(first);
                 groupSpan = new ReadSpan();
             }
-            next = table.query(request(first, groupEnd), decoder(first, groupEnd, groupSpan));
+            next = table.queryRows(keys.subList(first, groupEnd), decoder(first, groupEnd, groupSpan));
         }
         return next.thenCompose(this::readFrom);
     }
@@ -122,7 +118,7 @@ final class MultiGet {
             final ReadSpan span = new ReadSpan();
             final List<CompletableFuture<Integer>> parts = new ArrayList<>();
             for (int i = 1; i < bounds.size(); i++) {
-                parts.add(table.queryAsync(request(bounds.get(i - 1), bounds.get(i)), decoder(bounds.get(i - 1), bounds.get(i), span)));
+                parts.add(table.queryRowsAsync(keys.subList(bounds.get(i - 1), bounds.get(i)), decoder(bounds.get(i - 1), bounds.get(i), span)));
             }
             parts.forEach(table::await);
             final List<Integer> finer = new ArrayList<>(List.of(groupStart));
@@ -130,7 +126,7 @@ final class MultiGet {
                 final int until = bounds.get(i);
                 for (int next = parts.get(i - 1).join(); next < until;) {
                     finer.add(next);
-                    next = table.await(table.query(request(next, until), decoder(next, until, span)));
+                    next = table.await(table.queryRows(keys.subList(next, until), decoder(next, until, span)));
                 }
                 finer.add(until);
             }

@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
@@ -21,12 +20,15 @@ import java.util.function.Consumer;
  * <p>A blocking call returns a future that is already complete, so dependent stages run on the caller's thread. The {@link CallbackExecutor}
  * completes the futures of asynchronous calls.
  *
- * <p>A read must see the store's earlier asynchronous commands. While any of them is in flight, reads follow them through the command connection.
- * Blocking commands of other threads are concurrent with a read, and never delay it.
+ * <p>A read must see the store's earlier asynchronous commands. If one of those in flight may change its result
+ * ({@link PendingWrites}), it follows them through the command connection. Blocking commands of other threads are concurrent with a read, and never
+ * delay it.
  */
 final class StoreCalls {
     private static final long AWAIT_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long CALLBACKS_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+
+    final PendingWrites pending;
 
     private final StoreGroup group;
     private final StoreConnection commands;
@@ -36,9 +38,8 @@ final class StoreCalls {
     private final boolean isInvoker;
     /** 0 for none. */
     private final long timeoutNs;
-    private final AtomicInteger asyncCommands;
-    private final AtomicInteger incompleteFutures;
-    private final AtomicInteger openCalls;
+    private final PaddedCounter incompleteFutures;
+    private final PaddedCounter openCalls;
     private final AtomicBoolean usesSession;
     private final AtomicBoolean isClosed;
 
@@ -51,9 +52,9 @@ final class StoreCalls {
         this.localReads = localReads;
         this.isInvoker = isInvoker;
         timeoutNs = 0;
-        asyncCommands = new AtomicInteger();
-        incompleteFutures = new AtomicInteger();
-        openCalls = new AtomicInteger();
+        pending = new PendingWrites(group.writeMarks);
+        incompleteFutures = new PaddedCounter();
+        openCalls = new PaddedCounter();
         usesSession = new AtomicBoolean();
         isClosed = new AtomicBoolean();
     }
@@ -66,7 +67,7 @@ final class StoreCalls {
         group = store.group;
         commands = store.commands;
         isInvoker = store.isInvoker;
-        asyncCommands = store.asyncCommands;
+        pending = store.pending;
         incompleteFutures = store.incompleteFutures;
         openCalls = store.openCalls;
         usesSession = store.usesSession;
@@ -78,9 +79,9 @@ final class StoreCalls {
         return group.version(leastIndex);
     }
 
-    /** Returns the reader of the live state, or null if a read that begins now must go through the pipeline. */
+    /** Returns the reader of the live state, or null if there is none. A read may use it only if no {@link #pending} write concerns it. */
     LocalReads localReads() {
-        return localReads != null && asyncCommands.get() == 0 && !isClosed.get() && localReads.isAvailable() ? localReads : null;
+        return localReads != null && !isClosed.get() && localReads.isAvailable() ? localReads : null;
     }
 
     /** Loads a key's pages before a blocking write; see {@link LocalReads#preload}. */
@@ -90,9 +91,18 @@ final class StoreCalls {
         }
     }
 
+    /** Runs a command that may change anything. */
     <T> CompletableFuture<T> command(final boolean isBlocking, final Call.Command command, final Call.Decoder<T> decoder) {
+        return command(isBlocking ? null : pending.marksOfStore(), command, decoder);
+    }
+
+    /** @param marks describe what an asynchronous command may change; null for a blocking command. */
+    <T> CompletableFuture<T> command(final long[] marks, final Call.Command command, final Call.Decoder<T> decoder) {
         OptimisticTransaction.onCommand(group);
-        return submit(commands, Call.Kind.COMMAND, isBlocking, command, decoder);
+        if (marks == null) {
+            return submit(commands, Call.Kind.COMMAND, command, decoder);
+        }
+        return submitAsync(commands, Call.Kind.COMMAND, marks, command, decoder);
     }
 
     /**
@@ -112,7 +122,7 @@ final class StoreCalls {
             localCommands.writer.write(slot.prepare());
             return indexOf(slot.write);
         } finally {
-            openCalls.getAndDecrement();
+            openCalls.decrement();
         }
     }
 
@@ -126,14 +136,21 @@ final class StoreCalls {
         return write.index();
     }
 
+    /** Runs a query that may read anything. */
     <T> CompletableFuture<T> query(final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
-        return asyncCommands.get() == 0 ? submit(group.queries(), Call.Kind.UNORDERED_QUERY, isBlocking, request, decoder) :
-            submit(commands, Call.Kind.QUERY, isBlocking, request, decoder);
+        return query(isBlocking, pending.mayChangeAnything(), request, decoder);
+    }
+
+    /** @param followsWrites true if a {@link #pending} write may change the result. */
+    <T> CompletableFuture<T> query(final boolean isBlocking, final boolean followsWrites, final Call.Request request, final Call.Decoder<T> decoder) {
+        final StoreConnection connection = followsWrites ? commands : group.queries();
+        final Call.Kind kind = followsWrites ? Call.Kind.QUERY : Call.Kind.UNORDERED_QUERY;
+        return isBlocking ? submit(connection, kind, request, decoder) : submitAsync(connection, kind, null, request, decoder);
     }
 
     long sync() {
         final Call.Decoder<Long> decoder = (status, index, answer) -> index;
-        return await(submit(commands, Call.Kind.SYNC, true, out -> out.client().sync(), decoder.unsupportedAs(ApplyStatus.SESSION_EXPIRED)));
+        return await(submit(commands, Call.Kind.SYNC, out -> out.client().sync(), decoder.unsupportedAs(ApplyStatus.SESSION_EXPIRED)));
     }
 
     /**
@@ -154,11 +171,8 @@ final class StoreCalls {
     }
 
     private <T> CompletableFuture<T> submit(
-        final StoreConnection connection, final Call.Kind kind, final boolean isBlocking, final Call.Request request, final Call.Decoder<T> decoder) {
+        final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
         connection.requireStack();
-        if (!isBlocking) {
-            return submitAsync(connection, kind, request, decoder);
-        }
         final Call<T> call = new Call<>(kind, request, decoder, null);
         call.deadline = CallDeadline.after(timeoutNs);
         if (!tryBeginCall(kind)) {
@@ -168,7 +182,7 @@ final class StoreCalls {
             return route(connection, call) ? call.toFuture() :
                 CompletableFuture.failedFuture(call.isOverdue() ? call.deadline.failure() : unknownOutcome());
         } finally {
-            openCalls.getAndDecrement();
+            openCalls.decrement();
         }
     }
 
@@ -179,9 +193,9 @@ final class StoreCalls {
     /** Counts a call as open. Returns false if the store is closed. */
     private boolean tryBeginCall(final Call.Kind kind) {
         // Increment first: either close() waits for this call, or this call sees that the store is closed.
-        openCalls.getAndIncrement();
+        openCalls.increment();
         if (isClosed.get()) {
-            openCalls.getAndDecrement();
+            openCalls.decrement();
             return false;
         }
         if (kind == Call.Kind.COMMAND && localCommands == null && !usesSession.get() && !usesSession.getAndSet(true)) {
@@ -196,12 +210,16 @@ final class StoreCalls {
 
     /** Allocates everything before incrementing the counters, because only the call's completion decrements them. */
     private <T> CompletableFuture<T> submitAsync(
-        final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
+        final StoreConnection connection, final Call.Kind kind, final long[] marks, final Call.Request request, final Call.Decoder<T> decoder) {
+        connection.requireStack();
         if (isClosed.get()) {
             return closedFuture();
         }
         group.callbacks().throttle();
-        final CallResult<T> result = new CallResult<>();
+        if (marks != null) {
+            group.writeMarks.allocate(commands.client().inFlightMax());
+        }
+        final CallResult<T> result = new CallResult<>(marks);
         final Call<T> call = new Call<>(kind, request, decoder, result);
         call.deadline = CallDeadline.after(timeoutNs);
         if (call.deadline != null) {
@@ -212,13 +230,15 @@ final class StoreCalls {
             commands.release();
             return closedFuture();
         }
-        asyncCommands.addAndGet(kind == Call.Kind.COMMAND ? 1 : 0);
+        if (marks != null) {
+            pending.add(marks);
+        }
         route(connection, call);
         return result.future;
     }
 
     private void dispatch(final Result<?> result) {
-        incompleteFutures.incrementAndGet();
+        incompleteFutures.increment();
         commands.dispatch(result);
     }
 
@@ -235,7 +255,7 @@ final class StoreCalls {
         @Override
         final void run() {
             complete();
-            incompleteFutures.decrementAndGet();
+            incompleteFutures.decrement();
         }
     }
 
@@ -253,17 +273,25 @@ final class StoreCalls {
     }
 
     private final class CallResult<T> extends Result<T> implements Consumer<Call<T>> {
+        /** Null for a query. */
+        private final long[] marks;
         private Call<T> call;
+
+        CallResult(final long[] marks) {
+            this.marks = marks;
+        }
 
         @Override
         public void accept(final Call<T> done) {
             call = done;
-            asyncCommands.addAndGet(done.kind == Call.Kind.COMMAND ? -1 : 0);
+            if (marks != null) {
+                pending.remove(marks);
+            }
             if (done.isSent || !completeAtOnce()) {
                 dispatch(this);
             }
             commands.release();
-            openCalls.getAndDecrement();
+            openCalls.decrement();
         }
 
         /**

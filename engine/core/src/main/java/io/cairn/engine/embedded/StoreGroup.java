@@ -27,6 +27,8 @@ public final class StoreGroup implements AutoCloseable {
     /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
 
+    final PendingWrites.Sets writeMarks = new PendingWrites.Sets();
+
     private final CallbackExecutor callbacks = new CallbackExecutor();
     private final KeyQueues keyQueues;
     private final AtomicInteger sessionUsers = new AtomicInteger();

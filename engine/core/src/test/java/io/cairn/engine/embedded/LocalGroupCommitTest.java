@@ -2,11 +2,16 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -16,6 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -27,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -130,6 +138,71 @@ final class LocalGroupCommitTest {
             Thread.yield();
         }
         return puts;
+    }
+
+    /** Nothing can be committed while the fsync is held, so a read that returns has waited for no write. */
+    @Test
+    void shouldDelayOnlyTheReadsThatAnAsynchronousWriteConcerns() {
+        final KeyValueTable other = createTableAndHoldAnFsync();
+        store.putAsync(key(1), key(1));
+        store.writeAsync(new WriteBatch().put(key(2), key(2)).delete(key(0)));
+        final LongAdder localReads = EngineInternals.pipeline(engine).counts().localReads;
+        final long before = localReads.sum();
+
+        assertArrayEquals(key(-1), store.get(key(-1)));
+        assertNull(store.getRow(key(3)));
+        assertNull(store.multiGet(List.of(key(3), key(4))).get(1));
+        assertArrayEquals(key(9), other.get(key(1)));
+        assertEquals(1, other.scan(KeyRange.all()).size());
+        try (KeyValueStore second = engine.keyValueStore()) {
+            assertNull(second.get(key(1)));
+        }
+        assertEquals(before + 6, localReads.sum());
+
+        final var put = store.getAsync(key(1));
+        final var deleted = store.getRowAsync(key(0));
+        final var batched = store.multiGetAsync(List.of(key(3), key(2)));
+        final var page = store.pageAsync(KeyRange.all());
+        final var count = store.countAsync();
+        secondFsync.succeeds.complete(true);
+        assertArrayEquals(key(1), put.join());
+        assertNull(deleted.join());
+        assertArrayEquals(key(2), batched.join().get(1));
+        assertEquals(3, page.join().rows().size());
+        assertEquals(3, count.join());
+        assertEquals(before + 6, localReads.sum());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"range", "range in a batch", "large batch", "drop"})
+    void shouldNotOvertakeAWriteThatNamesNoSingleKey(final String write) {
+        final KeyValueTable other = createTableAndHoldAnFsync();
+        final WriteBatch large = new WriteBatch();
+        IntStream.range(0, 300).forEach(number -> large.delete(other.id(), key(2)));
+        switch (write) {
+            case "range" -> other.deleteRangeAsync(key(0), key(5), 0);
+            case "range in a batch" -> store.writeAsync(new WriteBatch().deleteRange(other.id(), key(0), key(5)));
+            case "large batch" -> store.writeAsync(large.delete(other.id(), key(1)));
+            default -> store.dropTableAsync("other");
+        }
+        final CompletableFuture<byte[]> read = other.getAsync(key(1));
+        secondFsync.succeeds.complete(true);
+
+        if ("drop".equals(write)) {
+            assertEquals(ApplyStatus.UNKNOWN_TABLE, assertThrows(KeyValueException.class, () -> store.await(read)).status());
+        } else {
+            assertNull(read.join());
+        }
+    }
+
+    private KeyValueTable createTableAndHoldAnFsync() {
+        firstFsync.succeeds.complete(true);
+        final KeyValueTable other = store.createTable("other");
+        other.put(key(1), key(9));
+        nextHold.set(secondFsync);
+        putOnNewThread(0);
+        secondFsync.begun.join();
+        return other;
     }
 
     @Test

@@ -25,8 +25,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 @Tag("c2")
 final class ThreadedHistoryTest {
-    private static final int ROUNDS = 5;
-    private static final int DEFECT_ROUNDS_MAX = 300;
+    private static final int ROUNDS = 10;
+    private static final int DEFECT_ROUNDS_MAX = 600;
 
     @TempDir
     private Path directory;
@@ -39,7 +39,7 @@ final class ThreadedHistoryTest {
 
     /** The number of cores decides the default threading and how callers wait, so this needs a JVM of its own. */
     @ParameterizedTest
-    @CsvSource({"auto, group, false", "shared, group, false", "auto, group, true", "auto, os, true"})
+    @CsvSource({"auto, group, false", "shared, group, false", "dedicated, os, false", "auto, group, true", "auto, os, true"})
     void shouldRecordLinearizableHistoriesWithEightCoresAndATinyCache(final String mode, final String durability, final boolean isVirtual)
         throws Exception {
         final Path data = directory.resolve("data");
@@ -59,12 +59,21 @@ final class ThreadedHistoryTest {
     }
 
     public static void main(final String[] args) throws Exception {
-        assertNull(ThreadedRegisters.run(Path.of(args[0]), args[1], true, 1, Map.of("durability", args[2], "state.cache.size", "64k")));
+        assertNull(ThreadedRegisters.run(Path.of(args[0]), args[1], true, 2, Map.of("durability", args[2], "state.cache.size", "64k")));
     }
 
     @Test
     void shouldCatchReadsThatSkipValidation() throws Exception {
-        final Defect defect = new Defect("skip-validation", "fsm:io/cairn/fsm/page/PageVersions.java", "<= version;", "<= Long.MAX_VALUE;", 1);
+        assertCaught(new Defect("skip-validation", "fsm:io/cairn/fsm/page/PageVersions.java", "<= version;", "<= Long.MAX_VALUE;", 1));
+    }
+
+    @Test
+    void shouldCatchAReadThatOvertakesAnAsynchronousWrite() throws Exception {
+        assertCaught(new Defect("overtake-an-asynchronous-write", "engine/core:io/cairn/engine/embedded/PendingWrites.java",
+            "has(keyMark(tableId, key))", "false", 1));
+    }
+
+    private void assertCaught(final Defect defect) throws Exception {
         try (URLClassLoader loader = new Defects(Defects.findRoot()).load(defect)) {
             final String verdict = String.valueOf(loader.loadClass(ThreadedRegisters.class.getName())
                 .getMethod("run", Path.class, String.class, boolean.class, int.class).invoke(null, directory, "callers", false, DEFECT_ROUNDS_MAX));

@@ -22,8 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -38,7 +41,10 @@ import java.util.stream.Stream;
 /**
  * Records what real threads see of one shared store. Each group of keys is a register: a batch or a transaction gives all its rows one value, and any
  * kind of read must find one value in all of them. One more register has a single row, and is written by plain puts, which pass the write buffer.
- * A value is {@code id:rowCount}, padded with spaces.
+ * A value is {@code id:rowCount}, padded with spaces. A register spans several leaves, and some values span many pages.
+ *
+ * <p>An asynchronous write is recorded as complete when its call returns, because every later read of the store must see it. That promise does not
+ * cover other clients, so odd rounds write asynchronously, and even rounds also read through the allocation-free client.
  */
 public final class ThreadedRegisters {
     static final String VIRTUAL_PROPERTY = "registers.virtual";
@@ -47,14 +53,18 @@ public final class ThreadedRegisters {
     private static final int GROUPS = 3;
     private static final String SINGLE_ROW = GROUPS + "/";
     private static final int ROWS_MAX = 40;
-    private static final int OPERATIONS = 1_000;
+    private static final int OPERATIONS = 500;
     private static final int VALUE_LENGTH = 32;
+    private static final int LARGE_LENGTH_MAX = 40_000;
     private static final long CHECKER_BUDGET = 10_000_000;
 
     private final StorageEngine engine;
     private final KeyValueStore store;
     private final boolean changesShape;
     private final AtomicLong ids = new AtomicLong();
+    private final Queue<CompletableFuture<?>> asyncWrites = new ConcurrentLinkedQueue<>();
+    /** Changes only between rounds. */
+    private boolean hasAsyncWrites;
 
     private ThreadedRegisters(final StorageEngine engine, final KeyValueStore store, final boolean changesShape) {
         this.engine = engine;
@@ -86,6 +96,7 @@ public final class ThreadedRegisters {
         try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
             final ThreadedRegisters registers = new ThreadedRegisters(engine, store, changesShape);
             for (int round = 0; round < rounds; round++) {
+                registers.hasAsyncWrites = round % 2 == 1;
                 final Verdict verdict = new LinearizabilityChecker(CHECKER_BUDGET).check(registers.round(threads, new SplittableRandom(round)));
                 if (verdict.answer() != Verdict.Answer.LINEARIZABLE) {
                     return verdict.answer() + " in round " + round + ": " + verdict.violation();
@@ -128,6 +139,9 @@ public final class ThreadedRegisters {
         for (final Future<List<Operation>> part : parts) {
             history.addAll(part.get(1, TimeUnit.MINUTES));
         }
+        while (!asyncWrites.isEmpty()) {
+            asyncWrites.remove().get(1, TimeUnit.MINUTES);
+        }
         return history;
     }
 
@@ -136,7 +150,8 @@ public final class ThreadedRegisters {
         final KeyRange range = KeyRange.prefix(Rows.bytes(group));
         return switch (random.nextInt(changesShape ? 8 : 6)) {
             case 0 -> put(thread, group, random);
-            case 1 -> get(thread, group, () -> text(random.nextBoolean() ? store.get(key(group, 0)) : getAndPoll(client, key(group, 0))));
+            case 1 -> get(thread, group, () ->
+                text(hasAsyncWrites || random.nextBoolean() ? store.get(key(group, 0)) : getAndPoll(client, key(group, 0))));
             case 2, 3 -> get(thread, group, () -> valueOf(
                 store.multiGet(IntStream.range(0, ROWS_MAX).mapToObj(row -> key(group, row)).toList()).stream().filter(Objects::nonNull)));
             case 4, 5 -> get(thread, group, () -> valueOf(store.scan(range).stream().map(KeyValueTable.Row::value)));
@@ -146,9 +161,10 @@ public final class ThreadedRegisters {
     }
 
     private Operation put(final int thread, final String group, final SplittableRandom random) {
+        final boolean isAsync = hasAsyncWrites && random.nextBoolean();
         if (SINGLE_ROW.equals(group)) {
             final long startNs = System.nanoTime();
-            final String value = writeRows(group, random, store::put);
+            final String value = writeRows(group, random, isAsync ? (key, row) -> asyncWrites.add(store.putAsync(key, row)) : store::put);
             return new Operation(thread, Operation.Kind.PUT, group, null, value, 0, startNs, System.nanoTime(), Operation.Outcome.OK, null, null);
         }
 
@@ -158,7 +174,11 @@ public final class ThreadedRegisters {
         }
         final String value = writeRows(group, random, batch::put);
         final long startNs = System.nanoTime();
-        store.write(batch);
+        if (isAsync) {
+            asyncWrites.add(store.writeAsync(batch));
+        } else {
+            store.write(batch);
+        }
         return new Operation(thread, Operation.Kind.PUT, group, null, value, 0, startNs, System.nanoTime(), Operation.Outcome.OK, null, null);
     }
 
@@ -185,7 +205,8 @@ public final class ThreadedRegisters {
         final int count = SINGLE_ROW.equals(group) ? 1 : changesShape ? 1 + random.nextInt(ROWS_MAX) : ROWS_MAX;
         final String value = ids.incrementAndGet() + ":" + count;
         for (int row = 0; row < count; row++) {
-            final int length = VALUE_LENGTH + (changesShape ? random.nextInt(random.nextInt(20) == 0 ? 6_000 : 500) : 0);
+            final int longLengthMax = random.nextInt(10) == 0 ? LARGE_LENGTH_MAX : 6_000;
+            final int length = VALUE_LENGTH + (changesShape ? random.nextInt(random.nextInt(20) == 0 ? longLengthMax : 500) : 0);
             target.accept(key(group, row), Rows.bytes(value + " ".repeat(length - value.length())));
         }
         return value;
