@@ -58,6 +58,20 @@ public final class OptimisticCursor {
         return ABSENT;
     }
 
+    /** Returns true if the current entry is the last of its leaf, in the cursor's direction. */
+    public boolean isAtEndOfLeaf() {
+        return indexes[depth] == endOfLeaf();
+    }
+
+    /** Moves to the last entry of the current leaf, in the cursor's direction. */
+    public void skipToEndOfLeaf() {
+        indexes[depth] = (short)endOfLeaf();
+    }
+
+    private int endOfLeaf() {
+        return step > 0 ? counts[depth] - 1 : 0;
+    }
+
     private boolean advance() {
         final int index = indexes[depth] + step;
         indexes[depth] = (short)index;
@@ -67,7 +81,7 @@ public final class OptimisticCursor {
     private long descend(final int fromPageId, final byte[] key) {
         int pageId = fromPageId;
         while (pageId >= 0) {
-            final long page = tree.arena.address(pageId);
+            final long page = tree.memory.address(pageId);
             final int count = BoundedSearch.count(page, tree.pageSize);
             pageIds[++depth] = pageId;
             counts[depth] = (short)count;
@@ -107,7 +121,7 @@ public final class OptimisticCursor {
         final int sibling = depth == 0 ? -1 : indexes[depth - 1] + step;
         if (sibling >= 0 && sibling < counts[depth - 1]) {
             final int siblingId = tree.child(version, pageIds[depth - 1], sibling);
-            final long siblingPage = siblingId < 0 ? 0 : tree.arena.addressIfCached(siblingId);
+            final long siblingPage = siblingId < 0 ? 0 : tree.memory.addressIfCached(siblingId);
             if (siblingPage != 0) {
                 loaded = SlottedPage.prefetch(siblingPage, tree.pageSize);
             }

@@ -1,6 +1,7 @@
 package io.cairn.fsm.page;
 
 import org.agrona.UnsafeApi;
+import org.agrona.collections.IntArrayList;
 
 import java.lang.ref.Reference;
 import java.util.Arrays;
@@ -36,6 +37,8 @@ public final class OptimisticTree {
     private static final int DESCENT_ATTEMPTS = 8;
 
     final PageArena arena;
+    /** Readers go here directly, because the writer keeps changing the fields of the arena. */
+    final PageMemory memory;
     final int pageSize;
     private final int shortLengthMax;
     private final PageVersions versions;
@@ -47,6 +50,7 @@ public final class OptimisticTree {
     private OptimisticTree(final PageArena arena, final PageVersions versions, final int rootPageId) {
         this.arena = arena;
         this.rootPageId = rootPageId;
+        memory = arena.memory();
         pageSize = arena.pageSize();
         shortLengthMax = PageDescriptor.keyLengthMax(pageSize);
         this.versions = Objects.requireNonNull(versions, "the arena has no PageVersions");
@@ -73,14 +77,38 @@ public final class OptimisticTree {
      * tree with the same content ever since. A missing key proves nothing, because the leaf may have inherited its range from a removed one.
      */
     public long find(final long version, final byte[] key) {
-        long entry = find(version, key, false);
+        return find(version, key, null);
+    }
+
+    /** Like {@link #find(long, byte[])}, and appends the ids of the pages on the way to {@code path}, for {@link #isPathUnchanged}. */
+    public long find(final long version, final byte[] key, final IntArrayList path) {
+        long entry = find(version, key, false, path);
         if (entry != CONFLICT) {
             return entry;
         }
         for (int attempt = 0; attempt < DESCENT_ATTEMPTS && entry == CONFLICT; attempt++) {
-            entry = byOperation.find(versions.operations.published(), key, false);
+            entry = byOperation.find(versions.operations.published(), key, false, null);
         }
         return entry >= 0 && isUnchanged(pageId(entry), version) ? entry : CONFLICT;
+    }
+
+    /**
+     * Returns true if a lookup that succeeded at {@code version} has the same result at every version published before this call: the root and the
+     * pages that it appended to {@code path}, between the two positions, are unchanged. A value in overflow pages changes only with its leaf. If the
+     * lookup went around a conflict, the page or root that caused it makes this false. Needs no guard.
+     */
+    public boolean isPathUnchanged(final long version, final IntArrayList path, final int from, final int to) {
+        for (int i = from; i < to; i++) {
+            if (!isUnchanged(path.getInt(i), version)) {
+                return false;
+            }
+        }
+        return from < to && root(version) == path.getInt(from);
+    }
+
+    /** Returns true if the leaf of an entry was neither allocated nor changed after {@code version}. */
+    public boolean isLeafUnchanged(final long version, final long entry) {
+        return isUnchanged(pageId(entry), version);
     }
 
     /**
@@ -91,12 +119,12 @@ public final class OptimisticTree {
      *     long to fit in a page, or the value exceeds {@code target} or one overflow page.
      */
     public int copyIfCached(final long version, final byte[] key, final byte[] target) {
-        final long entry = key.length > shortLengthMax ? CONFLICT : find(version, key, true);
+        final long entry = key.length > shortLengthMax ? CONFLICT : find(version, key, true, null);
         if (entry < 0) {
             return (int)entry;
         }
         final int leafId = pageId(entry);
-        final long leaf = arena.address(leafId);
+        final long leaf = memory.address(leafId);
         final long slot = SlottedPage.slot(leaf, (int)entry);
         final int field = SlottedPage.value(slot);
         final long address = SlottedPage.valueAddress(leaf, slot);
@@ -115,7 +143,7 @@ public final class OptimisticTree {
         final int paged = LeafValues.pagedLength(field, address);
         final int rest = LeafValues.tailLength(field);
         if (!isUnchanged(leafId, version) || paged > Math.min(target.length - rest, OverflowPages.pieceLengthMax(pageSize)) ||
-            arena.addressIfCached(chain) == 0) {
+            memory.addressIfCached(chain) == 0) {
             return CONFLICT;
         }
         Bytes.copy(null, address + LeafValues.SPLIT_HEADER_LENGTH, target, Bytes.ARRAY_BASE + paged, rest);
@@ -123,14 +151,17 @@ public final class OptimisticTree {
         return isUnchanged(leafId, version) && copyChain(version, chain, start, target, 0, paged) ? paged + rest : CONFLICT;
     }
 
-    private long find(final long version, final byte[] key, final boolean isCachedOnly) {
+    private long find(final long version, final byte[] key, final boolean isCachedOnly, final IntArrayList path) {
         int pageId = root(version);
         int parentLevel = 0;
         while (pageId >= 0) {
-            if (isCachedOnly && arena.addressIfCached(pageId) == 0) {
+            if (isCachedOnly && memory.addressIfCached(pageId) == 0) {
                 return CONFLICT;
             }
-            final long page = arena.address(pageId);
+            if (path != null) {
+                path.addInt(pageId);
+            }
+            final long page = memory.address(pageId);
             // Prefetch only leaves and their parents. Higher levels stay in the CPU cache.
             if (parentLevel == 1) {
                 BoundedSearch.consume(SlottedPage.prefetch(page, pageSize));
@@ -156,13 +187,13 @@ public final class OptimisticTree {
         int pageId = root(version);
         int level = Integer.MAX_VALUE;
         while (pageId >= 0 && level > 1) {
-            final long page = arena.address(pageId);
+            final long page = memory.address(pageId);
             level = PageDescriptor.level(page);
             final int index = SlottedPage.isLeaf(page) ? SEARCH_CONFLICT : search(version, pageId, page, 1, key);
             pageId = index == SEARCH_CONFLICT ? CONFLICT : child(version, pageId, index >= 0 ? index : ~index - 1);
         }
-        if (pageId >= 0 && arena.addressIfCached(pageId) == 0) {
-            arena.memory().prefetch(pageId);
+        if (pageId >= 0 && memory.addressIfCached(pageId) == 0) {
+            memory.prefetch(pageId);
         }
     }
 
@@ -173,7 +204,7 @@ public final class OptimisticTree {
     public int firstMissing(final long version, final byte[] key) {
         int pageId = key.length > shortLengthMax ? ABSENT : root(version);
         while (pageId >= 0) {
-            final long page = arena.addressIfCached(pageId);
+            final long page = memory.addressIfCached(pageId);
             if (page == 0) {
                 return pageId;
             }
@@ -198,7 +229,7 @@ public final class OptimisticTree {
         if (!isUnchanged(leafId, version)) {
             return CONFLICT;
         }
-        return isInline || arena.addressIfCached(pageId) != 0 ? ABSENT : pageId;
+        return isInline || memory.addressIfCached(pageId) != 0 ? ABSENT : pageId;
     }
 
     /** Returns a copy of the key of an entry that was found at {@code version}, or null on a conflict. */
@@ -215,7 +246,7 @@ public final class OptimisticTree {
 
     private byte[] storedKey(final long version, final long entry) {
         final int pageId = pageId(entry);
-        final long page = arena.address(pageId);
+        final long page = memory.address(pageId);
         final long slot = SlottedPage.slot(page, (int)entry);
         final int prefix = SlottedPage.prefixLength(page);
         final int suffix = SlottedPage.suffixLength(slot);
@@ -246,7 +277,7 @@ public final class OptimisticTree {
      */
     public long valueField(final long version, final long entry, final int offset, final boolean isLong) {
         int pageId = pageId(entry);
-        final long page = arena.address(pageId);
+        final long page = memory.address(pageId);
         final long slot = SlottedPage.slot(page, (int)entry);
         int length = SlottedPage.value(slot);
         long address = SlottedPage.valueAddress(page, slot);
@@ -260,7 +291,7 @@ public final class OptimisticTree {
                 return CONFLICT;
             }
             pageId = chain;
-            address = arena.address(chain) + HEADER_LENGTH + LeafValues.pagedOffset(length, pageSize);
+            address = memory.address(chain) + HEADER_LENGTH + LeafValues.pagedOffset(length, pageSize);
             length = Math.min(paged, OverflowPages.pieceLengthMax(pageSize));
         }
         Objects.checkFromIndexSize(offset, isLong ? Long.BYTES : 1, length);
@@ -273,7 +304,7 @@ public final class OptimisticTree {
      */
     public byte[] value(final long version, final long entry, final int skip) {
         final int pageId = pageId(entry);
-        final long page = arena.address(pageId);
+        final long page = memory.address(pageId);
         final long slot = SlottedPage.slot(page, (int)entry);
         final int stored = SlottedPage.value(slot);
         final long address = SlottedPage.valueAddress(page, slot);
@@ -311,7 +342,7 @@ public final class OptimisticTree {
         int pageId = firstPageId;
         int position = start;
         while (position < to) {
-            final long page = arena.address(pageId);
+            final long page = memory.address(pageId);
             final int piece = PageDescriptor.overflowLength(page);
             final int next = PageDescriptor.overflowNext(page);
             if (!isUnchanged(pageId, version)) {
@@ -342,7 +373,7 @@ public final class OptimisticTree {
      */
     private int searchLong(final long version, final int pageId, final int first, final byte[] key) {
         int low = first;
-        int high = BoundedSearch.count(arena.address(pageId), pageSize) - 1;
+        int high = BoundedSearch.count(memory.address(pageId), pageSize) - 1;
         while (low <= high) {
             final int middle = low + high >>> 1;
             byte[] other = storedKey(version, entry(pageId, middle));
@@ -364,7 +395,12 @@ public final class OptimisticTree {
         return ~low;
     }
 
-    /** Returns the tree's arena, from which readers obtain their {@linkplain PageArena#enter() guards}. */
+    /** Returns the memory of the tree's pages, from which readers obtain their {@linkplain PageMemory#enter() guards}. */
+    public PageMemory memory() {
+        return memory;
+    }
+
+    /** Returns the tree's arena. */
     public PageArena arena() {
         return arena;
     }
@@ -386,7 +422,7 @@ public final class OptimisticTree {
 
     /** Returns the page id of a branch's child, or {@link #CONFLICT} if the branch was modified after {@code version}. */
     int child(final long version, final int pageId, final int index) {
-        final int childId = SlottedPage.child(arena.address(pageId), index);
+        final int childId = SlottedPage.child(memory.address(pageId), index);
         return isUnchanged(pageId, version) ? childId : CONFLICT;
     }
 

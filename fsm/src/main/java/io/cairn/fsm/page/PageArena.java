@@ -318,6 +318,7 @@ public final class PageArena implements AutoCloseable {
 
     void trackVersions(final PageVersions pageVersions) {
         PageStateException.check(versions == null, "the arena has PageVersions already");
+        pageVersions.cover(backedPages);
         versions = pageVersions;
     }
 
@@ -544,6 +545,9 @@ public final class PageArena implements AutoCloseable {
         }
         lists.addExtent(extent);
         backedPages = (int)Math.min(pagesMax, (long)backedPages + extentMask + 1);
+        if (versions != null) {
+            versions.cover(backedPages);
+        }
         return true;
     }
 

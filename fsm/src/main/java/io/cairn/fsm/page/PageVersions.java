@@ -3,6 +3,8 @@ package io.cairn.fsm.page;
 import org.agrona.UnsafeApi;
 
 import java.lang.invoke.VarHandle;
+import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * Lets other threads read live pages without a lock or a pin, and detect afterwards whether the writer modified them concurrently. These are
@@ -24,8 +26,11 @@ import java.lang.invoke.VarHandle;
  * <p>The argument does not rely on x86 store ordering: on aarch64, w2 is at least {@code dmb ishst} and r3 is {@code dmb ishld}. Both fences also
  * prevent the compiler from reordering the plain page accesses across them.
  *
- * <p>A page is stamped when it is allocated or modified in place. Pages share stamps by a hash of their id; a collision only causes an unnecessary
- * retry. Owned by the writer thread, except for the methods that state otherwise.
+ * <p>A page is stamped when it is allocated or modified in place. It has a stamp of its own, and one that it shares with other pages in
+ * a table that fits the processor's cache. The writer stores both in w1, so either is enough for r4. A reader looks at the page's own only if the
+ * shared one is too new, and so never retries because another page changed.
+ *
+ * <p>Owned by the writer thread, except for the methods that state otherwise.
  *
  * @hidden
  */
@@ -37,14 +42,21 @@ public final class PageVersions {
     /** The number of unused array elements on each side of the published version, to prevent false sharing. */
     private static final int PADDING = 16;
     private static final int PUBLISHED = STAMP_COUNT + PADDING;
+    private static final int BLOCK_SHIFT = 9;
+    private static final int BLOCK_MASK = (1 << BLOCK_SHIFT) - 1;
+    /** The stamp of a closed arena's pages, and of unknown ones. */
+    private static final long INVALID = Long.MAX_VALUE;
     private static final long CELLS_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
 
     /**
      * The same protocol with a version for each tree operation, so that a reader can descend while a long entry is applied. Null in that object
-     * itself. It is published before this one, and so is never behind.
+     * itself. It is published before this one, and so is never behind. It has only shared stamps, because a descent is short.
      */
     final PageVersions operations;
     private final long[] cells = new long[PUBLISHED + PADDING];
+    /** The pages' own stamps. A block exists before any of its pages is allocated, and never moves. */
+    private volatile long[][] blocks = new long[1][];
+    private int blockCount;
 
     /**
      * Starts tracking an arena's page modifications. Must be called between changes.
@@ -59,6 +71,15 @@ public final class PageVersions {
 
     private PageVersions() {
         operations = null;
+    }
+
+    /** Gives a stamp of its own to each page whose id is less than {@code pageCount}. */
+    void cover(final int pageCount) {
+        for (; (long)blockCount << BLOCK_SHIFT < pageCount; blockCount++) {
+            final long[][] grown = blockCount == blocks.length ? Arrays.copyOf(blocks, 2 * blockCount) : blocks;
+            grown[blockCount] = new long[BLOCK_MASK + 1];
+            blocks = grown;
+        }
     }
 
     /** Atomically makes all changes since the previous call visible to readers. The version must be greater than the previous one. */
@@ -83,6 +104,7 @@ public final class PageVersions {
 
     void beforeChange(final int pageId) {
         stamp(pageId, pending());
+        stampOwn(pageId, pending());
         operations.stamp(pageId, operations.pending());
         VarHandle.storeStoreFence();
     }
@@ -93,7 +115,9 @@ public final class PageVersions {
      * soon.
      */
     void beforeFree(final int pageId, final boolean isBetweenChanges) {
-        stamp(pageId, Math.max(cells[pageId & STAMP_COUNT - 1], isBetweenChanges ? cells[PUBLISHED] : pending()));
+        final long version = isBetweenChanges ? cells[PUBLISHED] : pending();
+        stamp(pageId, Math.max(cells[pageId & STAMP_COUNT - 1], version));
+        stampOwn(pageId, Math.max(ownStamp(pageId), version));
         operations.stamp(pageId, operations.pending());
         VarHandle.storeStoreFence();
     }
@@ -102,20 +126,34 @@ public final class PageVersions {
         UnsafeApi.putLongOpaque(cells, offset(pageId & STAMP_COUNT - 1), version);
     }
 
+    private void stampOwn(final int pageId, final long version) {
+        UnsafeApi.putLongOpaque(Objects.requireNonNull(blocks[pageId >>> BLOCK_SHIFT]), offset(pageId & BLOCK_MASK), version);
+    }
+
+    private long ownStamp(final int pageId) {
+        final long[][] all = blocks;
+        final long[] block = pageId >>> BLOCK_SHIFT < all.length ? all[pageId >>> BLOCK_SHIFT] : null;
+        return block == null ? INVALID : UnsafeApi.getLongOpaque(block, offset(pageId & BLOCK_MASK));
+    }
+
     /**
      * Validates a read: returns true if the bytes that the caller has already loaded from the page belong to {@code version}. May be called from any
      * thread.
      */
     boolean isUnchanged(final int pageId, final long version) {
         VarHandle.loadLoadFence();
-        return UnsafeApi.getLongOpaque(cells, offset(pageId & STAMP_COUNT - 1)) <= version;
+        final long shared = UnsafeApi.getLongOpaque(cells, offset(pageId & STAMP_COUNT - 1));
+        if (shared <= version) {
+            return true;
+        }
+        return shared != INVALID && ownStamp(pageId) <= version;
     }
 
     /** Invalidates all current and future reads, because releasing the arena's memory zeroes every page. */
     void close() {
         for (int i = 0; i < STAMP_COUNT; i++) {
-            stamp(i, Long.MAX_VALUE);
-            operations.stamp(i, Long.MAX_VALUE);
+            stamp(i, INVALID);
+            operations.stamp(i, INVALID);
         }
         UnsafeApi.putLongVolatile(cells, offset(PUBLISHED), CLOSED);
     }

@@ -66,15 +66,15 @@ final class LocalGet {
     }
 
     private int copy(final OptimisticTree tree, final long version, final byte[] key) {
-        final int[] abandoned = tree.arena().memory().abandonedGuards();
-        final int guard = tree.arena().enter();
+        final int[] abandoned = tree.memory().abandonedGuards();
+        final int guard = tree.memory().enter();
         try {
             return tree.copyIfCached(version, key, body.byteArray());
         } catch (final DamagedPageException damaged) {
             return OptimisticTree.CONFLICT;
         } finally {
             try {
-                tree.arena().exit(guard);
+                tree.memory().exit(guard);
             } catch (final StackOverflowError overflow) {
                 // The stack has no room for a method call, so count the guard as abandoned inline. An open guard would stop the cache from reusing
                 // frames.

@@ -5,14 +5,10 @@ import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LiveState;
-import io.cairn.fsm.StoredValue;
 import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.DamagedPageException;
-import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;
-import io.cairn.fsm.page.PageMemory;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -35,14 +31,11 @@ public final class LocalReads {
     static final byte[] DECLINED = LiveState.CONFLICT;
 
     private static final int GET_ATTEMPTS = 64;
-    private static final int ROWS_ATTEMPTS = 8;
+    private static final int ROWS_ATTEMPTS = 32;
     /** A reader waits for the writer with spins and then parks, about 10 ms in all, which covers a writer that was descheduled within an entry. */
     private static final int WAIT_SPINS = 200;
     private static final int WAIT_PARKS = 100;
     private static final long PARK_NS = 50_000;
-    private static final int EXPIRY_OFFSET = 1;
-    /** A guard pins every cache frame read under it, so a scan opens a new guard after this many rows. */
-    private static final int ROWS_PER_GUARD = 32;
     /** The stack needed to close a guard and start a prefetch. A cache miss probes the stack separately. */
     private static final int STACK_FRAMES = 5;
 
@@ -101,7 +94,7 @@ public final class LocalReads {
                 break;
             }
             final byte[] buffered = state.bufferedValue(version, tableId, key);
-            final byte[] value = buffered != null ? buffered : find(tree, version, key, timeMs, null);
+            final byte[] value = buffered != null ? buffered : LiveValues.find(tree, version, key, timeMs, null, null);
             if (value != DECLINED) {
                 readCount.increment();
                 return value;
@@ -120,11 +113,11 @@ public final class LocalReads {
     void preload(final int tableId, final byte[] key, final byte[] plainValue) {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
-        if (tree != null && tree.arena().memory().mayMiss() && isValid(key)) {
+        if (tree != null && tree.memory().mayMiss() && isValid(key)) {
             requireStack();
-            tree.arena().memory().awaitFrames();
+            tree.memory().awaitFrames();
             final long version = state.version();
-            final int guard = tree.arena().enter();
+            final int guard = tree.memory().enter();
             try {
                 if (version >= 0 && plainValue != null && state.wouldBuffer(key.length, plainValue.length)) {
                     tree.prefetch(version, key);
@@ -134,51 +127,30 @@ public final class LocalReads {
             } catch (final DamagedPageException ignore) {
                 // The damage has been reported to the Applier, and the write will wait until the state is rebuilt.
             } finally {
-                tree.arena().exit(guard);
+                tree.memory().exit(guard);
             }
         }
     }
 
     /** Reads all keys from one version. Returns a row for each key, with null for an absent one, or null if the read is declined. */
     List<Row> rows(final int tableId, final List<byte[]> keys) {
-        return read(tableId, key -> true, (state, tree, buffered, version, timeMs) -> {
-            final List<Row> rows = new ArrayList<>(keys.size());
-            final long[] expiryMs = new long[1];
-            for (final byte[] key : keys) {
-                final byte[] newer = buffered.get(key);
-                expiryMs[0] = Long.MAX_VALUE;
-                final byte[] value = newer != null ? newer.clone() : find(tree, version, key, timeMs, expiryMs);
-                if (value == DECLINED) {
-                    return null;
-                }
-                rows.add(value == null ? null : new Row(key, value, expiryMs[0]));
-            }
-            return rows;
-        }, keys.stream().allMatch(key -> isValid(key)));
+        return read(tableId, key -> true, new LocalMultiGet(keys), keys.stream().allMatch(key -> isValid(key)));
     }
 
     /** Reads as many rows of the range as fit in {@code bytesMax}, possibly none, from one version. Returns null if the read is declined. */
     IndexedPage page(final int tableId, final KeyRange range, final int bytesMax, final boolean withValues) {
         final int longestBound = Math.max(Math.max(range.prefix().length, range.after().length), Math.max(range.from().length, range.to().length));
         final KeyBounds bounds = KeyBounds.of(range);
-        return read(tableId, bounds::contains, (state, tree, buffered, version, timeMs) -> {
-            requireStack();
-            final PageBuilder page = new PageBuilder(range, buffered, Math.min(bytesMax, pageBytesMax), withValues);
-            try {
-                return scan(tree, version, timeMs, bounds, range.isReversed(), page) ? new IndexedPage(state.indexOf(version), page.build()) : null;
-            } catch (final DamagedPageException damaged) {
-                return null;
-            }
-        }, longestBound <= Limits.KEY_BYTES_MAX);
+        final LocalScan scan = new LocalScan(range, bounds, Math.min(bytesMax, pageBytesMax), withValues);
+        requireStack();
+        try {
+            return read(tableId, bounds::contains, scan, longestBound <= Limits.KEY_BYTES_MAX);
+        } catch (final DamagedPageException damaged) {
+            return null;
+        }
     }
 
-    @FunctionalInterface
-    private interface Attempt<T> {
-        /** Returns null if the read conflicted with the writer. */
-        T read(LiveState state, OptimisticTree tree, NavigableMap<byte[], byte[]> buffered, long version, long timeMs);
-    }
-
-    private <T> T read(final int tableId, final Predicate<byte[]> isWanted, final Attempt<T> attempt, final boolean isValid) {
+    private <T> T read(final int tableId, final Predicate<byte[]> isWanted, final ReadAttempt<T> attempt, final boolean isValid) {
         final LiveState state = states.get();
         if (state == null || !isValid) {
             return null;
@@ -196,101 +168,16 @@ public final class LocalReads {
                 readCount.increment();
                 return result;
             }
+            if (attempt.isHopeless()) {
+                break;
+            }
             version = awaitNewer(state, version);
         }
         return null;
     }
 
-    /** Adds the tree's rows to the page. Returns false if the scan conflicted with the writer. */
-    private static boolean scan(
-        final OptimisticTree tree, final long version, final long timeMs, final KeyBounds bounds, final boolean isReversed, final PageBuilder page) {
-        final byte[] start = isReversed ? bounds.high() : bounds.low();
-        final OptimisticCursor cursor = new OptimisticCursor(tree, version, isReversed);
-        final long[] expiryMs = new long[1];
-        long entry = OptimisticTree.ABSENT;
-        for (boolean isFirst = true; isFirst || entry != OptimisticTree.ABSENT; isFirst = false) {
-            tree.arena().memory().awaitFrames();
-            final int guard = tree.arena().enter();
-            try {
-                entry = isFirst ? cursor.seek(start.length == 0 ? null : start) : entry;
-                for (int row = 0; row < ROWS_PER_GUARD && entry != OptimisticTree.ABSENT; row++, entry = cursor.next()) {
-                    final byte[] key = entry == OptimisticTree.CONFLICT ? null : tree.key(version, entry);
-                    if (key == null) {
-                        return false;
-                    }
-                    if (!(isReversed ? bounds.contains(key) : bounds.isBelowHigh(key))) {
-                        return true;
-                    }
-                    final byte[] value = value(tree, version, entry, timeMs, expiryMs, page.hasValues());
-                    if (value == DECLINED || value != null && !page.add(key, value, expiryMs[0])) {
-                        return value != DECLINED;
-                    }
-                }
-            } finally {
-                tree.arena().exit(guard);
-            }
-        }
-        return true;
-    }
-
     private static void requireStack() {
         StackProbe.require(STACK_FRAMES, ThreadLocalRandom.current().nextInt());
-    }
-
-    /** Looks up a key. Declines on a damaged page, because the pipeline can wait for the state to be rebuilt. */
-    private static byte[] find(final OptimisticTree tree, final long version, final byte[] key, final long timeMs, final long[] expiryOut) {
-        final PageMemory memory = tree.arena().memory();
-        memory.awaitFrames();
-        final int[] abandoned = memory.abandonedGuards();
-        final int guard = tree.arena().enter();
-        try {
-            return value(tree, version, tree.find(version, key), timeMs, expiryOut, true);
-        } catch (final DamagedPageException damaged) {
-            return DECLINED;
-        } finally {
-            try {
-                tree.arena().exit(guard);
-            } catch (final StackOverflowError overflow) {
-                // The stack has no room for a method call, so count the guard as abandoned inline. An open guard would stop the cache from reusing
-                // frames.
-                if (guard > 0) {
-                    synchronized (abandoned) {
-                        abandoned[guard]++;
-                    }
-                }
-                throw overflow;
-            }
-        }
-    }
-
-    /**
-     * Decodes a {@link StoredValue}.
-     *
-     * @param expiryOut receives the expiry time; may be null.
-     * @param isCopied false to return an empty array in place of the value.
-     * @return the value, null if it is absent or expired, or {@link #DECLINED} on a conflict.
-     */
-    private static byte[] value(
-        final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
-        if (entry < 0) {
-            return entry == OptimisticTree.ABSENT ? null : DECLINED;
-        }
-        final long form = tree.valueField(version, entry, 0, false);
-        final long expiryMs = form == StoredValue.PLAIN ? Long.MAX_VALUE : form < 0 ? form : tree.valueField(version, entry, EXPIRY_OFFSET, true);
-        if (expiryMs < 0) {
-            return DECLINED;
-        }
-        if (form != StoredValue.PLAIN && expiryMs <= timeMs) {
-            return null;
-        }
-        if (expiryOut != null) {
-            expiryOut[0] = expiryMs;
-        }
-        if (!isCopied) {
-            return PageBuilder.NO_VALUE;
-        }
-        final byte[] value = tree.value(version, entry, form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER);
-        return value == null ? DECLINED : value;
     }
 
     private static boolean isValid(final byte[] key) {

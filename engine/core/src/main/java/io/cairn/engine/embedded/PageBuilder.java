@@ -36,15 +36,10 @@ final class PageBuilder {
         nextBuffered = pollBuffered();
     }
 
-    /** Returns false for a page of keys, whose rows have empty values. */
-    boolean hasValues() {
-        return hasValues;
-    }
-
     /** Adds the tree's next row, after any buffered puts that precede it. Returns false once the page is full. */
-    boolean add(final byte[] key, final byte[] value, final long expiryMs) {
+    boolean add(final Row row) {
         while (nextBuffered != null) {
-            final int order = Arrays.compareUnsigned(nextBuffered.getKey(), key);
+            final int order = Arrays.compareUnsigned(nextBuffered.getKey(), row.key());
             if (isReversed ? order < 0 : order > 0) {
                 break;
             }
@@ -52,7 +47,7 @@ final class PageBuilder {
                 return !hasMore;
             }
         }
-        return append(key, value, expiryMs);
+        return append(row);
     }
 
     /** Adds the remaining buffered puts and returns the page. Call after the tree's last row, or once the page is full. */
@@ -66,18 +61,18 @@ final class PageBuilder {
     private boolean appendBuffered() {
         final Map.Entry<byte[], byte[]> put = nextBuffered;
         nextBuffered = pollBuffered();
-        return append(put.getKey(), hasValues ? put.getValue() : NO_VALUE, Long.MAX_VALUE);
+        return append(new Row(put.getKey(), hasValues ? put.getValue() : NO_VALUE, Long.MAX_VALUE));
     }
 
     private Map.Entry<byte[], byte[]> pollBuffered() {
         return isReversed ? buffered.pollLastEntry() : buffered.pollFirstEntry();
     }
 
-    private boolean append(final byte[] key, final byte[] value, final long expiryMs) {
-        length += KeyValueReplies.ROW_HEADER + key.length + value.length;
+    private boolean append(final Row row) {
+        length += KeyValueReplies.ROW_HEADER + row.key().length + row.value().length;
         hasMore = rows.size() == rowsMax || length > bytesMax;
         if (!hasMore) {
-            rows.add(new Row(key, value, expiryMs));
+            rows.add(row);
         }
         return !hasMore;
     }
