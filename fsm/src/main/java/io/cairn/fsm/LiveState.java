@@ -1,10 +1,12 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageVersions;
 import io.cairn.fsm.page.Tables;
 import org.agrona.collections.Int2ObjectHashMap;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -37,6 +39,8 @@ public final class LiveState {
     private final PageVersions versions;
     private final OptimisticTree defaultTree;
     private volatile Int2ObjectHashMap<OptimisticTree> namedTrees;
+    /** The {@link ExpiryIndex}, or null if the state has none. */
+    private volatile OptimisticTree expiries;
     private volatile long logTimeMs;
     /** The Applier compares this field and {@code nextTableId} with the current tables to detect that a table was created or dropped. */
     private int tableCount;
@@ -67,6 +71,8 @@ public final class LiveState {
         tables.forEach((tableId, name, size) -> {
             if (!UserTables.isReserved(name) && !KeyValueStateMachine.DEFAULT_TABLE_NAME.equals(name)) {
                 trees.put(tableId, OptimisticTree.of(tables.table(tableId)));
+            } else if (KeyValueStateMachine.EXPIRIES_TABLE_NAME.equals(name)) {
+                expiries = OptimisticTree.of(tables.table(tableId));
             }
         });
         tableCount = tables.tableCount();
@@ -121,6 +127,20 @@ public final class LiveState {
     /** Returns the current log time. Readers must treat keys that expire at or before this time as absent. */
     public long logTimeMs() {
         return logTimeMs;
+    }
+
+    /**
+     * Returns the earliest expiry time of any stored key as of a version, or less; {@link Long#MAX_VALUE} if none expires; or a negative number after
+     * a conflict. The caller must hold a guard.
+     */
+    public long firstExpiryMs(final long version) {
+        final OptimisticTree index = expiries;
+        final long entry = index == null ? OptimisticTree.ABSENT : new OptimisticCursor(index, version, false).seek(null);
+        if (entry == OptimisticTree.ABSENT) {
+            return Long.MAX_VALUE;
+        }
+        final byte[] key = entry == OptimisticTree.CONFLICT ? null : index.key(version, entry);
+        return key == null ? OptimisticTree.CONFLICT : ByteBuffer.wrap(key).getLong();
     }
 
     /** Returns the tree of a user table, whose values are {@link StoredValue}s, or null if the table does not exist. */

@@ -501,6 +501,9 @@ public final class BTree {
             PageDescriptor.treeSize(page, newSize);
         }
         PageStateException.check(newSize >= 0 && (newSize == 0) == (rootPageId == NULL_PAGE), "the size of a tree does not match its root");
+        if (optimistic != null && newSize != size) {
+            optimistic.onResized(newSize);
+        }
         size = newSize;
         // Update the catalog even if the root kept its page id in a new epoch. Otherwise an incremental snapshot would see an old catalog leaf and
         // skip this tree.

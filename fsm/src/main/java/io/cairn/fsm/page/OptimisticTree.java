@@ -6,6 +6,7 @@ import org.agrona.collections.IntArrayList;
 import java.lang.ref.Reference;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
@@ -36,6 +37,10 @@ public final class OptimisticTree {
     /** A descent at the latest operation fails only if it overlaps a change to one of its pages, which is soon over. */
     private static final int DESCENT_ATTEMPTS = 8;
 
+    /** The positions in {@link #sizeCells}, which is padded because every insert writes it. */
+    private static final int SIZE = 16;
+    private static final int SIZE_STAMP = SIZE + 1;
+
     final PageArena arena;
     /** Readers go here directly, because the writer keeps changing the fields of the arena. */
     final PageMemory memory;
@@ -44,6 +49,7 @@ public final class OptimisticTree {
     private final PageVersions versions;
     /** Reads the same tree at the versions of {@link PageVersions#operations}. Null in that reader itself. */
     private final OptimisticTree byOperation;
+    private final AtomicLongArray sizeCells;
     private volatile long rootVersion;
     private volatile int rootPageId;
 
@@ -54,6 +60,7 @@ public final class OptimisticTree {
         pageSize = arena.pageSize();
         shortLengthMax = PageDescriptor.keyLengthMax(pageSize);
         this.versions = Objects.requireNonNull(versions, "the arena has no PageVersions");
+        sizeCells = versions.operations == null ? null : new AtomicLongArray(SIZE_STAMP + SIZE);
         byOperation = versions.operations == null ? null : new OptimisticTree(arena, versions.operations, rootPageId);
     }
 
@@ -65,6 +72,7 @@ public final class OptimisticTree {
     public static OptimisticTree of(final BTree tree) {
         if (tree.optimistic == null) {
             tree.optimistic = new OptimisticTree(tree.arena(), tree.arena().versions(), tree.rootPageId());
+            tree.optimistic.sizeCells.lazySet(SIZE, tree.size());
         }
         return tree.optimistic;
     }
@@ -412,6 +420,18 @@ public final class OptimisticTree {
         if (byOperation != null) {
             byOperation.onRootMoved(pageId);
         }
+    }
+
+    /** Publishes a new number of entries, in the same way as a root. Writer thread only. */
+    void onResized(final long size) {
+        sizeCells.lazySet(SIZE_STAMP, versions.pending());
+        sizeCells.lazySet(SIZE, size);
+    }
+
+    /** Returns the number of entries as of a version, or {@link #CONFLICT}. Needs no guard. */
+    public long size(final long version) {
+        final long size = sizeCells.get(SIZE);
+        return sizeCells.get(SIZE_STAMP) <= version ? size : CONFLICT;
     }
 
     /** Returns the root page id as of a version, {@link #ABSENT} if the tree is empty, or {@link #CONFLICT}. */

@@ -302,6 +302,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     @Override
     public CompletableFuture<Long> countAsync() {
+        final LocalReads reads = isPending() ? null : calls.localReads();
+        // On a member, the read index would cost as much as the query.
+        final Long count = reads == null || reads.needsReadIndex() ? null : reads.count(id);
+        if (count != null) {
+            return calls.result(isBlocking, count);
+        }
         final Call.Decoder<Long> decoder = (status, index, answer) -> answer.number();
         return query(out -> out.client().count(id), decoder.unsupportedAs(ApplyStatus.MALFORMED));
     }

@@ -150,6 +150,16 @@ public final class LocalReads {
         }
     }
 
+    /** Returns the number of rows of a table, or null if the read is declined. */
+    Long count(final int tableId) {
+        requireStack();
+        try {
+            return read(tableId, key -> true, new LocalCount(), true);
+        } catch (final DamagedPageException damaged) {
+            return null;
+        }
+    }
+
     private <T> T read(final int tableId, final Predicate<byte[]> isWanted, final ReadAttempt<T> attempt, final boolean isValid) {
         final LiveState state = states.get();
         if (state == null || !isValid) {

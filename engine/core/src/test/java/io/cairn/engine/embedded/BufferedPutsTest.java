@@ -88,6 +88,7 @@ final class BufferedPutsTest {
                         store.put(key(number), value(step));
                         model.put(number, step);
                     }
+                    assertEquals(model.size(), store.count());
                     assertReads(store, model, random);
                 }
             }

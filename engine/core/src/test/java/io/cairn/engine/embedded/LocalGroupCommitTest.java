@@ -154,10 +154,11 @@ final class LocalGroupCommitTest {
         assertNull(store.multiGet(List.of(key(3), key(4))).get(1));
         assertArrayEquals(key(9), other.get(key(1)));
         assertEquals(1, other.scan(KeyRange.all()).size());
+        assertEquals(1, other.count());
         try (KeyValueStore second = engine.keyValueStore()) {
             assertNull(second.get(key(1)));
         }
-        assertEquals(before + 6, localReads.sum());
+        assertEquals(before + 7, localReads.sum());
 
         final var put = store.getAsync(key(1));
         final var deleted = store.getRowAsync(key(0));
@@ -170,7 +171,7 @@ final class LocalGroupCommitTest {
         assertArrayEquals(key(2), batched.join().get(1));
         assertEquals(3, page.join().rows().size());
         assertEquals(3, count.join());
-        assertEquals(before + 6, localReads.sum());
+        assertEquals(before + 7, localReads.sum());
     }
 
     @ParameterizedTest

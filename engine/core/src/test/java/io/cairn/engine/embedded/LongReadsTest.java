@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -130,6 +131,8 @@ final class LongReadsTest {
         final long laterMs = state.logTimeMs() + Duration.ofHours(2).toMillis();
         assertRows(model, multiGet.read(state, state.tree(store.id()), buffered, state.version(), laterMs));
         assertRows(model, scan.read(state, state.tree(store.id()), buffered, state.version(), laterMs).page().rows());
+        assertEquals(ROWS, attempt(new LocalCount(), state.version()));
+        assertNull(new LocalCount().read(state, state.tree(store.id()), buffered, state.version(), laterMs));
     }
 
     @Test
@@ -156,6 +159,10 @@ final class LongReadsTest {
                 }
                 if (page != null || left == 0) {
                     assertRows(isReversed ? expected.descendingMap() : expected, page.page().rows());
+                }
+                final Long count = attempt(new LocalCount(), version);
+                if (count != null || left == 0) {
+                    assertEquals(expected.size(), count);
                 }
                 conflicts += rows == null && page == null ? 1 : 0;
             }
