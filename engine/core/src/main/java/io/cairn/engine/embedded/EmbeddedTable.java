@@ -40,6 +40,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     private final StoreCalls calls;
     private final String name;
     private final int id;
+    /** The rows of the indexes describe all other tables, so every write concerns their readers. */
+    private final boolean holdsIndexes;
     private final boolean isBlocking;
     /** The blocking view of this table, whose methods return futures that are already complete. */
     private final EmbeddedTable blockingView;
@@ -51,6 +53,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         this.calls = calls;
         this.name = name;
         this.id = id;
+        holdsIndexes = KeyValueStore.INDEXES_TABLE.equals(name);
         isBlocking = false;
         blockingView = new EmbeddedTable(this);
     }
@@ -61,6 +64,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         calls = table.calls;
         name = table.name;
         id = table.id;
+        holdsIndexes = table.holdsIndexes;
         isBlocking = true;
         blockingView = this;
     }
@@ -97,15 +101,15 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     /** Returns true if an asynchronous write of this store may still change this table. The two methods below ask the same about keys. */
     private boolean isPending() {
-        return calls.pending.mayChangeTable(id);
+        return holdsIndexes ? calls.pending.mayChangeAnything() : calls.pending.mayChangeTable(id);
     }
 
     private boolean isPending(final byte[] key) {
-        return calls.pending.mayChangeKey(id, key);
+        return holdsIndexes ? isPending() : calls.pending.mayChangeKey(id, key);
     }
 
     private boolean isPending(final List<byte[]> keys) {
-        return calls.pending.mayChangeKeys(id, keys);
+        return holdsIndexes ? isPending() : calls.pending.mayChangeKeys(id, keys);
     }
 
     @Override

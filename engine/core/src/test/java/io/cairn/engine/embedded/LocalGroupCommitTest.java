@@ -196,6 +196,19 @@ final class LocalGroupCommitTest {
         }
     }
 
+    @Test
+    void shouldReadIndexesBehindTheWritesOfAnyTable() {
+        firstFsync.succeeds.complete(true);
+        final KeyValueTable indexes = store.createTable(KeyValueStore.INDEXES_TABLE);
+        createTableAndHoldAnFsync().putAsync(key(1), key(1));
+        final LongAdder localReads = EngineInternals.pipeline(engine).counts().localReads;
+        final long before = localReads.sum();
+
+        indexes.getAsync(key(2));
+        indexes.pageAsync(KeyRange.all());
+        assertEquals(before, localReads.sum());
+    }
+
     private KeyValueTable createTableAndHoldAnFsync() {
         firstFsync.succeeds.complete(true);
         final KeyValueTable other = store.createTable("other");
