@@ -349,6 +349,7 @@ public final class OptimisticTree {
     private boolean copyChain(final long version, final int firstPageId, final int start, final byte[] target, final int from, final int to) {
         int pageId = firstPageId;
         int position = start;
+        int window = OverflowPages.WINDOW_MAX;
         while (position < to) {
             final long page = memory.address(pageId);
             final int piece = PageDescriptor.overflowLength(page);
@@ -365,6 +366,9 @@ public final class OptimisticTree {
                 return false;
             }
             position += piece;
+            if (position < to) {
+                window = OverflowPages.readAhead(memory, pageId, next, OverflowPages.pages(pageSize, to - position), window);
+            }
             pageId = next;
         }
         return true;

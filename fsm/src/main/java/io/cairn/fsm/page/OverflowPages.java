@@ -11,8 +11,16 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_OVERFLOW;
 /**
  * Stores large values and the excess bytes of long keys in linked chains of overflow pages. A chain is written once, within one epoch. It is written
  * from its last page to its first, so each page is complete before it is linked.
+ *
+ * <p>A chain takes its ids from the free list in one go, so they are mostly consecutive. A snapshot stores pages in the order of their ids, which
+ * lets {@link #readAhead} fetch many with one read.
  */
 final class OverflowPages {
+    /** The first and largest window of {@link #readAhead}, in pages. */
+    static final int WINDOW_MAX = 64;
+
+    private static final int WINDOW_PER_LOADED_PAGE = 4;
+
     private OverflowPages() {
     }
 
@@ -30,9 +38,10 @@ final class OverflowPages {
         final int piece = pieceLengthMax(arena.pageSize());
         int next = NULL_PAGE;
         int end = length;
+        arena.refillFreeList((int)pages(arena.pageSize(), length));
         while (end > 0) {
             final int begin = (end - 1) / piece * piece;
-            final int pageId = allocate(arena, end - begin, next);
+            final int pageId = initialize(arena, arena.allocateRefilled(TYPE_OVERFLOW, 0), end - begin, next);
             Bytes.copy(base, address + begin, null, arena.address(pageId) + HEADER_LENGTH, end - begin);
             next = pageId;
             end = begin;
@@ -43,11 +52,37 @@ final class OverflowPages {
 
     /** Allocates an overflow page and returns its id. The caller writes the payload. */
     static int allocate(final PageArena arena, final int length, final int next) {
-        final int pageId = arena.allocate(TYPE_OVERFLOW, 0);
+        return initialize(arena, arena.allocate(TYPE_OVERFLOW, 0), length, next);
+    }
+
+    private static int initialize(final PageArena arena, final int pageId, final int length, final int next) {
         final long page = arena.address(pageId);
         UnsafeApi.putInt(page + OVERFLOW_LENGTH_OFFSET, length);
         UnsafeApi.putInt(page + OVERFLOW_NEXT_OFFSET, next);
         return pageId;
+    }
+
+    /** Returns the id of the next page of a chain, or {@link PageArena#NULL_PAGE} after the last or if this is no overflow page. */
+    static int successor(final long page) {
+        return PageDescriptor.type(page) == TYPE_OVERFLOW ? PageDescriptor.overflowNext(page) : NULL_PAGE;
+    }
+
+    /**
+     * Call this inside a guard before following a link. If the next page is on disk, it is loaded together with its successors. The link suggests
+     * where those are: further in the same direction if it joins neighbours, on either side if it is short, and nowhere near otherwise. The window
+     * shrinks after a poor guess, so that a scattered chain wastes little.
+     *
+     * @param pagesLeft the number of pages wanted, including {@code nextId}.
+     * @param window the result of the previous call for this chain, or {@link #WINDOW_MAX}.
+     */
+    static int readAhead(final PageMemory memory, final int pageId, final int nextId, final long pagesLeft, final int window) {
+        final int stride = nextId - pageId;
+        if (pagesLeft < 2 || nextId < 0 || Math.abs(stride) > pagesLeft || memory.addressIfCached(nextId) != 0) {
+            return window;
+        }
+        final int reach = (int)Math.min(pagesLeft, window) - 1;
+        final int loaded = memory.loadChain(nextId, stride == 1 ? 0 : reach, stride == -1 ? 0 : reach, PageArena.CHAIN_SUCCESSOR);
+        return Math.min(WINDOW_MAX, WINDOW_PER_LOADED_PAGE * Math.max(1, loaded));
     }
 
     /** Retires all pages of a chain. Does nothing for {@link PageArena#NULL_PAGE}. */
@@ -71,6 +106,7 @@ final class OverflowPages {
         int pageId = firstPageId;
         int skip = from;
         int copied = 0;
+        int window = WINDOW_MAX;
         while (pageId != NULL_PAGE && copied < length) {
             final long page = arena.address(pageId);
             final int pieceLength = PageDescriptor.overflowLength(page);
@@ -86,7 +122,9 @@ final class OverflowPages {
                 copied += n;
                 skip = 0;
             }
-            pageId = PageDescriptor.overflowNext(page);
+            final int next = PageDescriptor.overflowNext(page);
+            window = readAhead(arena.memory(), pageId, next, pages(arena.pageSize(), skip + length - copied), window);
+            pageId = next;
         }
         return copied;
     }

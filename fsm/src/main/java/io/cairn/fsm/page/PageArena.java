@@ -6,6 +6,7 @@ import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.function.IntConsumer;
+import java.util.function.LongToIntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -24,6 +25,9 @@ public final class PageArena implements AutoCloseable {
     public static final int NULL_PAGE = -1;
     /** The default number of pages by which an arena grows at a time: 16 MiB with 4 KiB pages. */
     public static final int EXTENT_PAGES_DEFAULT = 4096;
+
+    /** Kept here so that {@link OverflowPages} has no initializer, which a reader could run with a nearly full stack. */
+    static final LongToIntFunction CHAIN_SUCCESSOR = OverflowPages::successor;
 
     private static final int RECLAIM_STEPS = 4;
     private static final int IDLE_DROP_STEPS = 16;
@@ -346,6 +350,12 @@ public final class PageArena implements AutoCloseable {
 
     /** Allocates a page in the current epoch, initializes it as empty, and returns its id. */
     int allocate(final int type, final int level) {
+        refillFreeList(1);
+        return allocateRefilled(type, level);
+    }
+
+    /** Like {@link #allocate}, for one of the pages that {@link #refillFreeList} was called for. */
+    int allocateRefilled(final int type, final int level) {
         final int pageId = takeFreePage();
         final long page = address(pageId);
         UnsafeApi.putLong(page + PageDescriptor.EPOCH_OFFSET, epoch);
@@ -368,6 +378,7 @@ public final class PageArena implements AutoCloseable {
             lists.markAllocated(pageId, epoch);
             return pageId;
         }
+        refillFreeList(1);
         final int copyId = takeFreePage();
         final long copy = address(copyId);
         UnsafeApi.copyMemory(original, copy, pageSize);
@@ -474,13 +485,19 @@ public final class PageArena implements AutoCloseable {
         publishAvailable();
     }
 
+    /** Does the share of freeing that is due for this many allocations. Doing it between those of a chain would shuffle the chain's ids. */
+    void refillFreeList(final int pages) {
+        for (int i = 0; i < pages; i++) {
+            if (droppedHead != NULL_PAGE) {
+                dropStep();
+            }
+            if (reclaimer.count() != 0) {
+                reclaimSome();
+            }
+        }
+    }
+
     private int takeFreePage() {
-        if (droppedHead != NULL_PAGE) {
-            dropStep();
-        }
-        if (reclaimer.count() != 0) {
-            reclaimSome();
-        }
         if (freeHead == NULL_PAGE && pageCount == backedPages && !addExtent()) {
             while (freeHead == NULL_PAGE && dropStep()) {
                 continue;

@@ -1,5 +1,7 @@
 package io.cairn.fsm.page;
 
+import java.util.function.LongToIntFunction;
+
 /**
  * The storage for a {@link PageArena}'s pages: either plain memory, or a cache backed by files ({@code io.cairn.snapshot.PageCache}).
  *
@@ -64,6 +66,18 @@ public interface PageMemory extends AutoCloseable {
      */
     default boolean tryLoad(final int pageId) {
         return false;
+    }
+
+    /**
+     * Loads a page that is needed now, and as many of its successors in a chain as one read can supply. This is only a hint: a page that is not
+     * loaded, for any reason, is left for {@link #address}. May be called from any thread, inside a guard.
+     *
+     * @param below the successors are expected among this many lower page ids, and {@code above} higher ones.
+     * @param successor returns the id of the next page, given a page's address, or a negative number at the end. It may return any number.
+     * @return the number of pages loaded.
+     */
+    default int loadChain(final int pageId, final int below, final int above, final LongToIntFunction successor) {
+        return 0;
     }
 
     /**

@@ -34,6 +34,9 @@ public final class ValueView {
     private int piecePageId;
     private int pieceOffset;
     private int pieceLength;
+    /** The bytes of the overflow pages that {@link #nextPiece()} has returned, and the window for reading further ones ahead. */
+    private int pagedPosition;
+    private int window;
 
     /** Returns the total length of the value in bytes. */
     public int length() {
@@ -80,10 +83,15 @@ public final class ValueView {
                 setPiece(leaf, leaf + inlineOffset + LeafValues.SPLIT_HEADER_LENGTH, tailLength);
                 tailLength = 0;
             } else {
+                if (pagedPosition > 0) {
+                    final long pagesLeft = OverflowPages.pages(arena.pageSize(), length - tailLength - pagedPosition);
+                    window = OverflowPages.readAhead(arena.memory(), piecePageId, nextPageId, pagesLeft, window);
+                }
                 final long page = arena.address(nextPageId);
                 final long address = page + PageDescriptor.HEADER_LENGTH + LeafValues.pagedOffset(field, arena.pageSize());
                 setPiece(page, address, Math.min(PageDescriptor.overflowLength(page), length - tailLength));
                 nextPageId = PageDescriptor.overflowNext(page);
+                pagedPosition += pieceLength;
             }
             return true;
         } finally {
@@ -130,6 +138,8 @@ public final class ValueView {
         } else {
             nextPageId = LeafValues.firstPage(address);
             tailLength = LeafValues.tailLength(field);
+            pagedPosition = 0;
+            window = OverflowPages.WINDOW_MAX;
             nextPiece();
         }
     }

@@ -1,13 +1,8 @@
 package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.DamagedPageException;
-import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageRecord;
-import io.cairn.wal.io.NativeMemory;
-import io.cairn.wal.io.StorageException;
-import org.agrona.BufferUtil;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
@@ -32,22 +27,10 @@ final class CacheWarmer {
     private volatile boolean isPending;
 
     /** A buffered part of a page file, and the range of page ids that its thread has claimed. */
-    static final class Run {
-        private final ByteBuffer memory = NativeMemory.allocate(BUFFER_LENGTH);
-        private OpenFile file;
-        private long start;
-        private long end;
+    private static final class Run {
+        private final PageRun buffer = new PageRun(BUFFER_LENGTH);
         private int fromPageId;
         private int toPageId;
-
-        /** Verifies and decodes a page at {@code address}. Returns false if its record is not buffered or is damaged. */
-        boolean tryDecode(final PageLocations locations, final int pageId, final long address, final int pageSize) {
-            final long place = locations.locationOf(pageId);
-            final long position = PageRecord.position(place);
-            return PageRecord.isValid(place, pageSize) && position >= start && position + PageRecord.length(place) <= end &&
-                locations.fileOf(pageId) == file &&
-                PageDecoder.read(pageId, place, locations.checksumOf(pageId), BufferUtil.address(memory) + position - start, address, pageSize, null);
-        }
     }
 
     CacheWarmer(final CachedPages pages, final PageLocations locations, final FramePool pool) {
@@ -103,11 +86,11 @@ final class CacheWarmer {
     }
 
     private synchronized void recycle(final Run run) {
-        run.file = null;
+        run.buffer.clear();
         if (isPending) {
             spareRuns.push(run);
         } else {
-            NativeMemory.release(run.memory);
+            run.buffer.release();
         }
     }
 
@@ -115,7 +98,7 @@ final class CacheWarmer {
     synchronized void end() {
         isPending = false;
         while (!spareRuns.isEmpty()) {
-            NativeMemory.release(spareRuns.pop().memory);
+            spareRuns.pop().buffer.release();
         }
     }
 
@@ -132,8 +115,8 @@ final class CacheWarmer {
     private int loadRun(final Run run, final int first, final int last) {
         int loaded = 0;
         for (int pageId = first; pageId <= last; pageId++) {
-            if (pageId == first || locations.fileOf(pageId) == run.file) {
-                loaded += pages.loadFrom(pageId, run) ? 1 : 0;
+            if (pageId == first || locations.fileOf(pageId) == run.buffer.file()) {
+                loaded += pages.loadFrom(pageId, run.buffer) ? 1 : 0;
             }
         }
         return loaded;
@@ -144,31 +127,22 @@ final class CacheWarmer {
      * meanwhile, so they only choose what to read; each page is looked up again and verified before it is installed.
      */
     private int fill(final Run run, final int first) {
-        run.file = locations.fileOf(first);
-        run.start = PageRecord.position(locations.locationOf(first));
-        long end = run.start;
+        final OpenFile file = locations.fileOf(first);
+        final long start = PageRecord.position(locations.locationOf(first));
+        long end = start;
         int last = first;
         for (int pageId = first; pageId < run.toPageId; pageId++) {
-            if (locations.fileOf(pageId) == run.file && pages.isOnDisk(pageId)) {
+            if (locations.fileOf(pageId) == file && pages.isOnDisk(pageId)) {
                 final long place = locations.locationOf(pageId);
                 final long gap = PageRecord.position(place) - end;
-                if (gap < 0 || gap > GAP_LENGTH_MAX || end + gap + PageRecord.length(place) - run.start > BUFFER_LENGTH) {
+                if (gap < 0 || gap > GAP_LENGTH_MAX || end + gap + PageRecord.length(place) - start > BUFFER_LENGTH) {
                     break;
                 }
                 end += gap + PageRecord.length(place);
                 last = pageId;
             }
         }
-        run.end = run.start + (run.file == null ? 0 : tryRead(run, (int)(end - run.start)));
+        run.buffer.read(file, start, end);
         return last;
-    }
-
-    /** Returns the number of bytes read, or 0 on an error. The pages are then read one by one, which finds out whether any of them is affected. */
-    private static int tryRead(final Run run, final int length) {
-        try {
-            return Math.max(0, run.file.file.read(run.start, run.memory.clear().limit(length)));
-        } catch (final StorageException failure) {
-            return 0;
-        }
     }
 }

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
+import java.util.function.LongToIntFunction;
 
 import static io.cairn.snapshot.cache.PageLocations.EXTENT_MASK;
 import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
@@ -76,6 +77,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final FramePool pool;
     private final PageLocations locations;
     private final CacheWarmer warmer;
+    private final ChainLoader chains;
     private final long zeroFrame;
     private final long[] batch = new long[COUNT + 16];
     private final AtomicLong sequence = new AtomicLong();
@@ -93,6 +95,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         this.pool = pool;
         locations = new PageLocations(pool.pageSize);
         warmer = new CacheWarmer(this, locations, pool);
+        chains = new ChainLoader(this, locations, pool);
         zeroFrame = pool.register(this);
     }
 
@@ -187,17 +190,10 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     /** Calls {@link #load} for an operation that is waiting for the page, and records the miss. */
     private long miss(final int pageId, final long entry) {
-        pool.misses.increment();
         final Span span = pool.readSpans.begin();
         final long startNs = System.nanoTime();
         final long frame = load(pageId, entry);
-        pool.missTimes.record(System.nanoTime() - startNs, 1);
-        if (span != null) {
-            if (span.end()) {
-                span.commit("page " + pageId);
-            }
-            pool.readSpans.release(span);
-        }
+        pool.onMissed(pageId, 1, startNs, span);
         return frame;
     }
 
@@ -219,7 +215,7 @@ public final class CachedPages implements PageMemory, MissTimes {
      * @param run is tried before the page's file; may be null.
      * @param isNeeded false to return 0 after a failed read, instead of retrying it and reporting damage.
      */
-    private long readAndInstall(final int pageId, final long entry, final CacheWarmer.Run run, final boolean isNeeded) {
+    private long readAndInstall(final int pageId, final long entry, final PageRun run, final boolean isNeeded) {
         final long frame = acquire(pageId, entry);
         boolean isInstalled = false;
         try {
@@ -411,6 +407,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     public void close() {
         isClosed = true;
         warmer.end();
+        chains.close();
         pool.unregister(this);
         locations.close();
     }
@@ -525,7 +522,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     /** Loads a page from a buffered run, or from its file if the run does not hold it intact. Returns false if the page is not on disk. */
-    boolean loadFrom(final int pageId, final CacheWarmer.Run run) {
+    boolean loadFrom(final int pageId, final PageRun run) {
         final long entry = entry(pageId);
         if (isOnDisk(entry)) {
             readAndInstall(pageId, entry, run, true);
@@ -534,9 +531,21 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     @Override
+    public int loadChain(final int pageId, final int below, final int above, final LongToIntFunction successor) {
+        if (!isInBatch(threadId())) {
+            StackProbe.require(MISS_STACK_FRAMES + 1, pageId);
+        }
+        return chains.load(pageId, below, above, successor);
+    }
+
+    @Override
     public boolean tryLoad(final int pageId) {
+        return tryLoad(pageId, null);
+    }
+
+    boolean tryLoad(final int pageId, final PageRun run) {
         final long entry = entry(pageId);
-        return isOnDisk(entry) && readAndInstall(pageId, entry, null, false) != 0;
+        return isOnDisk(entry) && readAndInstall(pageId, entry, run, false) != 0;
     }
 
     boolean isOnDisk(final int pageId) {

@@ -4,6 +4,7 @@ import io.cairn.fsm.page.ExtentSource;
 import io.cairn.fsm.page.PageStateException;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.Operation;
+import io.cairn.telemetry.Span;
 import io.cairn.telemetry.SpanPool;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
@@ -112,6 +113,20 @@ public final class FramePool {
 
     public long retainedBytes() {
         return retained.get() * pageSize;
+    }
+
+    /** Records a read of {@code pages} pages that an operation waited for. The span is from {@link #readSpans}, and may be null. */
+    void onMissed(final int firstPageId, final int pages, final long startNs, final Span span) {
+        if (pages > 0) {
+            misses.add(pages);
+            missTimes.record(System.nanoTime() - startNs, 1);
+        }
+        if (span != null) {
+            if (span.end()) {
+                span.commit("page " + firstPageId);
+            }
+            readSpans.release(span);
+        }
     }
 
     public long missCount() {
