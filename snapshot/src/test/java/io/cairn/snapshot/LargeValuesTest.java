@@ -1,11 +1,14 @@
 package io.cairn.snapshot;
 
+import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageVersions;
+import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.page.TreeVerifier;
 import io.cairn.fsm.page.ValueView;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.io.SimulatedStorageIo;
@@ -27,6 +30,7 @@ import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Counts the read calls that values of many pages cost when they are not in the cache. */
@@ -41,6 +45,7 @@ final class LargeValuesTest {
     private final SnapshotStore store = new SnapshotStore(StoreFixture.context(io).storageIo(counting(StorageIo.class, io)).conclude());
     private TestState state = new TestState(new Tables(cache.newArena(PAGES_MAX)));
     private BTree tree = state.tables().create("t");
+    private int pagesMax = PAGES_MAX;
     private long index;
     private int reads;
 
@@ -100,7 +105,7 @@ final class LargeValuesTest {
     private void restart() {
         snapshot();
         state.close();
-        state = new TestState(store.restoreNewest((size, count) -> cache.newArena(PAGES_MAX)).loaded().orElseThrow().tables());
+        state = new TestState(store.restoreNewest((size, count) -> cache.newArena(pagesMax)).loaded().orElseThrow().tables());
         state.tables().forgetNewest();
         tree = state.tables().table("t");
         reads = 0;
@@ -153,6 +158,93 @@ final class LargeValuesTest {
             }
         }
         assertEquals(1, failures);
+    }
+
+    private void remove(final int number) {
+        assertTrue(tree.remove(key(number), 0, 1));
+    }
+
+    private int leakedPages() {
+        while (arena().readDroppedChains() + arena().reclaim() > 0) {
+            continue;
+        }
+        return arena().livePages() - TreeVerifier.verify(arena(), state.tables().freeze()).count();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDeleteAndOverwriteWithoutReadingTheOldValue(final boolean isRestored) {
+        if (isRestored) {
+            restart();
+            arena().readDroppedChains();
+        } else {
+            snapshot();
+            StoreFixture.settle(store);
+            assertTrue(cache.evictionCount() > 900, cache.evictionCount() + " evictions");
+        }
+        final long missesBefore = cache.missCount();
+        IntStream.range(20, 35).forEach(this::remove);
+        IntStream.range(35, 50).forEach(this::put);
+        arena().reclaim();
+
+        assertTrue(cache.missCount() - missesBefore <= 15, "more than the leaves: " + (cache.missCount() - missesBefore));
+        assertEquals(0, leakedPages());
+        IntStream.range(35, VALUES).forEach(this::assertValue);
+    }
+
+    @Test
+    void shouldStoreNoPageOfAChainThatWaitsToBeFreed() {
+        restart();
+        arena().readDroppedChains();
+        IntStream.range(1, VALUES).forEach(this::remove);
+        // The writer has freed what exceeded the queue.
+        assertTrue(arena().livePages() > 900 && arena().livePages() < 1_100, arena().livePages() + " pages");
+
+        assertTrue(snapshot().pages().livePages() < 30);
+        restart();
+        assertEquals(0, leakedPages());
+        assertValue(0);
+    }
+
+    @Test
+    void shouldKeepADeletedValueForAViewWhilePagesAreReused() {
+        restart();
+        arena().readDroppedChains();
+        final long digest = state.digest();
+        try (Pin pin = state.freeze()) {
+            IntStream.range(0, 30).forEach(this::remove);
+            assertEquals(0, leakedPages());
+            IntStream.range(VALUES, VALUES + 30).forEach(this::put);
+            assertEquals(digest, StateDigest.of(state.tables().view(pin), 0, true));
+        }
+    }
+
+    @Test
+    void shouldFreeUnreadChainsWhenThePagesRunOut() {
+        pagesMax = 3_300;
+        restart();
+        arena().readDroppedChains();
+        remove(40);
+        remove(41);
+        int number = VALUES;
+        while (arena().availablePages() >= LENGTH / PAGE_SIZE) {
+            put(number++);
+        }
+        put(number);
+
+        assertEquals(0, leakedPages());
+        assertValue(number);
+    }
+
+    @Test
+    void shouldReportDamageInADeletedChainToTheWriter() {
+        restart();
+        damageOnePage();
+        arena().readDroppedChains();
+        remove(VALUES - 1);
+
+        assertTrue(arena().readDroppedChains() > 0);
+        assertThrows(DamagedPageException.class, arena()::reclaim);
     }
 
     private void damageOnePage() {

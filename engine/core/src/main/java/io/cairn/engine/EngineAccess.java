@@ -199,7 +199,7 @@ public final class EngineAccess {
     /** Returns the number of allocated pages that no tree references. Call between duty cycles. */
     public static int leakedPages(final StorageEngine engine) {
         final Tables tables = engine.storage().state().tables();
-        while (tables.arena().reclaim() > 0) {
+        while (tables.arena().readDroppedChains() + tables.arena().reclaim() > 0) {
             continue;
         }
         return tables.arena().livePages() - TreeVerifier.verify(tables.arena(), tables.freeze()).count();

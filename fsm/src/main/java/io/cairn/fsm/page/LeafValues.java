@@ -92,7 +92,8 @@ final class LeafValues {
             if (field < 0) {
                 final int pageId = ownedPage(leaf, i);
                 if (!isShared(field)) {
-                    OverflowPages.retire(arena, pageId);
+                    final int paged = pagedLength(field, SlottedPage.valueAddress(leaf, SlottedPage.slot(leaf, i)));
+                    OverflowPages.retireValue(arena, pageId, (int)OverflowPages.pages(arena.pageSize(), paged), true);
                 } else if (pageId != NULL_PAGE && SharedPages.find(leaf, to, SlottedPage.count(leaf), pageId) < 0) {
                     arena.retire(pageId);
                 }

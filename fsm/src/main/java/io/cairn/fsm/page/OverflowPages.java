@@ -59,6 +59,7 @@ final class OverflowPages {
         final long page = arena.address(pageId);
         UnsafeApi.putInt(page + OVERFLOW_LENGTH_OFFSET, length);
         UnsafeApi.putInt(page + OVERFLOW_NEXT_OFFSET, next);
+        arena.lists().link(pageId, next);
         return pageId;
     }
 
@@ -85,7 +86,33 @@ final class OverflowPages {
         return Math.min(WINDOW_MAX, WINDOW_PER_LOADED_PAGE * Math.max(1, loaded));
     }
 
-    /** Retires all pages of a chain. Does nothing for {@link PageArena#NULL_PAGE}. */
+    /**
+     * Retires a value's chain of {@code pages} pages. That reads nothing if this arena has written the chain, because it has kept the links.
+     *
+     * @param mayDefer true to leave the pages of a restored chain that are on disk to {@link DroppedChains}, if it takes them.
+     */
+    static void retireValue(final PageArena arena, final int firstPageId, final int pages, final boolean mayDefer) {
+        final boolean hasLinks = !arena.isRestored(firstPageId);
+        int pageId = firstPageId;
+        int window = WINDOW_MAX;
+        for (int left = pages, previous = NULL_PAGE; left > 1; left--) {
+            if (!hasLinks && arena.addressIfCached(pageId) == 0) {
+                if (mayDefer && arena.tryDropChain(pageId, left)) {
+                    return;
+                }
+                if (previous != NULL_PAGE) {
+                    window = readAhead(arena.memory(), previous, pageId, left - 1, window);
+                }
+            }
+            previous = pageId;
+            pageId = hasLinks ? arena.lists().link(pageId) : PageDescriptor.overflowNext(arena.address(pageId));
+            PageStateException.check(pageId != NULL_PAGE, "a chain is shorter than its value");
+            arena.retire(previous);
+        }
+        arena.retire(pageId);
+    }
+
+    /** Retires all pages of a long key's chain. Does nothing for {@link PageArena#NULL_PAGE}. */
     static void retire(final PageArena arena, final int firstPageId) {
         int pageId = firstPageId;
         while (pageId != NULL_PAGE) {

@@ -32,6 +32,9 @@ public final class PageArena implements AutoCloseable {
     private static final int RECLAIM_STEPS = 4;
     private static final int IDLE_DROP_STEPS = 16;
     private static final int IDLE_RECLAIM_STEPS = 256;
+    /** At most this many pages, and this share of the arena, wait in {@link DroppedChains}. */
+    private static final int CHAIN_PAGES_MAX = 1 << 16;
+    private static final int CHAIN_SHARE_DIVISOR = 64;
     private static final int[] NO_PAGES = {};
     private static final VarHandle AVAILABLE =
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "available", VarHandle.class, PageArena.class, long.class);
@@ -49,6 +52,9 @@ public final class PageArena implements AutoCloseable {
     private final IntConsumer dropChild = this::drop;
     /** The version stamps for optimistic reads, or null if no other thread reads live pages. */
     private PageVersions versions;
+    /** Null until a thread has called {@link #readDroppedChains}, which creates it. */
+    private volatile DroppedChains chains;
+    private long restoredEpoch;
     private long epoch = 1;
     private int backedPages;
     private int pagesCeiling;
@@ -128,8 +134,8 @@ public final class PageArena implements AutoCloseable {
     }
 
     /**
-     * Returns the number of pages in the current state, including those of dropped tables and ranges that have not been freed yet. Writer thread
-     * only.
+     * Returns the number of pages in the current state, including those of dropped tables, ranges and values that have not been freed yet.
+     * Writer thread only.
      */
     public int livePages() {
         return livePages;
@@ -219,6 +225,11 @@ public final class PageArena implements AutoCloseable {
         return lists.birthEpoch(pageId);
     }
 
+    /** Returns true if a page has not been written since the arena was restored. */
+    boolean isRestored(final int pageId) {
+        return lists.birthEpoch(pageId) <= restoredEpoch;
+    }
+
     PageLists lists() {
         return lists;
     }
@@ -285,6 +296,7 @@ public final class PageArena implements AutoCloseable {
         }
         livePages = live.count();
         PageStateException.check(livePages + freePages == pageCount, "live and free pages do not add up");
+        restoredEpoch = root.epoch();
         epoch = root.epoch() + 1;
         reclaimer.publish(root, NO_PAGES);
         publishAvailable();
@@ -303,9 +315,13 @@ public final class PageArena implements AutoCloseable {
 
     FrozenRoot freeze(final int catalogRoot) {
         final FrozenRoot root = new FrozenRoot(epoch, catalogRoot, pageCount, livePages);
-        final int[] dropped = droppedCount == 0 ? NO_PAGES : new int[droppedCount];
-        for (int i = 0, pageId = droppedHead; i < dropped.length; i++, pageId = lists.link(pageId)) {
+        final int count = droppedCount + chainCount();
+        final int[] dropped = count == 0 ? NO_PAGES : new int[count];
+        for (int i = 0, pageId = droppedHead; i < droppedCount; i++, pageId = lists.link(pageId)) {
             dropped[i] = pageId;
+        }
+        for (int i = droppedCount; i < count; i++) {
+            dropped[i] = chains.firstPageId(i - droppedCount);
         }
         reclaimer.publish(root, dropped);
         epoch++;
@@ -413,6 +429,42 @@ public final class PageArena implements AutoCloseable {
         droppedCount++;
     }
 
+    /** Queues a chain for {@link #readDroppedChains}. Refuses if the arena is nearly full, because admission control then needs the pages at once. */
+    boolean tryDropChain(final int firstPageId, final int pages) {
+        return chains != null && availablePages() > pagesMax / 4 && chains.offer(firstPageId, pages);
+    }
+
+    /**
+     * Reads which pages a deleted value had on disk, so that {@link #reclaim()} can free them. After the first call the writer leaves such reads to
+     * the caller, which must be one thread and must keep calling.
+     *
+     * @return the amount of work done, or 0 if there was nothing to do.
+     */
+    public int readDroppedChains() {
+        try {
+            if (chains == null) {
+                chains = new DroppedChains(Math.min(CHAIN_PAGES_MAX, pagesMax / CHAIN_SHARE_DIVISOR));
+            }
+            return chains.readNext(memory);
+        } catch (final OutOfMemoryError ex) {
+            // A full heap must not stop an engine's thread. The next call tries again.
+            return 0;
+        }
+    }
+
+    private int chainCount() {
+        return chains == null ? 0 : chains.size();
+    }
+
+    /** Retires queued chains until {@code pagesMin} pages are retired or none is ready, and returns the number of pages. */
+    private int retireChains(final int pagesMin, final boolean mayRead) {
+        int retired = 0;
+        for (int pages = 1; pages > 0 && retired < pagesMin && chainCount() > 0; retired += pages) {
+            pages = chains.retireOldest(this, mayRead);
+        }
+        return retired;
+    }
+
     /** Retires one page of a dropped subtree and queues the pages that it refers to. Returns false if no dropped pages remain. */
     boolean dropStep() {
         final int pageId = droppedHead;
@@ -448,7 +500,7 @@ public final class PageArena implements AutoCloseable {
      * @return the amount of work done, or 0 if there was nothing to do.
      */
     public int reclaim() {
-        if (droppedHead == NULL_PAGE && reclaimer.count() == 0) {
+        if (droppedHead == NULL_PAGE && reclaimer.count() == 0 && chainCount() == 0) {
             return 0;
         }
         int work = 0;
@@ -457,6 +509,7 @@ public final class PageArena implements AutoCloseable {
             while (work < IDLE_DROP_STEPS && dropStep()) {
                 work++;
             }
+            work += retireChains(IDLE_RECLAIM_STEPS / 4, false);
             for (; work < IDLE_RECLAIM_STEPS && reclaimer.hasCandidate(reclaimableEpoch()); work++) {
                 final int pageId = reclaimer.take(reclaimableEpoch(), 1);
                 if (pageId != NULL_PAGE) {
@@ -487,6 +540,7 @@ public final class PageArena implements AutoCloseable {
 
     /** Does the share of freeing that is due for this many allocations. Doing it between those of a chain would shuffle the chain's ids. */
     void refillFreeList(final int pages) {
+        retireChains(pages, false);
         for (int i = 0; i < pages; i++) {
             if (droppedHead != NULL_PAGE) {
                 dropStep();
@@ -502,6 +556,7 @@ public final class PageArena implements AutoCloseable {
             while (freeHead == NULL_PAGE && dropStep()) {
                 continue;
             }
+            retireChains(Integer.MAX_VALUE, true);
             freeUnreadable();
             if (freeHead == NULL_PAGE) {
                 throw exhaustedError();

@@ -7,7 +7,9 @@ import java.util.Arrays;
 /**
  * Stores per-page metadata outside the pages, so that it is available without reading them. For each page it records the epoch in which the page was
  * written (birth), the epoch in which it left the state (death), and a link for the free, retired or dropped list. A page is on at most one list at a
- * time. The arrays grow one extent at a time. Owned by the writer thread.
+ * time. While an overflow page that was written since the restore is on none, its link is the next page of its chain.
+ *
+ * <p>The arrays grow one extent at a time. Owned by the writer thread.
  */
 final class PageLists {
     private static final long ALIVE = Long.MAX_VALUE;

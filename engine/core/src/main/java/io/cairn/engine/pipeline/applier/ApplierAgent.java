@@ -63,7 +63,7 @@ public final class ApplierAgent implements Agent {
      * need disk reads.
      */
     private static final Outlined<ApplierAgent> RECLAIM =
-        (applier, unused) -> applier.state.tables.arena().hasDroppedPages() ? 0 : applier.state.tables.arena().reclaim();
+        (applier, unused) -> applier.state.tables.arena().hasDroppedPages() ? 0 : applier.freePages();
 
     private final NodeStorage storage;
     private final AppliedState state = new AppliedState();

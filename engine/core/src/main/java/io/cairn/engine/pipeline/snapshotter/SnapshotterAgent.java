@@ -77,6 +77,7 @@ public final class SnapshotterAgent implements Agent {
     private final ReaderPriority readerPriority;
     private final BackgroundPark park;
     private final Wakeup wakeup;
+    private final Wakeup applierWakeup;
 
     /** Null on a single node. */
     private final Transfers transfers;
@@ -120,6 +121,7 @@ public final class SnapshotterAgent implements Agent {
         this.storage = storage;
         this.positions = positions;
         wakeup = positions.space.snapshotterWakeup;
+        applierWakeup = applier.wakeup();
         handover = applier.snapshot();
         incrementalHandover = applier.incremental();
         statistics = reports.statistics();
@@ -278,8 +280,17 @@ public final class SnapshotterAgent implements Agent {
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && backgroundPacer.allows(nowNs);
         final int released = mayRelease ? backgroundPacer.chargeBudget(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
-        return work + released + readAhead.doWork() + outcomes.doWork(log.firstIndex()) +
+        return work + released + readAhead.doWork() + readDroppedChains() + outcomes.doWork(log.firstIndex()) +
             storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
+    }
+
+    /** Does the disk reads that freeing a deleted value needs, so that the Applier does not wait for them. */
+    private int readDroppedChains() {
+        final int work = storage.state().tables().arena().readDroppedChains();
+        if (work > 0) {
+            applierWakeup.signal();
+        }
+        return work;
     }
 
     private int step(final long nowNs) {
