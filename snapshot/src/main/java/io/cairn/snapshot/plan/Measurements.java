@@ -10,6 +10,10 @@ public final class Measurements {
     long ageNs;
     /** The estimated time to replay the log after a crash. */
     public long replayNs;
+    /** The part of {@link #replayNs} that is due to log from before this start. */
+    public long recoveredNs;
+    /** True if earlier starts may have added to that log without completing a snapshot. */
+    public boolean mayBeCrashLoop;
     /** The uncompressed size of the pages that are in no snapshot yet. */
     public long dirtyBytes;
     /** The size of the newest snapshot's chain. */

@@ -250,6 +250,10 @@ public final class Planner {
     /**
      * Sets the write throttle, and returns true if writers have reached it. The remaining replay time is converted into bytes of log, at the cost per
      * byte since the newest snapshot.
+     *
+     * <p>After a recovery the estimate may already be at the limit, before any snapshot could start. So the recovered log does not count against
+     * writers, however slow its replay was. In a loop of crashes that can happen only twice; then at most one limit of it is left out. So the log
+     * stays within three limits.
      */
     private boolean limitReplay() {
         final boolean isWellUnderWay = input.isWriting && input.progress > HEAD_START;
@@ -260,8 +264,9 @@ public final class Planner {
         final boolean boundsReplay = input.isLeading && !input.isFailing && !input.isStarting && !input.isClosing && limits.replayNs() > 0;
         final boolean isLimited = boundsReplay && input.replayNs > 0 && isWorthASnapshot(input.logBytes, input.dirtyBytes);
         final double bytesPerNs = (double)input.logBytes / input.replayNs;
-        final double afterBytes = isLimited ? (REPLAY_THROTTLE * limits.replayNs() - input.replayNs) * bytesPerNs : UNLIMITED_BYTES;
-        final double untilBytes = isLimited ? (REPLAY_STOP * limits.replayNs() - input.replayNs) * bytesPerNs : UNLIMITED_BYTES;
+        final long countedNs = input.replayNs - (input.mayBeCrashLoop ? Math.min(input.recoveredNs, limits.replayNs()) : input.recoveredNs);
+        final double afterBytes = isLimited ? (REPLAY_THROTTLE * limits.replayNs() - countedNs) * bytesPerNs : UNLIMITED_BYTES;
+        final double untilBytes = isLimited ? (REPLAY_STOP * limits.replayNs() - countedNs) * bytesPerNs : UNLIMITED_BYTES;
         // Assume that an overdue snapshot needs as much time again as it has already taken.
         final long periodNs = Math.max(MIN_RATE_PERIOD_NS, 16 * Math.max(writeLimit.horizonNs, input.isWriting ? input.writingNs : 0));
         writeLimit.allowanceBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * writeLimit.horizonNs / periodNs);

@@ -23,6 +23,7 @@ final class ReplayLimitTest {
     private static final int KEYS = 300;
 
     private final VolumeRig rig = new VolumeRig(1, 1L << 40);
+    private long applyNs = APPLY_NS;
     private long baseIndex;
     private long replayEntriesMax;
 
@@ -32,7 +33,7 @@ final class ReplayLimitTest {
     }
 
     private void launch() {
-        rig.machine(() -> new RowsMachine(() -> rig.nowNs += APPLY_NS)).set("snapshot.trigger.ratio", "0").set("snapshot.trigger.idle", "0")
+        rig.machine(() -> new RowsMachine(() -> rig.nowNs += applyNs)).set("snapshot.trigger.ratio", "0").set("snapshot.trigger.idle", "0")
             .set("snapshot.trigger.replay", TimeUnit.NANOSECONDS.toSeconds(ENTRIES_MAX * APPLY_NS * VolumeRig.SCALE) + "s").launch();
         // The Applier times only one in so many small batches.
         for (int batch = 0; batch < PipelineCounts.APPLY_SAMPLE; batch++) {
@@ -60,6 +61,58 @@ final class ReplayLimitTest {
         launch();
         rig.overwrite(3 * ENTRIES_MAX, KEYS);
         assertTrue(replayEntriesMax <= ENTRIES_MAX, replayEntriesMax + " entries to replay");
+    }
+
+    @Test
+    void shouldNotSlowWritersForTheLogThatWasRecovered() {
+        launch();
+        holdSnapshots();
+        writeUntilSlowed();
+        // The replay takes several times the limit.
+        applyNs = APPLY_NS * 6;
+        crashAndRecover();
+        applyNs = APPLY_NS;
+        final long recoveredIndex = rig.members[0].appliedIndex();
+
+        rig.overwrite(ENTRIES_MAX / 8, KEYS);
+        assertEquals(baseIndex, rig.snapshots(0).newestIndex());
+        assertEquals(0, EngineInternals.positions(rig.members[0]).writeLimit.stalledNs);
+        rig.isSnapshotterBlocked = () -> false;
+        rig.driveUntil("a snapshot is taken", () -> rig.snapshots(0).newestIndex() >= recoveredIndex);
+    }
+
+    @Test
+    void shouldBoundTheLogInALoopOfCrashes() {
+        launch();
+        holdSnapshots();
+        for (int life = 0; life < 8; life++) {
+            writeUntilSlowed();
+            crashAndRecover();
+        }
+        assertEquals(baseIndex, rig.snapshots(0).newestIndex());
+        assertTrue(replayEntriesMax > ENTRIES_MAX && replayEntriesMax <= 3 * ENTRIES_MAX, replayEntriesMax + " entries to replay");
+    }
+
+    private void writeUntilSlowed() {
+        for (int i = 0; EngineInternals.positions(rig.members[0]).writeLimit.stalledNs == 0; i++) {
+            assertTrue(i < 2 * ENTRIES_MAX, "writers are never slowed");
+            rig.overwrite(1, KEYS);
+        }
+    }
+
+    /** Lets the next snapshot begin, but not complete. */
+    private void holdSnapshots() {
+        final boolean[] hasBegun = {false};
+        rig.disks[0].observer((number, operation, path) -> hasBegun[0] |= path.startsWith(SNAPSHOTS) && operation == SimulatedOperation.CREATE);
+        rig.isSnapshotterBlocked = () -> hasBegun[0];
+    }
+
+    private void crashAndRecover() {
+        rig.isSnapshotterBlocked = () -> false;
+        rig.crash(0, false);
+        rig.launch(0);
+        holdSnapshots();
+        rig.driveFor(10);
     }
 
     /** The disk of the snapshots is so slow that each takes about as long as the limit. */

@@ -9,7 +9,7 @@ import io.cairn.snapshot.SnapshotManifest;
 /**
  * Estimates how long a restart would take to replay the log. The estimate is the time that the entries originally took to apply, plus the time to
  * read the log and to read each changed page once. Half of the page read time is assumed to overlap with applying. A restart runs in a new JVM,
- * whose first seconds are slower.
+ * whose first seconds are slower. The entries that this process replayed were timed in such a JVM already, and get no allowance for it.
  *
  * <p>Runs on the Snapshotter, unless a method allows any thread.
  */
@@ -35,14 +35,25 @@ final class ReplayEstimate {
     private final PipelineCounts counts;
     private final long lastIndexAtStart;
     private final long pagesPerTouchedPage;
+    private final boolean mayBeCrashLoop;
 
     /** The counters when the state was last restored, or captured for a snapshot that has since been published. A replay would start here. */
     private volatile Mark publishedMark;
     /** The counters at the last capture or restore. It becomes {@link #publishedMark} when that snapshot is published. */
     private Mark capturedMark;
 
-    /** The Applier's progress counters at one point in time. */
-    private record Mark(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes) {
+    /** True until the log that was found at the start has been applied. */
+    private boolean isRecovering;
+
+    /**
+     * The Applier's progress counters at one point in time.
+     *
+     * @param recoveredNs the replay time from here to the end of the log that was found at the start; 0 until that has been applied.
+     */
+    private record Mark(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes, long recoveredNs) {
+        Mark withRecovered(final long durationNs) {
+            return new Mark(index, logBytes, applyTimeNs, livePages, changedBytes, durationNs);
+        }
     }
 
     ReplayEstimate(final NodeStorage storage, final PipelinePositions positions, final PipelineCounts counts) {
@@ -50,6 +61,8 @@ final class ReplayEstimate {
         this.positions = positions;
         this.counts = counts;
         lastIndexAtStart = positions.appended.get();
+        mayBeCrashLoop = storage.log().lastTerm() - storage.state().term() > 1;
+        isRecovering = positions.applied.get() < lastIndexAtStart;
         pagesPerTouchedPage = storage.state().machine() instanceof KeyValueStateMachine ? PAGES_PER_TOUCHED_PAGE : PAGES_PER_TOUCHED_CUSTOM_PAGE;
         onRestored();
     }
@@ -62,6 +75,25 @@ final class ReplayEstimate {
     /** Returns true while the node is replaying its log after a restart. Any thread may call this. */
     boolean isStarting() {
         return positions.applied.get() < Math.min(lastIndexAtStart, positions.committed.get());
+    }
+
+    /** Notes what the replay at the start has cost, once it has ended. Call this after {@link #isStarting()}, so that no end is missed. */
+    void update() {
+        if (isRecovering && positions.applied.get() >= lastIndexAtStart) {
+            isRecovering = false;
+            capturedMark = capturedMark.withRecovered(measuredNs(capturedMark, nextDirtyBytes()));
+            publishedMark = publishedMark.withRecovered(measuredNs(publishedMark, dirtyBytes()));
+        }
+    }
+
+    /** Returns true if several terms had begun since the snapshot that was restored. A node writes in a new term after each start. */
+    boolean mayBeCrashLoop() {
+        return mayBeCrashLoop;
+    }
+
+    /** Returns the part of {@link #replayNs()} that is due to the log that was found at the start. */
+    long recoveredNs() {
+        return publishedMark.recoveredNs;
     }
 
     /** Returns true if the cache should be warmed. During a replay, that would otherwise delay the reads of the pages that the replay needs. */
@@ -128,7 +160,7 @@ final class ReplayEstimate {
     }
 
     private Mark mark(final long index, final long logBytes, final long livePages) {
-        return new Mark(index, logBytes, counts.applyTimeNs.get(), livePages, changedBytes());
+        return new Mark(index, logBytes, counts.applyTimeNs.get(), livePages, changedBytes(), 0);
     }
 
     private long changedBytes() {
@@ -139,13 +171,18 @@ final class ReplayEstimate {
         return storage.state().tables().arena().pageSize();
     }
 
-    /** Estimates the time to replay from a mark. Newly allocated pages are excluded, because they need no read. */
     private long replayNs(final Mark mark, final long dirtyBytes) {
+        final long measuredNs = measuredNs(mark, dirtyBytes);
+        final long warmNs = Math.max(0, measuredNs - mark.recoveredNs);
+        return measuredNs + Math.min((long)(warmNs * NEW_JVM_DELAY_SHARE), NEW_JVM_DELAY_MAX_NS);
+    }
+
+    /** Estimates the time to replay from a mark at the speed seen in this process. Newly allocated pages are excluded, because they need no read. */
+    private long measuredNs(final Mark mark, final long dirtyBytes) {
         final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
         final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - mark.livePages));
         final boolean fitsCache = !storage.state().tables().arena().memory().exceedsCache();
         final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE, mark.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
-        final long warmNs = logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
-        return warmNs + Math.min((long)(warmNs * NEW_JVM_DELAY_SHARE), NEW_JVM_DELAY_MAX_NS);
+        return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
     }
 }

@@ -73,6 +73,7 @@ final class SnapshotSchedule {
         }
         lastActiveNs = settings.nanoClock().nanoTime();
         replay = new ReplayEstimate(storage, positions, reports.counts());
+        input.mayBeCrashLoop = replay.mayBeCrashLoop();
         onRestored(storage.state(), lastActiveNs);
         final long sinceMs = storage.state().manifest() == null ? storage.firstTimestampMs() : storage.state().manifest().createdMs();
         if (sinceMs != 0) {
@@ -130,6 +131,8 @@ final class SnapshotSchedule {
         input.isCacheDirty = storage.cache().needsSnapshot();
         input.durationNs = positions.snapshotDurationNs.get();
         input.dirtyBytes = replay.dirtyBytes();
+        replay.update();
+        input.recoveredNs = replay.recoveredNs();
         input.replayNs = replay.replayNs();
         input.hasNearlyEmptySegment = hasNearlyEmptySegment();
         planner.lowerNewestIndex(store.newestIndex());
