@@ -125,6 +125,11 @@ public final class PageCache {
         return dirtyBytes() > capacityBytes() / 8 * 3;
     }
 
+    /** Returns the capacity from which this many bytes of dirty pages do not {@linkplain #needsSnapshot() need a snapshot}. */
+    public static long capacityForDirtyBytes(final long dirtyBytes) {
+        return (dirtyBytes / 3 + 1) * 8;
+    }
+
     /** Returns true if there is no {@linkplain #dirtyRoomBytes() room} for more dirty pages. */
     public boolean isDirtyFull() {
         return dirtyRoomBytes() <= 0;

@@ -499,6 +499,11 @@ public final class EngineMonitor implements AutoCloseable {
         }
 
         @Override
+        public void onCacheTooSmall(final long changedBytes, final long cacheBytes) {
+            snapshots.onCacheTooSmall(changedBytes, cacheBytes);
+        }
+
+        @Override
         public void onCompactionBegun(final Reason reason) {
             snapshots.onCompactionBegun(reason, maintenance.wasteBytes());
         }

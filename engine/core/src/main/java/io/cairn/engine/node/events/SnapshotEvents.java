@@ -46,6 +46,12 @@ public final class SnapshotEvents {
         return Level.INFO;
     }
 
+    /** Logs that snapshots keep writing the same pages, and the cache size that would end it. */
+    public void onCacheTooSmall(final long changedBytes, final long cacheBytes) {
+        log.emit(EventTopic.SNAPSHOT, Level.WARN, "snapshots keep rewriting the same " + EventText.bytes(changedBytes) +
+            " of pages, because changed pages may fill only 3/8 of the cache; set state.cache.size=" + Math.max(1, cacheBytes >> 20) + "m or more");
+    }
+
     /** Logs the start of an automatic compaction that is expected to free {@code wasteBytes}. */
     public void onCompactionBegun(final Reason reason, final long wasteBytes) {
         // If disk space is low, a compaction may follow every snapshot, whose message already gives that reason.

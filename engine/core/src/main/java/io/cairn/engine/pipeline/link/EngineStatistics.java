@@ -15,6 +15,9 @@ public interface EngineStatistics {
     /** The Snapshotter has decided to take a snapshot. */
     void onSnapshotBegun(Reason reason);
 
+    /** The Snapshotter keeps writing the same {@code changedBytes} of pages, which a cache of {@code cacheBytes} would end. */
+    void onCacheTooSmall(long changedBytes, long cacheBytes);
+
     /** The Snapshotter has started an automatic compaction. */
     void onCompactionBegun(Reason reason);
 

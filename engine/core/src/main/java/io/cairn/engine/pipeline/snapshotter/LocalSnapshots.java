@@ -56,6 +56,7 @@ final class LocalSnapshots {
     private final EngineStatistics statistics;
     private final Planner planner;
     private final ReplayEstimate replay;
+    private final RewriteWatch rewrites;
     private final OutcomeWriter outcomes;
     private final Compaction compaction;
     private final LongConsumer onPublished;
@@ -101,6 +102,7 @@ final class LocalSnapshots {
         handover = applier.snapshot();
         planner = schedule.planner;
         replay = schedule.replay;
+        rewrites = new RewriteWatch(statistics);
     }
 
     boolean isActive() {
@@ -174,6 +176,8 @@ final class LocalSnapshots {
         final FrozenState frozen = handover.captured();
         replay.onCaptured(frozen.index(), frozen.logBytes());
         syncer.requestSnapshotSync(frozen.index());
+        // A retry writes the same pages for another reason.
+        rewrites.onCaptured(reason == Reason.DIRTY && planner.failures() == 0, frozen.pin(), storage.cache());
         state = State.FORCING;
         return 1;
     }
