@@ -557,8 +557,8 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     /**
-     * Applies the CLOCK algorithm to one page: clears its reference bit if set, and otherwise evicts it unless it is dirty. The caller holds the
-     * pool's lock.
+     * Applies the CLOCK algorithm to one page: clears its reference bit if set, and otherwise evicts it unless it is dirty. The caller holds one
+     * of the pool's locks.
      */
     void visit(final int pageId, final boolean isIdleOnly, final LongArrayList unmapped) {
         final long entry = entry(pageId);

@@ -28,7 +28,12 @@ import java.util.function.Consumer;
  * would split every huge page of the cache.
  *
  * <p>An operation that has started never waits for a frame. If none can be evicted or reused yet, the pool exceeds its capacity and releases the
- * excess later. The {@link MissThrottle} delays new operations before that happens. Thread-safe; the pool's lock is never held during I/O.
+ * excess later. The {@link MissThrottle} delays new operations before that happens.
+ *
+ * <p>Thread-safe. The pool's lock, which every miss takes, is never held during I/O. Nor is it held while the CLOCK hand looks for pages to evict:
+ * one thread does that under {@link #handLock}, which is always taken first. It removes pages from their tables by compare-and-set, and then hands
+ * their frames to the pool, so their grace period begins after the removal, as it must. Meanwhile other misses use up to half of the reserve, and
+ * then wait for the hand, so a descheduled thread cannot make the cache grow.
  */
 public final class FramePool {
     private static final int RESERVE_FRAMES_MAX = 8192;
@@ -55,6 +60,12 @@ public final class FramePool {
     final AtomicLong batchedGuards = new AtomicLong();
 
     private final FrameMemory memory;
+    /** Guards the hand's position and {@link #swept}. */
+    private final Object handLock = new Object();
+    /** The frames that the hand has unmapped, and that still count as {@link #mapped}. */
+    private final LongArrayList swept = new LongArrayList(RETURN_FRAMES_MAX, LongArrayList.DEFAULT_NULL_VALUE);
+    private volatile boolean isEvicting;
+    /** Changed under both locks, so either is enough to read it. */
     private final List<CachedPages> arenas = new ArrayList<>();
     private final FreeFrames free = new FreeFrames();
     private LongArrayList unmapped = new LongArrayList();
@@ -147,7 +158,13 @@ public final class FramePool {
     }
 
     /** Adds an arena to the pool, and returns a shared frame of zeros that must never be written. */
-    synchronized long register(final CachedPages arena) {
+    long register(final CachedPages arena) {
+        synchronized (handLock) {
+            return add(arena);
+        }
+    }
+
+    private synchronized long add(final CachedPages arena) {
         if (zeroFrame == 0) {
             zeroFrame = memory.take();
             if (zeroFrame == 0) {
@@ -159,7 +176,13 @@ public final class FramePool {
     }
 
     /** Reclaims all frames of a closing arena. Closing the last arena releases all memory to the operating system. */
-    synchronized void unregister(final CachedPages arena) {
+    void unregister(final CachedPages arena) {
+        synchronized (handLock) {
+            remove(arena);
+        }
+    }
+
+    private synchronized void remove(final CachedPages arena) {
         unmap(arena::unmapAll);
         arenas.remove(arena);
         handPage = 0;
@@ -184,22 +207,32 @@ public final class FramePool {
     }
 
     /** Returns an uninitialized frame and counts it as mapped. */
-    synchronized long acquire() {
-        if (mapped >= capacity - reserve) {
-            evict(false);
+    long acquire() {
+        return acquireOnProbation(null, 0);
+    }
+
+    /**
+     * Like {@link #acquire}, for a page that was not used recently. If the cache is full, that page will be among the first to be evicted.
+     *
+     * @param arena null for no probation.
+     */
+    long acquireOnProbation(final CachedPages arena, final int pageId) {
+        synchronized (this) {
+            if (mapped < capacity - (isEvicting ? reserve / 2 : reserve)) {
+                return take(arena, pageId);
+            }
         }
+        evictIfFull(1);
+        return take(arena, pageId);
+    }
+
+    private synchronized long take(final CachedPages arena, final int pageId) {
         if ((free.size() == 0 || isShortOfFrames()) && !tryReclaim()) {
             throttle.engage();
         }
         final long frame = free.size() == 0 ? grow() : free.takeLowFirst();
         mapped++;
-        return frame;
-    }
-
-    /** Like {@link #acquire}, for a page that was not used recently. If the cache is full, that page will be among the first to be evicted. */
-    synchronized long acquireOnProbation(final CachedPages arena, final int pageId) {
-        final long frame = acquire();
-        if (mapped > capacity - reserve - BATCH_FRAMES_MAX) {
+        if (arena != null && mapped > capacity - reserve - BATCH_FRAMES_MAX) {
             probation.add(arena, pageId);
         }
         return frame;
@@ -291,12 +324,10 @@ public final class FramePool {
     }
 
     private int shrink(final long nowNs) {
+        final int evicted = evictIfFull(0);
+        final int packed = updateSurplus(nowNs) ? pack() : 0;
         final long[] frames;
         synchronized (this) {
-            final int evicted = mapped > capacity - reserve ? evict(false) : 0;
-            advance();
-            updateSurplus(nowNs);
-            final int packed = surplusFrames > 0 ? pack() : 0;
             final long due = Math.max(Math.min(surplusFrames, free.highCount()), Math.min(resident - capacity, free.size()));
             if (due <= 0) {
                 return evicted + packed;
@@ -311,8 +342,9 @@ public final class FramePool {
         return frames.length;
     }
 
-    /** Updates the surplus, which is the number of frames that stayed unused throughout the last time window. */
-    private void updateSurplus(final long nowNs) {
+    /** Updates the surplus, which is the number of frames that stayed unused throughout the last time window. Returns true if there is one. */
+    private synchronized boolean updateSurplus(final long nowNs) {
+        advance();
         final long spare = Math.max(0, spareFrames() - framesAhead() - Math.min(reserve, BATCH_FRAMES_MAX));
         spareFramesMin = Math.min(spareFramesMin, spare);
         surplusFrames = Math.min(surplusFrames, spare);
@@ -325,21 +357,28 @@ public final class FramePool {
             packArena = 0;
             packPage = 0;
         }
+        return surplusFrames > 0;
     }
 
     /**
      * Performs one step of emptying the highest frames. Frames with dirty pages are skipped until a later window. Returns 0 if nothing is left to do.
      */
     private int pack() {
-        final boolean isSweeping = surplusFrames > free.size() && idle.get() > 0 && unmapped.isEmpty();
-        if (isSweeping) {
-            evict(true);
-        } else if (packArena >= arenas.size() || !unmapped.isEmpty()) {
-            return 0;
-        } else {
-            moveDown();
+        synchronized (this) {
+            final boolean isSweeping = surplusFrames > free.size() && idle.get() > 0 && unmapped.isEmpty();
+            if (!isSweeping) {
+                if (packArena >= arenas.size() || !unmapped.isEmpty()) {
+                    return 0;
+                }
+                moveDown();
+                advance();
+                return 1;
+            }
         }
-        advance();
+        synchronized (handLock) {
+            sweep(RETURN_FRAMES_MAX, true);
+        }
+        tryReclaim();
         return 1;
     }
 
@@ -370,27 +409,58 @@ public final class FramePool {
     /**
      * Evicts pages from the probation queue first, then by the CLOCK algorithm. Clean pages keep at least an eighth of the capacity, or every lookup
      * would have to read branch pages from disk.
+     *
+     * @param needed the number of frames that the caller is about to take.
      */
-    private int evict(final boolean isIdleOnly) {
-        if (arenas.isEmpty() || !isIdleOnly && mapped - dirty.get() - retained.get() <= capacity / 8) {
-            return 0;
-        }
-        final int wanted = isIdleOnly ? RETURN_FRAMES_MAX : (int)Math.max(1, Math.min(reserve / 4, BATCH_FRAMES_MAX));
-        final int before = unmapped.size();
-        if (!isIdleOnly) {
-            probation.evict(unmapped, before + wanted);
-            probationEvictions += unmapped.size() - before;
-        }
-        for (int step = 0; step < HAND_STEPS_MAX && unmapped.size() - before < wanted; step++) {
-            final CachedPages arena = arenas.get(handArena < arenas.size() ? handArena : 0);
-            if (handPage < arena.pageCount()) {
-                arena.visit(handPage++, isIdleOnly, unmapped);
-            } else {
-                handArena = (handArena + 1) % arenas.size();
-                handPage = 0;
+    private int evictIfFull(final int needed) {
+        synchronized (handLock) {
+            final int wanted;
+            final int tried;
+            synchronized (this) {
+                if (mapped + needed <= capacity - reserve || mapped - dirty.get() - retained.get() <= capacity / 8) {
+                    return 0;
+                }
+                wanted = (int)Math.max(1, Math.min(reserve / 4, BATCH_FRAMES_MAX));
+                final int before = unmapped.size();
+                probation.evict(unmapped, before + wanted);
+                tried = unmapped.size() - before;
+                mapped -= tried;
+                evictions += tried;
+                probationEvictions += tried;
             }
+            return tried == wanted ? tried : tried + sweep(wanted - tried, false);
         }
-        final int count = unmapped.size() - before;
+    }
+
+    /** Moves the hand until it has unmapped {@code wanted} frames, and returns their number. The caller holds only {@link #handLock}. */
+    private int sweep(final int wanted, final boolean isIdleOnly) {
+        isEvicting = true;
+        try {
+            for (int step = 0; step < HAND_STEPS_MAX && swept.size() < wanted && !arenas.isEmpty(); step++) {
+                final CachedPages arena = arenas.get(handArena < arenas.size() ? handArena : 0);
+                if (handPage < arena.pageCount()) {
+                    arena.visit(handPage++, isIdleOnly, swept);
+                } else {
+                    handArena = (handArena + 1) % arenas.size();
+                    handPage = 0;
+                }
+            }
+            return takeSwept(isIdleOnly);
+        } finally {
+            isEvicting = false;
+        }
+    }
+
+    private synchronized int takeSwept(final boolean isIdleOnly) {
+        final int count = swept.size();
+        // Grow first, so that a full heap cannot leave a frame in both lists.
+        if (unmapped.capacity() < unmapped.size() + count) {
+            unmapped.ensureCapacity(2 * (unmapped.size() + count));
+        }
+        for (int i = 0; i < count; i++) {
+            unmapped.addLong(swept.getLong(i));
+        }
+        swept.clear();
         mapped -= count;
         evictions += isIdleOnly ? 0 : count;
         return count;
