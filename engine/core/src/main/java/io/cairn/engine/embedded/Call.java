@@ -88,6 +88,11 @@ final class Call<T> implements CycleArbiter.Request {
     int notExecutedCountAtSend;
     /** The next call in the list of those whose callers must be unparked. */
     Call<?> nextToWake;
+    /** The link of a {@link CallQueue}, and whether the call is in one. */
+    Call<?> nextQueued;
+    volatile boolean isQueued;
+    /** Set by the last access of the thread that completes the call and wakes its caller. The caller may have returned by then. */
+    volatile boolean isReleased;
     /**
      * The calling thread, set before it parks. The caller sets this field and then checks the flags; the window sets a flag and then checks this
      * field. So no wake-up is lost.
@@ -119,6 +124,21 @@ final class Call<T> implements CycleArbiter.Request {
     @Override
     public void waiter(final Thread thread) {
         waiter = thread;
+    }
+
+    /** Returns true if a reply has completed the call without a failure. */
+    boolean hasSucceeded() {
+        return isDone && isSent && failure == null;
+    }
+
+    /** Prepares a blocking call for another use. It must have succeeded, and be released and in no queue. */
+    void reset() {
+        attempts = 0;
+        nextToWake = null;
+        waiter = null;
+        isSent = false;
+        isDone = false;
+        isReleased = false;
     }
 
     boolean isOverdue() {

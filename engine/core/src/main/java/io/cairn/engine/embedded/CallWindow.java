@@ -293,6 +293,8 @@ final class CallWindow implements ReplyHandler {
         if (call.waiter != null) {
             call.nextToWake = toWake;
             toWake = call;
+        } else {
+            call.isReleased = true;
         }
     }
 }

@@ -111,7 +111,7 @@ final class StoreCalls {
      */
     long put(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
         if (localCommands == null) {
-            return await(command(true, to -> to.put(tableId, key, value, ttlMs), (status, index, answer) -> index));
+            return putThroughConnection(tableId, key, value, ttlMs);
         }
         OptimisticTransaction.onCommand(group);
         if (!tryBeginCall(Call.Kind.COMMAND)) {
@@ -123,6 +123,21 @@ final class StoreCalls {
             return indexOf(slot.write);
         } finally {
             openCalls.decrement();
+        }
+    }
+
+    private long putThroughConnection(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
+        OptimisticTransaction.onCommand(group);
+        commands.requireStack();
+        try (PutCalls.Put put = group.putCalls.take(tableId, key, value, ttlMs)) {
+            final KeyValueException unfinished = runBlocking(commands, put.call);
+            if (unfinished != null) {
+                throw unfinished;
+            }
+            if (!put.call.hasSucceeded()) {
+                await(put.call.toFuture());
+            }
+            return put.index();
         }
     }
 
@@ -174,13 +189,21 @@ final class StoreCalls {
         final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
         connection.requireStack();
         final Call<T> call = new Call<>(kind, request, decoder, null);
+        final KeyValueException unfinished = runBlocking(connection, call);
+        return unfinished == null ? call.toFuture() : CompletableFuture.failedFuture(unfinished);
+    }
+
+    /** Returns null once the call is done, or else why it was not begun or not awaited. */
+    private KeyValueException runBlocking(final StoreConnection connection, final Call<?> call) {
         call.deadline = CallDeadline.after(timeoutNs);
-        if (!tryBeginCall(kind)) {
-            return closedFuture();
+        if (!tryBeginCall(call.kind)) {
+            return new KeyValueException(ReplyStatus.CLOSED);
         }
         try {
-            return route(connection, call) ? call.toFuture() :
-                CompletableFuture.failedFuture(call.isOverdue() ? call.deadline.failure() : unknownOutcome());
+            if (route(connection, call)) {
+                return null;
+            }
+            return call.isOverdue() ? call.deadline.failure() : unknownOutcome();
         } finally {
             openCalls.decrement();
         }

@@ -6,8 +6,6 @@ import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.threads.Threads;
 
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -43,7 +41,7 @@ final class StoreConnection implements AutoCloseable {
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
     private final boolean isRemote;
-    private final Queue<Call<?>> queued = new ConcurrentLinkedQueue<>();
+    private final CallQueue queued = new CallQueue();
     /** Callbacks that wait to run in invoker mode. Guarded by its own monitor. */
     private final Callback.Queue invokerTasks = new Callback.Queue();
     private final Callback retry = new Callback(true) {
@@ -122,7 +120,7 @@ final class StoreConnection implements AutoCloseable {
         return 0;
     }
 
-    /** Queues the calling thread's own call, or fails it if the heap is full. */
+    /** Queues the calling thread's own call, or fails it if the heap is too full to run this code for the first time. */
     private void enqueue(final Call<?> call) {
         try {
             queued.add(call);
@@ -151,8 +149,12 @@ final class StoreConnection implements AutoCloseable {
                 isAgain = combinerState.getAndSet(IDLE) == RUN_AGAIN;
             }
             unqueued = null;
-            for (Call<?> call = toWake; call != null; call = call.nextToWake) {
-                LockSupport.unpark(call.waiter);
+            for (Call<?> call = toWake; call != null;) {
+                final Call<?> next = call.nextToWake;
+                final Thread waiter = call.waiter;
+                call.isReleased = true;
+                LockSupport.unpark(waiter);
+                call = next;
             }
         } while (isAgain && combinerState.compareAndSet(IDLE, RUNNING));
         return 0;
@@ -319,7 +321,7 @@ final class StoreConnection implements AutoCloseable {
 
     /** Returns true if any call is queued or in flight. Safe only in invoker mode. */
     boolean isBusy() {
-        return client.inFlight() > 0 || window.hasRetries() || !queued.isEmpty();
+        return client.inFlight() > 0 || window.hasRetries() || queued.peek() != null;
     }
 
     /** Closes the session, unless there is none or commands are in flight. The next command opens a new one. */

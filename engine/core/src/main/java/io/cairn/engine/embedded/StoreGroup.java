@@ -28,6 +28,7 @@ public final class StoreGroup implements AutoCloseable {
     private static final int REMOTE_PINS_MAX = 4;
 
     final PendingWrites.Sets writeMarks = new PendingWrites.Sets();
+    final PutCalls putCalls = new PutCalls();
 
     private final CallbackExecutor callbacks = new CallbackExecutor();
     private final KeyQueues keyQueues;

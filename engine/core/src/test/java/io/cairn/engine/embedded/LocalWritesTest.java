@@ -39,6 +39,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -194,11 +195,13 @@ final class LocalWritesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"os, 100, 2000", "os, 50000, 100", "group, 100, 200"})
-    void shouldAllocateNothingInAWarmPut(final String durability, final int valueBytes, final int count) {
+    @CsvSource({
+        "auto, os, 100, 2000", "auto, os, 50000, 100", "auto, group, 100, 200", "dedicated, os, 100, 200", "dedicated, group, 50000, 20",
+        "shared, os, 100, 200", "single, group, 100, 50", "invoker, os, 100, 200"})
+    void shouldAllocateNothingInAWarmPut(final String mode, final String durability, final int valueBytes, final int count) {
         final var allocation = (com.sun.management.ThreadMXBean)ManagementFactory.getThreadMXBean();
         final byte[] value = new byte[valueBytes];
-        try (Cairn cairn = Cairn.open(context("auto", durability))) {
+        try (Cairn cairn = Cairn.open(context(mode, durability))) {
             // Rare events, such as a new log segment, allocate. They cannot fall into every round.
             long leastBytes = Long.MAX_VALUE;
             for (int round = 0; round < 20 && leastBytes > 0; round++) {
@@ -209,6 +212,23 @@ final class LocalWritesTest {
                 leastBytes = Math.min(leastBytes, (allocation.getCurrentThreadAllocatedBytes() - before) / count);
             }
             assertEquals(0, leastBytes);
+        }
+    }
+
+    /** The window is smaller than the number of threads, so calls are queued, and a refusal makes the window send others again. */
+    @Test
+    void shouldGiveEachPutItsOwnReplyWhileCallsAreReused() {
+        final Set<Long> indexes = ConcurrentHashMap.newKeySet();
+        try (Cairn cairn = Cairn.open(context("dedicated", "os").set("client.inflight.max", "4"))) {
+            IntStream.range(0, 8).mapToObj(thread -> CompletableFuture.runAsync(() -> {
+                for (int i = 0; i < Integer.getInteger("reusedPuts", 200); i++) {
+                    if (i % 50 == thread) {
+                        assertThrows(KeyValueException.class, () -> cairn.put(new byte[0], COUNTER));
+                    }
+                    assertTrue(indexes.add(cairn.put(bytes(thread), bytes(i))));
+                    assertArrayEquals(bytes(i), cairn.get(bytes(thread)));
+                }
+            }, task -> new Thread(task).start())).toList().forEach(CompletableFuture::join);
         }
     }
 
