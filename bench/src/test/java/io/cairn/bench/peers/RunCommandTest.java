@@ -115,7 +115,9 @@ final class RunCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', value = {"queue|[cairn, rocksdb, lmdb]|{}", "sessions|[cairn, rocksdb]|{lmdb=LMDB has no times to live}"})
+    @CsvSource(delimiter = '|', value = {
+        "queue|[cairn, rocksdb, lmdb]|{}", "sessions|[cairn, rocksdb]|{lmdb=LMDB has no times to live}", "long-reads|[cairn, rocksdb, lmdb]|{}",
+        "counters|[cairn, rocksdb]|{lmdb=LMDB has no counters and no cache to limit}"})
     void shouldRunTheExamplesOnThePeersThatCan(final String name, final String measured, final String passedOver) throws IOException {
         assertEquals(0, run(name + " --keys 300 --duration 50ms --warmup 0 --durability os --profile small --peers rocksdb,lmdb --runs 1 "
             + "--no-timeline --json DIR/out.json"), err.toString());

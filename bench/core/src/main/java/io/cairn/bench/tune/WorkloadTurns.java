@@ -54,7 +54,8 @@ public final class WorkloadTurns implements TuneRun.Turns {
         final EffectiveConfiguration configuration, final Workload workload, final TunePlan plan, final int cores) {
         final Mix mix = workload.mix();
         final long putRate = Math.round(plan.rate()
-            * (mix.share(Mix.Operation.PUT) + mix.share(Mix.Operation.TRANSACTION) + mix.share(Mix.Operation.BATCH) * workload.batchPuts()));
+            * (mix.share(Mix.Operation.PUT) + mix.share(Mix.Operation.PUTASYNC) + mix.share(Mix.Operation.TRANSACTION)
+                + mix.share(Mix.Operation.BATCH) * workload.batchPuts()));
         final TunePlan puts = new TunePlan(
             putRate, plan.runs(), plan.durationNs(), plan.warmUpNs(), plan.compileNs(), plan.keys(), plan.valueBytes());
         return Tunables.select(configuration, puts, cores).stream()
@@ -72,7 +73,7 @@ public final class WorkloadTurns implements TuneRun.Turns {
     }
 
     private WorkloadOutcome measure(final Workload turn, final Map<String, String> settings) {
-        final SharedCairn store = new SharedCairn(new EngineSettings(profile, workload.durability(), null, settings));
+        final SharedCairn store = new SharedCairn(new EngineSettings(profile, workload.durability(), null, workload.withCacheSize(settings)));
         try {
             store.open(directory, workload.isSynced());
             if (!isLoaded) {

@@ -9,6 +9,7 @@ import io.cairn.engine.client.WriteBatch;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A benchmark client that accesses exactly one table of a Cairn store.
@@ -60,6 +61,21 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
             }
             return old;
         });
+    }
+
+    @Override
+    public List<byte[]> multiGet(final List<byte[]> keys) {
+        return table.multiGet(keys);
+    }
+
+    @Override
+    public CompletableFuture<?> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) {
+        return timeToLive == null ? table.putAsync(key, value) : table.putAsync(key, value, timeToLive);
+    }
+
+    @Override
+    public void increment(final byte[] key) {
+        table.increment(key, 1);
     }
 
     @Override

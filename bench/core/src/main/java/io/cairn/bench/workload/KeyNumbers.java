@@ -39,9 +39,10 @@ final class KeyNumbers {
             final List<KeyValueTable.Row> first = client.scan(keys.key(0), 1);
             final long head = first.isEmpty() ? 0 : keys.number(first.get(0).key());
             long low = head;
-            for (long high = SizedKeys.COUNT; low < high;) {
+            for (long high = keys.count(); low < high;) {
                 final long middle = (low + high) >>> 1;
-                if (client.scan(keys.key(middle), 1).isEmpty()) {
+                // Series are not stored in the order of their numbers, but they lose no keys.
+                if (workload.hasSeries() ? client.get(keys.key(middle)) == null : client.scan(keys.key(middle), 1).isEmpty()) {
                     high = middle;
                 } else {
                     low = middle + 1;
@@ -59,7 +60,7 @@ final class KeyNumbers {
             return drawn;
         }
         return switch (operation) {
-            case PUT, BATCH -> tail.getAndIncrement();
+            case PUT, PUTASYNC, BATCH -> tail.getAndIncrement();
             // An empty queue deletes a key that is already gone, and not the one that the next put will add.
             case DELETE -> Math.max(0, head.updateAndGet(oldest -> Math.min(oldest + 1, tail.get())) - 1);
             case TRANSACTION -> workload.readsOldest() ? claimOldKey() : recentKey(drawn);

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 public final class Mix {
     /** The type of a call to the store. */
     public enum Operation {
-        GET(false), SCAN(false), PUT(true), BATCH(true), TRANSACTION(true), DELETE(true);
+        GET(false), SCAN(false), PUT(true), BATCH(true), TRANSACTION(true), DELETE(true), MULTIGET(false), PUTASYNC(true), INCREMENT(true);
 
         final TracedOperation traced;
 
@@ -35,9 +35,11 @@ public final class Mix {
     static Mix parse(final String text) {
         final int[] parts = new int[OPERATIONS.length];
         for (final Notation.Share share : Notation.shares(text, "get 95%, put 5%")) {
-            final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction");
+            final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction")
+                .replaceFirst("^multi.get$", "multiget").replaceFirst("^(put.async|async.put)$", "putasync");
             Notation.require(Stream.of(OPERATIONS).map(Figures::name).anyMatch(name::equals),
-                "expected get, scan, put, batch, transaction or delete, or several with percentages, such as get 95%, put 5%");
+                "expected get, scan, put, batch, transaction, delete, multiget, putasync or increment, or several with percentages, "
+                    + "such as get 95%, put 5%");
             final int index = Notation.choice(name, OPERATIONS).ordinal();
             Notation.require(parts[index] == 0, name + " is named twice");
             parts[index] = share.parts();

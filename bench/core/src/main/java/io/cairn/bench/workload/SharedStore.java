@@ -4,9 +4,11 @@ import io.cairn.engine.client.KeyValueTable.Row;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A store under test that many threads share through blocking calls on byte arrays. Reads copy their results to the heap. One thread opens and closes
@@ -24,6 +26,26 @@ public interface SharedStore {
         default void put(final byte[] key, final byte[] value, final Duration timeToLive) throws Exception {
             requireNoExpiry(timeToLive);
             put(key, value);
+        }
+
+        /** Returns a value or null for each key. */
+        default List<byte[]> multiGet(final List<byte[]> keys) throws Exception {
+            final List<byte[]> values = new ArrayList<>(keys.size());
+            for (final byte[] key : keys) {
+                values.add(get(key));
+            }
+            return values;
+        }
+
+        /** Starts a put, and returns its future. A store without asynchronous writes completes it first. */
+        default CompletableFuture<?> putAsync(final byte[] key, final byte[] value, final Duration timeToLive) throws Exception {
+            put(key, value, timeToLive);
+            return CompletableFuture.completedFuture(null);
+        }
+
+        /** Atomically adds 1 to a counter, which starts at 0. */
+        default void increment(final byte[] key) throws Exception {
+            throw new UnsupportedOperationException("the store has no counters");
         }
 
         /** Writes the rows in one atomic batch. */

@@ -2,6 +2,7 @@ package io.cairn.bench.workload;
 
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.report.Figures;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.fsm.Limits;
 
@@ -20,12 +21,15 @@ public final class Workload implements Cloneable {
     public static final int THREADS_MAX = 1_024;
 
     static final List<String> KEYS = List.of(
-        "keys", "key.size", "key.order", "value.size", "value.kind", "distribution", "mix", "scan.rows", "batch.size", "ttl",
-        "threads", "writers", "rate", "duration", "warmup", "durability");
+        "keys", "key.size", "key.order", "series", "value.size", "value.kind", "distribution", "mix", "scan.rows", "multiget.keys", "batch.size",
+        "ttl", "threads", "writers", "writers.call", "writers.keys", "cache", "rate", "duration", "warmup", "durability");
 
     private static final int KEYS_MAX = 2_000_000_000;
     private static final int RATE_MAX = 10_000_000;
     private static final int ROWS_MAX = 10_000;
+    private static final int SERIES_MAX = 1_000_000;
+    private static final int CACHE_BYTES_MIN = 1 << 20;
+    private static final int CACHE_BYTES_MAX = 1 << 30;
     private static final int ASCENDING_KEY_BYTES = 32;
     private static final long TIME_TO_LIVE_NS_MAX = TimeUnit.DAYS.toNanos(365);
     private static final long DURATION_NS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
@@ -44,6 +48,10 @@ public final class Workload implements Cloneable {
         UNIFORM, ZIPFIAN, SEQUENTIAL, OLDEST
     }
 
+    private enum WriterKeys {
+        SAME, SEPARATE
+    }
+
     private final String name;
     private int keys = 1_000_000;
     /** The shortest and longest key, or null for the default. */
@@ -58,6 +66,11 @@ public final class Workload implements Cloneable {
     private long timeToLiveNs;
     private List<Integer> threads = List.of(1);
     private int writers;
+    private Mix.Operation writersCall = Mix.Operation.PUT;
+    private WriterKeys writersKeys = WriterKeys.SAME;
+    private int series = 1;
+    private int multiGetKeys = 100;
+    private int cacheBytes;
     private long rate;
     private long durationNs = TimeUnit.SECONDS.toNanos(10);
     private Long warmUpNs;
@@ -103,7 +116,7 @@ public final class Workload implements Cloneable {
     private void set(final String key, final String text) {
         switch (key) {
             case "keys" -> keys = (int) Notation.count(text, 1, KEYS_MAX);
-            case "key.size" -> keyBytes = Notation.sizeRange(text, SizedKeys.DIGITS, SizedKeys.BYTES_MAX);
+            case "key.size" -> keyBytes = Notation.sizeRange(text, SizedKeys.BYTES_MIN, SizedKeys.BYTES_MAX);
             case "key.order" -> keyOrder = Notation.choice(text, KeyOrder.values());
             case "value.size" -> valueSizes = ValueSizes.parse(text);
             case "value.kind" -> valueKind = Notation.choice(text, ValueKind.values());
@@ -114,6 +127,11 @@ public final class Workload implements Cloneable {
             case "ttl" -> timeToLiveNs = text.matches("none|0 ?[a-z]*") ? 0 : Notation.durationNs(text, DURATION_NS_MIN, TIME_TO_LIVE_NS_MAX);
             case "threads" -> threads = parseThreads(text);
             case "writers" -> writers = (int) Notation.count(text, 0, THREADS_MAX);
+            case "writers.call" -> writersCall = Notation.choice(text, new Mix.Operation[] {Mix.Operation.PUT, Mix.Operation.PUTASYNC});
+            case "writers.keys" -> writersKeys = Notation.choice(text, WriterKeys.values());
+            case "series" -> series = (int) Notation.count(text, 1, SERIES_MAX);
+            case "multiget.keys" -> multiGetKeys = (int) Notation.count(text, 1, ROWS_MAX);
+            case "cache" -> cacheBytes = parseCache(text);
             case "rate" -> rate = parseRate(text);
             case "duration" -> durationNs = Notation.durationNs(text, DURATION_NS_MIN, DURATION_NS_MAX);
             case "warmup" -> warmUpNs = Notation.durationNs(text, 0, DURATION_NS_MAX);
@@ -125,6 +143,12 @@ public final class Workload implements Cloneable {
     private static List<Integer> parseThreads(final String text) {
         Notation.require(!text.matches(".*\\d,0.*"), "a comma separates thread counts; write each without one");
         return Stream.of(text.split(" ?[,;] ?", -1)).map(count -> (int) Notation.count(count, 1, THREADS_MAX)).distinct().toList();
+    }
+
+    private static int parseCache(final String text) {
+        final int[] ends = Notation.sizeRange(text, CACHE_BYTES_MIN, CACHE_BYTES_MAX);
+        Notation.require(ends[0] == ends[1], "expected one size, such as 32m");
+        return ends[0];
     }
 
     private static long parseRate(final String text) {
@@ -148,12 +172,18 @@ public final class Workload implements Cloneable {
         if (isAscending()) {
             settings.put("key.order", Figures.name(keyOrder));
         }
+        if (hasSeries()) {
+            settings.put("series", String.valueOf(series));
+        }
         settings.put("value.size", valueSizes.toString());
         settings.put("value.kind", Figures.name(valueKind));
         settings.put("distribution", Figures.name(distribution));
         settings.put("mix", mix.toString());
         if (mix.share(Mix.Operation.SCAN) > 0) {
             settings.put("scan.rows", String.valueOf(scanRows));
+        }
+        if (uses(Mix.Operation.MULTIGET)) {
+            settings.put("multiget.keys", String.valueOf(multiGetKeys));
         }
         if (mix.share(Mix.Operation.BATCH) > 0) {
             settings.put("batch.size", String.valueOf(batchPuts));
@@ -164,6 +194,15 @@ public final class Workload implements Cloneable {
         settings.put("threads", threads.stream().map(String::valueOf).collect(Collectors.joining(", ")));
         if (writers > 0) {
             settings.put("writers", String.valueOf(writers));
+        }
+        if (writersCall != Mix.Operation.PUT) {
+            settings.put("writers.call", Figures.name(writersCall));
+        }
+        if (hasSeparateWriterKeys()) {
+            settings.put("writers.keys", Figures.name(writersKeys));
+        }
+        if (cacheBytes > 0) {
+            settings.put("cache", String.valueOf(cacheBytes));
         }
         settings.put("rate", rate == 0 ? "max" : rate + "/s");
         settings.put("duration", Notation.duration(durationNs));
@@ -189,7 +228,7 @@ public final class Workload implements Cloneable {
 
     /** Returns the approximate total size of all keys and values. */
     public long stateBytes() {
-        return (long) keys * (keyBytesMax() + valueSizes.meanBytes());
+        return (hasSeparateWriterKeys() ? 2L : 1L) * keys * (keyBytesMax() + valueSizes.meanBytes());
     }
 
     /** Creates a key and value generator for one thread. */
@@ -200,18 +239,59 @@ public final class Workload implements Cloneable {
     /** Creates a key generator for one thread, or returns null for the keys of the service workload. */
     SizedKeys newKeys() {
         if (keyBytes == null) {
-            return isAscending() ? new SizedKeys(ASCENDING_KEY_BYTES, ASCENDING_KEY_BYTES, true) : null;
+            return isAscending() ? new SizedKeys(ASCENDING_KEY_BYTES, ASCENDING_KEY_BYTES, true, series) : null;
         }
-        return new SizedKeys(keyBytes[0], keyBytes[1], isAscending());
+        return new SizedKeys(keyBytes[0], keyBytes[1], isAscending(), series);
     }
 
     /** Returns an upper bound on the length of a key. */
     public int keyBytesMax() {
-        return keyBytes == null ? ServiceData.KEY_BYTES_MAX : keyBytes[1];
+        return (keyBytes == null ? ServiceData.KEY_BYTES_MAX : keyBytes[1]) + (hasPrefixedKeys() ? 1 : 0);
     }
 
     boolean isAscending() {
         return keyOrder == KeyOrder.ASCENDING;
+    }
+
+    boolean hasSeries() {
+        return series > 1;
+    }
+
+    boolean hasSeparateWriterKeys() {
+        return writersKeys == WriterKeys.SEPARATE;
+    }
+
+    /** Returns true if counters or the writers add keys of their own, which are the loaded ones behind one more byte. */
+    boolean hasPrefixedKeys() {
+        return hasSeparateWriterKeys() || uses(Mix.Operation.INCREMENT);
+    }
+
+    /** Returns true if the mix or the writers make this call. */
+    public boolean uses(final Mix.Operation operation) {
+        final boolean isUsedByWriters = writers > 0 && writersCall == operation;
+        return isUsedByWriters || mix.share(operation) > 0;
+    }
+
+    Mix.Operation writersCall() {
+        return writersCall;
+    }
+
+    int multiGetKeys() {
+        return multiGetKeys;
+    }
+
+    /** Returns the memory in which a store may cache data, or 0 if the store decides. */
+    public long cacheBytes() {
+        return cacheBytes;
+    }
+
+    /** Returns a mutable copy of Cairn's settings, with the workload's cache size unless they have their own. */
+    public Map<String, String> withCacheSize(final Map<String, String> engineSettings) {
+        final Map<String, String> all = new LinkedHashMap<>(engineSettings);
+        if (cacheBytes > 0) {
+            all.putIfAbsent(ConfigKeys.STATE_CACHE_SIZE.name(), String.valueOf(cacheBytes));
+        }
+        return all;
     }
 
     boolean readsOldest() {

@@ -2,14 +2,22 @@ package io.cairn.bench.workload;
 
 import io.cairn.engine.client.KeyValueTable;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 
 /** Draws the calls of one thread, makes them, and validates what they read. Arguments are prepared first, so that this is not timed. */
 final class WorkloadCalls {
+    /** These put the writers' own keys and the counters behind the loaded keys. */
+    private static final byte WRITER_PREFIX = (byte) 0xFE;
+    private static final byte COUNTER_PREFIX = (byte) 0xFF;
+
     private final Workload workload;
     private final SharedStore.Client client;
     private final KeyNumbers numbers;
@@ -17,6 +25,10 @@ final class WorkloadCalls {
     private final ServiceData data;
     private final Duration timeToLive;
     private final List<KeyValueTable.Row> batch = new ArrayList<>();
+    private final List<byte[]> manyKeys = new ArrayList<>();
+    private final long[] manyNumbers;
+    private final Queue<CompletableFuture<?>> asyncPuts = new ArrayDeque<>();
+    private boolean hasOwnKeys;
 
     // The prepared call.
     private Mix.Operation operation;
@@ -31,6 +43,12 @@ final class WorkloadCalls {
         this.chooser = chooser;
         data = workload.newData(seed);
         timeToLive = workload.timeToLive();
+        manyNumbers = new long[workload.multiGetKeys()];
+    }
+
+    /** Makes this thread put keys that nobody reads. */
+    void useOwnKeys() {
+        hasOwnKeys = true;
     }
 
     void prepare(final Mix.Operation next) {
@@ -41,11 +59,32 @@ final class WorkloadCalls {
                 number = numbers.next(operation, chooser.getAsInt());
                 batch.add(new KeyValueTable.Row(data.key(number).clone(), data.value(id())));
             }
+        } else if (operation == Mix.Operation.MULTIGET) {
+            manyKeys.clear();
+            for (int i = 0; i < manyNumbers.length; i++) {
+                manyNumbers[i] = numbers.next(operation, chooser.getAsInt());
+                manyKeys.add(data.key(manyNumbers[i]).clone());
+            }
         } else {
             number = numbers.next(operation, chooser.getAsInt());
             key = data.key(number);
-            value = operation == Mix.Operation.PUT || operation == Mix.Operation.TRANSACTION ? data.value(id()) : null;
+            if (hasOwnKeys || operation == Mix.Operation.INCREMENT) {
+                key = ByteBuffer.allocate(1 + key.length).put(hasOwnKeys ? WRITER_PREFIX : COUNTER_PREFIX).put(key).array();
+            }
+            value = isPut() || operation == Mix.Operation.TRANSACTION ? data.value(id()) : null;
         }
+        while (!asyncPuts.isEmpty() && asyncPuts.peek().isDone()) {
+            asyncPuts.remove().join();
+        }
+    }
+
+    /** Waits for the asynchronous puts, and throws if one has failed. The runner bounds the wait. */
+    void finish() {
+        asyncPuts.forEach(CompletableFuture::join);
+    }
+
+    private boolean isPut() {
+        return operation == Mix.Operation.PUT || operation == Mix.Operation.PUTASYNC;
     }
 
     /** Returns the part of the key's number that its value holds. */
@@ -59,7 +98,7 @@ final class WorkloadCalls {
 
     /** Returns the length of the key and value if the prepared call is a put, and otherwise 0. */
     int putBytes() {
-        return operation == Mix.Operation.PUT ? key.length + value.length : 0;
+        return isPut() ? key.length + value.length : 0;
     }
 
     /** Makes the prepared call. Returns false if it read a key that is absent, where the workload allows that. */
@@ -75,6 +114,17 @@ final class WorkloadCalls {
             case TRANSACTION -> {
                 return check(client.replace(key, value, timeToLive));
             }
+            case MULTIGET -> {
+                final List<byte[]> values = client.multiGet(manyKeys);
+                boolean hasAll = true;
+                for (int i = 0; i < manyNumbers.length; i++) {
+                    number = manyNumbers[i];
+                    hasAll &= check(values.get(i));
+                }
+                return hasAll;
+            }
+            case PUTASYNC -> asyncPuts.add(client.putAsync(key, value, timeToLive));
+            case INCREMENT -> client.increment(key);
             case PUT -> client.put(key, value, timeToLive);
             case BATCH -> client.putAll(batch, timeToLive);
             default -> client.delete(key);

@@ -23,8 +23,9 @@ public final class WorkloadFile {
     /** The workloads of the service suite, in execution order. */
     public static final List<String> SERVICE = List.of("get", "scan", "beside-writer", "put-fsync", "mix-fsync", "mix", "put");
     /** The names of all built-in workloads. */
-    public static final List<String> BUILT_IN =
-        Stream.concat(Stream.of("tail-fsync", "tail", "queue", "sessions"), SERVICE.stream()).toList();
+    public static final List<String> BUILT_IN = Stream.of(
+        List.of("tail-fsync", "tail", "queue", "sessions"), SERVICE,
+        List.of("tiny", "series", "counters", "large-values", "beside-async", "long-reads")).flatMap(List::stream).toList();
 
     private static final Pattern COMMENT = Pattern.compile("^ ?[!;].*|(#|//).*");
     private static final Pattern QUOTED = Pattern.compile("[\"'“‘](.*)[\"'”’]");
@@ -89,6 +90,14 @@ public final class WorkloadFile {
         Notation.require(lineOfKey.containsKey("mix"), name + " has no mix: add a line such as 'mix = get 95%, put 5%'");
         Notation.require(!workload.readsOldest() || workload.isAscending(),
             name + ", line " + lineOfKey.get("distribution") + ": only ascending keys have an oldest one; add 'key.order = ascending'");
+        Notation.require(!workload.hasSeries() || workload.isAscending(),
+            name + ", line " + lineOfKey.get("series") + ": series have ascending keys; add 'key.order = ascending'");
+        Notation.require(!workload.hasSeries() || !workload.removesKeys(),
+            name + ", line " + lineOfKey.get("series") + ": series only grow; remove ttl and delete");
+        Notation.require(!workload.hasPrefixedKeys() || !workload.isAscending(),
+            name + ", line " + lineOfKey.get("key.order") + ": increment and 'writers.keys = separate' need scattered keys; remove this line");
+        Notation.require(!workload.uses(Mix.Operation.INCREMENT) || workload.timeToLive() == null,
+            name + ", line " + lineOfKey.get("ttl") + ": an increment sets no time to live; remove one of the two");
         return workload;
     }
 

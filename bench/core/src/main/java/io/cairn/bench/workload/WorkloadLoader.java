@@ -43,7 +43,7 @@ public final class WorkloadLoader {
 
     /** Scans the entire store to warm its caches, and throws if it has the wrong number of keys for a workload that never changes it. */
     public static void readAll(final SharedStore store, final Workload workload) throws Exception {
-        final boolean isFixed = !workload.removesKeys() && !workload.isAscending();
+        final boolean isFixed = !workload.removesKeys() && !workload.isAscending() && !workload.hasPrefixedKeys();
         final int pageRows = Math.min(BATCH_ROWS_MAX, PAGE_BYTES_MAX / workload.valueSizes().boundBytes());
         try (SharedStore.Client client = store.newClient()) {
             List<Row> rows = client.scan(new byte[1], pageRows);

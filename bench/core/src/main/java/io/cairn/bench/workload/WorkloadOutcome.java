@@ -76,7 +76,8 @@ public final class WorkloadOutcome {
         final List<Result> results = new ArrayList<>();
         tallies.forEach((operation, tally) -> results.add(result(name(operation), mode, workload.mix().share(operation), tally, fields)));
         if (workload.writers() > 0) {
-            results.add(result(tallies.containsKey(Mix.Operation.PUT) ? "put of the writers" : "put", mode, 0, writerPuts, fields));
+            final Mix.Operation call = workload.writersCall();
+            results.add(result(name(call) + (tallies.containsKey(call) ? " of the writers" : ""), mode, 0, writerPuts, fields));
         }
         return results;
     }
@@ -84,6 +85,7 @@ public final class WorkloadOutcome {
     private String name(final Mix.Operation operation) {
         return switch (operation) {
             case SCAN -> "scan of " + workload.scanRows();
+            case MULTIGET -> "multiget of " + workload.multiGetKeys();
             case BATCH -> "batch of " + workload.batchPuts();
             default -> Figures.name(operation);
         };

@@ -6,6 +6,7 @@ import io.cairn.bench.load.CompilerTime;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.process.Threads;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.timeline.LatencyTrace;
 import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.NanoClock;
@@ -42,7 +43,6 @@ public final class WorkloadRunner {
     /** Longest single sleep, so that a thread notices another thread's failure within this time. */
     private static final long SLEEP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int UNSENT_STEPS_MAX = 10_000;
-    private static final Mix PUTS = Mix.parse("put");
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final OperatingSystemMXBean SYSTEM = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
@@ -244,9 +244,12 @@ public final class WorkloadRunner {
         Caller(final int index, final long seed, final SharedStore.Client client) {
             this.index = index;
             isWriter = index >= threads;
-            mix = isWriter ? PUTS : workload.mix();
+            mix = isWriter ? Mix.parse(Figures.name(workload.writersCall())) : workload.mix();
             random = new SplittableRandom(seed);
             calls = new WorkloadCalls(workload, client, numbers, choosers.apply(random), random.nextLong());
+            if (isWriter && workload.hasSeparateWriterKeys()) {
+                calls.useOwnKeys();
+            }
             mix.operations().forEach(each -> tallies[each.ordinal()] = new Tally());
         }
 
@@ -270,6 +273,7 @@ public final class WorkloadRunner {
                 callUntil(endNs);
             }
             allocatedBytes = THREADS.getCurrentThreadAllocatedBytes() - before;
+            calls.finish();
         }
 
         private void callUntil(final long deadlineNs) throws Exception {
@@ -360,7 +364,7 @@ public final class WorkloadRunner {
 
         void addTo(final WorkloadOutcome outcome) {
             if (isWriter) {
-                outcome.writerPuts.add(tallies[Mix.Operation.PUT.ordinal()]);
+                outcome.writerPuts.add(tallies[workload.writersCall().ordinal()]);
             } else {
                 outcome.tallies.forEach((each, tally) -> tally.add(tallies[each.ordinal()]));
                 outcome.timerDelays.add(timerDelays);

@@ -102,7 +102,7 @@ final class WorkloadFileTest {
         "duration = 120|a time with its unit",
         "duration = 2 weeks|5m",
         "ttl = 30|a time with its unit",
-        "key.size = 8|between 12 B and",
+        "key.size = 3|between 4 B and",
         "value.size = 1g|between 8 B and",
         "duration = 25h|between 1ms and 24h",
         "value.size = 4|between 8 B and",
@@ -112,7 +112,7 @@ final class WorkloadFileTest {
         "value.size = 200-100|smaller size",
         "mix = put 50%|add up to 50%",
         "mix = get 50%, get 50%|named twice",
-        "mix = get 50%, merge 50%|expected get, scan, put, batch, transaction or delete",
+        "mix = get 50%, merge 50%|expected get, scan, put, batch, transaction, delete",
         "durability = fsync|group"
     })
     void shouldNameTheLineAndTheCause(final String line, final String words) {

@@ -4,6 +4,7 @@ import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.peers.service.WorkloadPeer;
+import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.RemoteCairn;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -122,7 +124,7 @@ final class RunStores {
     }
 
     private EngineSettings settings(final Workload workload, final Map<String, String> variant) {
-        final Map<String, String> keys = new LinkedHashMap<>(overrides);
+        final Map<String, String> keys = workload.withCacheSize(overrides);
         keys.putAll(variant);
         final String ownProfile = keys.remove(PROFILE);
         return new EngineSettings(ownProfile != null ? ownProfile : profile, workload.durability(), null, keys, config);
@@ -156,7 +158,10 @@ final class RunStores {
         }
         for (final String product : products) {
             final SharedStore store = WorkloadPeer.product(product, workload);
-            store.unsupported(workload).ifPresentOrElse(reason -> skipped.put(product, reason), () -> stores.put(product, store));
+            final boolean waitsForFsync = workload.uses(Mix.Operation.PUTASYNC) && workload.isSynced();
+            store.unsupported(workload)
+                .or(() -> waitsForFsync ? Optional.of("it has no asynchronous puts with fsync; use --durability os") : Optional.empty())
+                .ifPresentOrElse(reason -> skipped.put(product, reason), () -> stores.put(product, store));
         }
         return stores;
     }

@@ -62,6 +62,9 @@ final class BareLoop implements SharedStore {
 
     @Override
     public Optional<String> unsupported(final Workload workload) {
+        if (workload.uses(Mix.Operation.INCREMENT) || workload.cacheBytes() > 0) {
+            return Optional.of("the bare loop has no counters and no cache to limit");
+        }
         if (workload.timeToLive() != null || workload.mix().share(Mix.Operation.TRANSACTION) > 0) {
             return Optional.of("the bare loop has no times to live and no transactions");
         }

@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.store;
 
 import io.cairn.bench.peers.LibraryVersion;
+import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.Workload;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.BitUtil;
@@ -52,6 +53,9 @@ public final class SharedLmdb implements PeerStore {
 
     @Override
     public Optional<String> unsupported(final Workload workload) {
+        if (workload.uses(Mix.Operation.INCREMENT) || workload.cacheBytes() > 0) {
+            return Optional.of("LMDB has no counters and no cache to limit");
+        }
         if (workload.timeToLive() != null) {
             return Optional.of("LMDB has no times to live");
         }

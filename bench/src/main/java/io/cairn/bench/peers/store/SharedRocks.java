@@ -31,17 +31,20 @@ import java.util.Optional;
 /** RocksDB through its byte array API. It is opened with transactions or a time to live only for a workload that needs them. */
 public final class SharedRocks implements PeerStore {
     private static final int ATTEMPTS_MAX = 10_000;
+    /** The operand of the merge operator {@code uint64add}, which is little-endian. */
+    private static final byte[] ONE = {1, 0, 0, 0, 0, 0, 0, 0};
 
     private final long stateBytes;
     private final long cacheBytesMax;
     private final CompressionType compression;
     private final Duration timeToLive;
     private final boolean hasTransactions;
+    private final boolean hasCounters;
     private RocksDatabase rocks;
 
     public SharedRocks(final Workload workload) {
-        this(workload.stateBytes(), Long.MAX_VALUE, CompressionType.NO_COMPRESSION, workload.timeToLive(),
-            workload.mix().share(Mix.Operation.TRANSACTION) > 0);
+        this(workload.stateBytes(), workload.cacheBytes() > 0 ? workload.cacheBytes() : Long.MAX_VALUE, CompressionType.NO_COMPRESSION,
+            workload.timeToLive(), workload.mix().share(Mix.Operation.TRANSACTION) > 0, workload.uses(Mix.Operation.INCREMENT));
     }
 
     public SharedRocks(final long stateBytes) {
@@ -49,12 +52,13 @@ public final class SharedRocks implements PeerStore {
     }
 
     public SharedRocks(final long stateBytes, final long cacheBytesMax, final CompressionType compression) {
-        this(stateBytes, cacheBytesMax, compression, null, false);
+        this(stateBytes, cacheBytesMax, compression, null, false, false);
     }
 
     private SharedRocks(
         final long stateBytes, final long cacheBytesMax, final CompressionType compression, final Duration timeToLive,
-        final boolean hasTransactions) {
+        final boolean hasTransactions, final boolean hasCounters) {
+        this.hasCounters = hasCounters;
         this.timeToLive = timeToLive;
         this.hasTransactions = hasTransactions;
         this.compression = compression;
@@ -66,6 +70,8 @@ public final class SharedRocks implements PeerStore {
     public String configuration() {
         return RocksDatabase.configuration(stateBytes) + "; fully compacted before it is read"
             + (timeToLive == null ? "" : "; TtlDB, which returns expired keys until a compaction removes them")
+            + (cacheBytesMax == Long.MAX_VALUE ? "" : "; cache and memtables limited to " + (cacheBytesMax >> 20) + " MiB")
+            + (hasCounters ? "; increments are merges, which return no sum" : "")
             + (hasTransactions ? "; OptimisticTransactionDB" : "");
     }
 
@@ -78,6 +84,9 @@ public final class SharedRocks implements PeerStore {
     @Override
     public void open(final Path directory, final boolean isSynced) throws RocksDBException {
         rocks = new RocksDatabase(directory, isSynced, stateBytes, cacheBytesMax, compression, (options, path) -> {
+            if (hasCounters) {
+                options.setMergeOperatorName("uint64add");
+            }
             if (timeToLive != null) {
                 return TtlDB.open(options, path, (int) timeToLive.plusMillis(999).toSeconds(), false);
             }
@@ -184,6 +193,16 @@ public final class SharedRocks implements PeerStore {
                     }
                 }
             }
+        }
+
+        @Override
+        public List<byte[]> multiGet(final List<byte[]> keys) throws RocksDBException {
+            return db.multiGetAsList(keys);
+        }
+
+        @Override
+        public void increment(final byte[] key) throws RocksDBException {
+            db.merge(writeOptions, key, ONE);
         }
 
         @Override
