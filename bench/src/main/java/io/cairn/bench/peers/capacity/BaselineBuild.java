@@ -2,6 +2,7 @@ package io.cairn.bench.peers.capacity;
 
 import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.peers.service.StoreWorker;
+import io.cairn.bench.process.ClassPaths;
 
 import java.io.File;
 import java.io.IOException;
@@ -63,7 +64,7 @@ public final class BaselineBuild {
      */
     static String workerClassPath(final String classPath) {
         return String.join(
-            File.pathSeparator, location(StoreWorker.class), location(DataDirectory.class), classPath, System.getProperty("java.class.path"));
+            File.pathSeparator, location(StoreWorker.class), location(DataDirectory.class), classPath, ClassPaths.of("cairn"));
     }
 
     private static String location(final Class<?> type) {

@@ -3,6 +3,7 @@ package io.cairn.bench.peers.capacity;
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.service.StoreWorker;
+import io.cairn.bench.process.ClassPaths;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.wal.io.FileTrees;
@@ -437,7 +438,12 @@ public final class CapacityRun {
         command.addAll(JVM_FLAGS);
         // Cairn keeps its page tables on the heap, so the heap grows with the data. Every product gets the same heap.
         command.add("-Xmx" + heapMib() + "m");
-        final String classPath = BASELINE.equals(product) ? BaselineBuild.workerClassPath(plan.baseline()) : System.getProperty("java.class.path");
+        final String classPath = switch (product) {
+            case BASELINE -> BaselineBuild.workerClassPath(plan.baseline());
+            // It uses Cairn's external sort.
+            case "rocksdb-sst" -> ClassPaths.of("rocksdb", "cairn");
+            default -> ClassPaths.of(isCairn(product) ? "cairn" : product);
+        };
         command.addAll(List.of("-cp", classPath, StoreWorker.class.getName()));
         command.addAll(List.of(isCairn(product) ? "cairn" : product, directory.toString(), Integer.toString(keys), Long.toString(memoryBytes)));
         plan.cairnSettings().forEach((key, value) -> command.add(key + "=" + value));

@@ -112,7 +112,7 @@ public final class StoreWorker {
             case "bulk" -> {
                 final ServiceData data = new ServiceData(++seed, isJson);
                 yield store instanceof SharedCairn cairn ? BulkLoads.load(cairn.engine(), data, keys)
-                    : BulkLoads.ingest(((SharedRocks) store).db(), directory, data, keys);
+                    : SstLoad.ingest(((SharedRocks) store).db(), directory, data, keys);
             }
             case "loaded" -> loadedKeys;
             case "delete" -> delete();
