@@ -128,6 +128,19 @@ final class RunCommandTest {
         assertTrue(out.toString().contains("warning: a run had fewer than two snapshots or flushes of cairn, rocksdb"), out.toString());
     }
 
+    @Test
+    void shouldRunTheClientOfYcsbOnRocksDbToo() throws IOException {
+        final CommandLine commandLine = CommandLines.create().setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+        final String line = "ycsb-client --peers rocksdb --profile small --keys 100 --operations 200 --workloads A --json " + directory + "/out";
+
+        assertEquals(2, commandLine.execute(line.split(" ")));
+        assertEquals(0, commandLine.execute((line + " --durability os").split(" ")), err.toString());
+
+        assertEquals(List.of("load", "load on rocksdb", "workload A", "workload A on rocksdb"),
+            Document.fromJson(Json.read(Files.readString(directory.resolve("out")))).results().stream()
+                .map(result -> result.extraFields().get(Result.VARIANT)).distinct().toList());
+    }
+
     /** The user's tables hold the very keys that the workload writes. */
     @Test
     @Timeout(240)

@@ -6,12 +6,15 @@ import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.ycsb.YcsbRunner;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +52,9 @@ final class YcsbClientCommand extends DirectoryCommand {
         description = "Operations of each workload (default: ${DEFAULT-VALUE}).")
     private long operations;
 
+    @Option(names = "--peers", paramLabel = "NAME", description = "rocksdb, to run each phase on it after Cairn. Needs --durability os.")
+    private String peer;
+
     @Override
     public Integer call() {
         final String letters = workloads.toUpperCase(Locale.ROOT).replace(",", "");
@@ -57,15 +63,24 @@ final class YcsbClientCommand extends DirectoryCommand {
         require(Math.max(keys, operations) <= COUNT_MAX, "--keys and --operations are limited to " + COUNT_MAX);
         require(output.hgrm == null && output.hlog == null, "--hgrm, --hlog: YCSB reports only percentiles; use --json");
         engineOptions.check();
+        if (peer != null) {
+            require("rocksdb".equals(peer), "--peers " + peer + ": there is rocksdb");
+            require(engineOptions.settings().conclude().choice(ConfigKeys.DURABILITY, Durability.class) == Durability.OS,
+                "--peers: a newly opened RocksDB has no recycled log, and would fsync at a disadvantage; add --durability os");
+            if (!YcsbRunner.hasRocksDb()) {
+                throw new BenchException("--peers needs io.cairn:cairn-bench-peers and org.rocksdb:rocksdbjni on the class path: add their jars");
+            }
+        }
         output.check();
         return inDirectory(directory -> {
-            final Document document = measure(directory.path(), letters);
+            final Document document = measure(directory, letters);
             output.write(out(), document);
             return 0;
         });
     }
 
-    private Document measure(final Path directory, final String letters) throws IOException {
+    private Document measure(final DataDirectory place, final String letters) throws IOException {
+        final Path directory = place.path();
         final String profile;
         final String durability;
         final Map<String, Object> configuration;
@@ -78,13 +93,21 @@ final class YcsbClientCommand extends DirectoryCommand {
         configuration.put("threads", threads);
         configuration.put("keys", keys);
         configuration.put("operations", operations);
-        final YcsbRunner runner = new YcsbRunner(directory, engineOptions.settings(), threads);
+        final List<YcsbRunner> runners = new ArrayList<>(List.of(new YcsbRunner(directory, engineOptions.settings(), threads)));
+        if (peer != null) {
+            runners.add(YcsbRunner.ofRocksDb(Files.createDirectories(place.scratch("rocksdb-bench")), threads));
+        }
         progress.show("loading " + Figures.count(keys) + " records");
-        final List<Result> results = new ArrayList<>(runner.load(keys));
+        final List<Result> results = new ArrayList<>();
+        for (final YcsbRunner runner : runners) {
+            results.addAll(runner.load(keys));
+        }
         for (final char letter : YcsbRunner.WORKLOADS.toCharArray()) {
             if (letters.indexOf(letter) >= 0) {
                 progress.show("workload " + letter);
-                results.addAll(runner.run(letter, operations));
+                for (final YcsbRunner runner : runners) {
+                    results.addAll(runner.run(letter, operations));
+                }
             }
         }
         return new Document("ycsb-client", profile, durability, configuration, MachineFacts.collect(directory), results, List.of(), List.of(results),

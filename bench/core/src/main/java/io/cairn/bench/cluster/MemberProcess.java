@@ -88,6 +88,11 @@ public final class MemberProcess implements AutoCloseable {
 
     /** Returns a mutable command line that runs {@code mainClass} in a new JVM with this JVM's class path and module flags. */
     public static List<String> javaCommand(final List<String> jvmFlags, final String mainClass) {
+        return javaCommand(jvmFlags, System.getProperty("java.class.path"), mainClass);
+    }
+
+    /** The same with another class path. */
+    public static List<String> javaCommand(final List<String> jvmFlags, final String classPath, final String mainClass) {
         final List<String> words = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
             .filter(flag -> flag.startsWith("--add-") || flag.startsWith("--enable-") || flag.startsWith("--sun-misc-")).forEach(words::add);
@@ -96,7 +101,7 @@ public final class MemberProcess implements AutoCloseable {
         final boolean isCollectorChosen = Stream.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS").map(System::getenv)
             .anyMatch(options -> options != null && COLLECTOR.matcher(options).find());
         jvmFlags.stream().filter(flag -> !isCollectorChosen || !COLLECTOR.matcher(flag).matches()).forEach(words::add);
-        words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
+        words.addAll(List.of("-cp", classPath, mainClass));
         return words;
     }
 

@@ -6,26 +6,25 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import org.agrona.CloseHelper;
-import site.ycsb.ByteArrayByteIterator;
 import site.ycsb.ByteIterator;
 import site.ycsb.DB;
 import site.ycsb.DBException;
 import site.ycsb.Status;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.Vector;
 import java.util.function.Function;
+
+import static io.cairn.bench.ycsb.Records.bytes;
+import static io.cairn.bench.ycsb.Records.decode;
+import static io.cairn.bench.ycsb.Records.drain;
+import static io.cairn.bench.ycsb.Records.encode;
+import static io.cairn.bench.ycsb.Records.select;
 
 /**
  * The YCSB binding for Cairn: {@code site.ycsb.Client -db io.cairn.bench.ycsb.CairnBinding -p cairn.dir=DIR}. YCSB creates one instance per thread,
@@ -156,49 +155,5 @@ public final class CairnBinding extends DB {
 
     private static synchronized KeyValueTable openTable(final String name) {
         return store.tableNames().contains(name) ? store.table(name) : store.createTable(name);
-    }
-
-    private static byte[] bytes(final String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static Map<String, byte[]> drain(final Map<String, ByteIterator> values) {
-        final Map<String, byte[]> fields = new LinkedHashMap<>();
-        values.forEach((name, value) -> fields.put(name, value.toArray()));
-        return fields;
-    }
-
-    private static HashMap<String, ByteIterator> select(final byte[] value, final Set<String> names) {
-        final HashMap<String, ByteIterator> selected = new HashMap<>();
-        decode(value).forEach((name, content) -> {
-            if (names == null || names.contains(name)) {
-                selected.put(name, new ByteArrayByteIterator(content));
-            }
-        });
-        return selected;
-    }
-
-    /** Encodes a record as alternating field names and contents, each prefixed with its four-byte length. */
-    private static byte[] encode(final Map<String, byte[]> fields) {
-        final List<byte[]> parts = new ArrayList<>();
-        fields.forEach((name, content) -> Collections.addAll(parts, bytes(name), content));
-        final ByteBuffer value = ByteBuffer.allocate(parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
-        parts.forEach(part -> value.putInt(part.length).put(part));
-        return value.array();
-    }
-
-    private static Map<String, byte[]> decode(final byte[] value) {
-        final Map<String, byte[]> fields = new LinkedHashMap<>();
-        final ByteBuffer parts = ByteBuffer.wrap(value);
-        while (parts.hasRemaining()) {
-            fields.put(new String(nextPart(parts), StandardCharsets.UTF_8), nextPart(parts));
-        }
-        return fields;
-    }
-
-    private static byte[] nextPart(final ByteBuffer parts) {
-        final byte[] part = new byte[parts.getInt()];
-        parts.get(part);
-        return part;
     }
 }

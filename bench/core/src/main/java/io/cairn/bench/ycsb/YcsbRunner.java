@@ -2,6 +2,7 @@ package io.cairn.bench.ycsb;
 
 import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.process.ClassPaths;
 import io.cairn.bench.process.Programs;
 import io.cairn.bench.report.Result;
 
@@ -19,6 +20,8 @@ import java.util.stream.Stream;
 public final class YcsbRunner {
     /** The core workloads in execution order. Those that insert come last, so that the others all see the same records. */
     public static final String WORKLOADS = "ABCFDE";
+    /** The property that names the directory of RocksDB's binding. */
+    public static final String ROCKSDB_DIRECTORY = "rocksdb.dir";
 
     private static final Map<Character, List<String>> MIXES = Map.of(
         'A', List.of("readproportion=0.5", "updateproportion=0.5"),
@@ -27,21 +30,48 @@ public final class YcsbRunner {
         'D', List.of("readproportion=0.95", "insertproportion=0.05", "requestdistribution=latest"),
         'E', List.of("scanproportion=0.95", "insertproportion=0.05", "maxscanlength=100"),
         'F', List.of("readproportion=0.5", "readmodifywriteproportion=0.5"));
+    /** It is in the module of the peers. */
+    private static final String ROCKSDB_BINDING = "io.cairn.bench.peers.store.RocksBinding";
+    private static final String CAIRN = "cairn";
     private static final Duration TIMEOUT = Duration.ofHours(6);
 
+    private final String product;
     private final Path directory;
     private final List<String> common = new ArrayList<>(List.of(
-        "db=" + CairnBinding.class.getName(), "workload=site.ycsb.workloads.CoreWorkload", "dataintegrity=true", "readproportion=0",
+        "workload=site.ycsb.workloads.CoreWorkload", "dataintegrity=true", "readproportion=0",
         "updateproportion=0", "requestdistribution=zipfian", "hdrhistogram.percentiles=50,90,99,99.9,99.99"));
     private long records;
 
     public YcsbRunner(final Path directory, final EngineSettings settings, final long threads) {
-        this.directory = directory;
-        set("threadcount", threads);
+        this(CAIRN, CairnBinding.class.getName(), directory, threads);
         set(CairnBinding.DIRECTORY, directory);
         set(CairnBinding.PROFILE, settings.profile());
         set(CairnBinding.CONFIG, settings.file());
         settings.values().forEach((key, value) -> set(CairnBinding.SETTING + key, value));
+    }
+
+    private YcsbRunner(final String product, final String binding, final Path directory, final long threads) {
+        this.product = product;
+        this.directory = directory;
+        set("db", binding);
+        set("threadcount", threads);
+    }
+
+    /** Returns true if RocksDB and its binding are on the class path. */
+    public static boolean hasRocksDb() {
+        return Stream.of(ROCKSDB_BINDING, "org.rocksdb.RocksDB")
+            .allMatch(name -> YcsbRunner.class.getClassLoader().getResource(name.replace('.', '/') + ".class") != null);
+    }
+
+    /** Returns a runner for RocksDB without fsync, in an existing directory. */
+    public static YcsbRunner ofRocksDb(final Path directory, final long threads) {
+        final YcsbRunner runner = new YcsbRunner("rocksdb", ROCKSDB_BINDING, directory, threads);
+        runner.set(ROCKSDB_DIRECTORY, directory);
+        return runner;
+    }
+
+    private String label(final String phase) {
+        return CAIRN.equals(product) ? phase : phase + " on " + product;
     }
 
     private void set(final String name, final Object value) {
@@ -53,18 +83,18 @@ public final class YcsbRunner {
     /** Inserts the records; throws an {@link IllegalStateException} unless every insert succeeded. */
     public List<Result> load(final long count) throws IOException {
         records = count;
-        return execute("-load", List.of(), count).results("load", count);
+        return execute("-load", List.of(), count).results(label("load"), count);
     }
 
     /** Runs one of {@link #WORKLOADS}; throws an {@link IllegalStateException} unless every operation succeeded. */
     public List<Result> run(final char workload, final long operations) throws IOException {
         final YcsbOutput output = execute("-t", MIXES.get(workload), operations);
         records += output.count("INSERT");
-        return output.results("workload " + workload, operations);
+        return output.results(label("workload " + workload), operations);
     }
 
     private YcsbOutput execute(final String phase, final List<String> mix, final long operations) throws IOException {
-        final List<String> command = MemberProcess.javaCommand(List.of("-XX:+UseParallelGC"), "site.ycsb.Client");
+        final List<String> command = MemberProcess.javaCommand(List.of("-XX:+UseParallelGC"), ClassPaths.of(product), "site.ycsb.Client");
         command.add(phase);
         // Order matters: a later property overrides an earlier one.
         Stream.of(common, mix, List.of("recordcount=" + records, "operationcount=" + operations)).flatMap(List::stream)
