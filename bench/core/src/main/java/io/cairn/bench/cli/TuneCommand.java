@@ -32,8 +32,9 @@ import java.util.concurrent.TimeUnit;
 @Command(
     name = "tune",
     description = {
-        "Tries the settings that matter on this machine and disk, and writes a configuration file with the evidence beside each line: puts at a "
-            + "fixed rate, or the calls of a workload file, on an embedded engine, timed from when each was due, the values of a setting in turns.",
+        "Tries the settings that matter on this machine and disk, and writes a configuration file with the evidence beside each line: blocking "
+            + "puts at a fixed rate, or the calls of a workload file, on an embedded store, timed from when each was due, the values of a setting "
+            + "in turns.",
         "A setting is changed only if every turn of the new value is faster than every turn of the old. Takes a few minutes; with a "
             + "workload, its duration for each turn of each value."
     })
@@ -44,13 +45,18 @@ final class TuneCommand extends DirectoryCommand {
     private static final int QUICK_SHARE = 5;
     private static final int LONG_MINUTES = 15;
     private static final int WARM_UP_SHARE = 3;
+    private static final long THREADS = 16;
+    private static final int KEY_BYTES = 16;
 
     @Parameters(arity = "0..1", paramLabel = "WORKLOAD",
         description = "A workload file or built-in workload with a rate, as for 'run'. Its settings replace the defaults of the options below.")
     private String workloadName;
 
-    @Option(names = "--threads", paramLabel = "N", converter = Converters.Count.class, description = "Calling threads of the workload.")
+    @Option(names = "--threads", paramLabel = "N", converter = Converters.Count.class, description = "Calling threads (default: 16).")
     private Long threads;
+
+    @Option(names = "--allocation-free", description = "Measure puts of the allocation-free client with snapshots off, instead of a store's.")
+    private boolean isAllocationFree;
 
     @Option(names = "--out", paramLabel = "FILE", defaultValue = "tuned.properties",
         description = "The configuration file to write (default: ${DEFAULT-VALUE}).")
@@ -97,7 +103,7 @@ final class TuneCommand extends DirectoryCommand {
     @Mixin
     private OutputOptions output;
 
-    /** The workload to tune for, or null if none was given. */
+    /** The workload to tune for, or null for the allocation-free client. */
     private Workload workload;
 
     @Override
@@ -130,13 +136,18 @@ final class TuneCommand extends DirectoryCommand {
             (int) valueBytes);
     }
 
-    /** Returns the workload with the command-line options applied, or null if none was given. {@link #plan} has already validated the options. */
+    /** Returns the workload with the command-line options applied, or null for the allocation-free client. Call {@link #plan} first. */
     private Workload workload(final TunePlan defaults) {
-        if (workloadName == null) {
-            require(threads == null, "--threads: only with a workload file");
+        if (isAllocationFree) {
+            require(threads == null && workloadName == null, "--allocation-free sends puts from one thread: give no workload and no --threads");
             return null;
         }
         require(threads == null || threads <= Workload.THREADS_MAX, "--threads " + threads + " is more than " + Workload.THREADS_MAX);
+        if (workloadName == null) {
+            return Workload.ofPuts().withSetting("durability", durability).withSetting("rate", rate)
+                .withSetting("threads", threads == null ? THREADS : threads).withSetting("keys", defaults.keys()).withSetting("key.size", KEY_BYTES)
+                .withSetting("value.size", valueBytes).withDurations(defaults.warmUpNs(), defaults.durationNs());
+        }
         final CommandLine.ParseResult given = spec.commandLine().getParseResult();
         Workload read = WorkloadFile.read(workloadName).withSetting("threads", threads).withSetting("durability", durability)
             .withSetting("rate", given.hasMatchedOption("--rate") ? rate : null)

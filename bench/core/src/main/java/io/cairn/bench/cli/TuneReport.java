@@ -34,7 +34,7 @@ final class TuneReport {
 
     private final EffectiveConfiguration configuration;
     private final TunePlan plan;
-    /** The workload being tuned for, or null if none was given. */
+    /** The workload being tuned for, or null for the allocation-free client. */
     private final Workload workload;
     private final boolean isQuick;
     private final DataDirectory directory;

@@ -81,6 +81,11 @@ public final class Workload implements Cloneable {
         this.name = name;
     }
 
+    /** Returns a workload of blocking puts, with all other settings at their defaults. */
+    public static Workload ofPuts() {
+        return new Workload("puts").withSetting("mix", "put");
+    }
+
     /** Returns a shallow copy, which is enough because no value of a field is ever modified. */
     private Workload copy() {
         try {

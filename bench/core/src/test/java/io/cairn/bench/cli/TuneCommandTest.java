@@ -58,6 +58,7 @@ final class TuneCommandTest {
             + "--data-dir DIR/data --out DIR/tuned.properties --json DIR/out.json"), err.toString());
 
         final String text = Files.readString(file);
+        assertTrue(text.contains("threads=16; rate=1000/s"), text);
         assertTrue(text.contains("# command:    cairn-bench tune --profile small"), text);
         assertTrue(text.matches(
             "(?s).*\n#   false  p50 [^\n]+ to [^\n]+, p99 [^\n]+ cores\n#   true   p50 [^\n]+\nstate.huge.pages=(false|true)\n.*"), text);
@@ -86,6 +87,14 @@ final class TuneCommandTest {
 
         assertEquals(0, run("latency --config DIR/tuned.properties --keys 100 --rate 1000 --duration 20ms --warm-up 10ms --runs 1"), err.toString());
         assertTrue(out.toString().contains("cairn-bench latency · profile small · durability os"), out.toString());
+    }
+
+    @Test
+    void shouldTuneForTheAllocationFreeClientOnRequest() throws IOException {
+        assertEquals(0, run("tune --allocation-free --profile small --durability os --only state.huge.pages --runs 2 --duration 20ms --rate 1000 "
+            + "--keys 100 --out DIR/tuned"), err.toString());
+
+        assertTrue(Files.readString(directory.resolve("tuned")).contains("cores are what the engine took"));
     }
 
     @Test
@@ -118,7 +127,7 @@ final class TuneCommandTest {
         "--runs 1|shows no spread",
         "mix|add --rate",
         "put --rate 1k|choose one with --threads",
-        "--threads 2|only with a workload file",
+        "--allocation-free --threads 2|from one thread",
         "--only wal.dir|there are threading.mode, idle.sequencer",
         "--durability sometimes|sometimes",
         "--value-size 1g|is not between"
