@@ -191,7 +191,7 @@ final class RecoveryCommand extends LoadCommand {
     private static Result result(final String operation, final String mode, final long units, final long... timesNs) {
         return new Result(
             operation, mode, null, units * 1e9 / Math.max(1, median(timesNs)), timesNs.length, Latency.fromHistogram(histogram(timesNs)), null,
-            Map.of("unitsPerOperation", units));
+            Map.of("unitsPerOperation", units, Result.RATE_UNIT, "replay".equals(operation) ? "commands" : Result.BYTES));
     }
 
     private static List<Path> filesBelow(final Path directory) throws IOException {

@@ -140,7 +140,7 @@ public final class HtmlReport {
         final StringBuilder floorRows = new StringBuilder();
         for (int i = 0; i < documents.size(); i++) {
             for (final Result result : documents.get(i).results()) {
-                final String rate = Figures.count(result.achievedRate());
+                final String rate = result.formatRate(result.achievedRate());
                 final String bytes = Figures.bytesPerOperation(result.allocatedBytesPerOperation());
                 rows.append(Html.row(differences.prefix(i) + result.label(), isScored ?
                     List.of(Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()), rate, bytes) :
@@ -209,7 +209,7 @@ public final class HtmlReport {
         for (final Summary summary : summaries) {
             rows.append("<tr><th>").append(escape(summary.sample().label())).append("</th>");
             Stream.of("p50", "p99", "p99.9", "max").forEach(key -> rows.append(cell(summary.spread(key), Figures::nanos)));
-            rows.append(cell(summary.spread(Summary.RATE), Figures::count))
+            rows.append(cell(summary.spread(Summary.RATE), summary.sample()::formatRate))
                 .append(hasCores ? cell(summary.spread(Summary.CORES), Figures::threeDigits) : "").append("</tr>\n");
         }
         for (final Baseline baseline : documents.get(0).baselines()) {

@@ -35,6 +35,9 @@ public record Result(
     public static final String COMPILER_CORES = "compilerCores";
     /** Field of {@link #extraFields}: the allocated bytes per operation, by the name of the thread. */
     public static final String BY_THREAD = "allocatedBytesPerOperationByThread";
+    /** Field of {@link #extraFields}: {@link #BYTES} if {@link #achievedRate} counts bytes instead of operations. */
+    public static final String RATE_UNIT = "rateUnit";
+    public static final String BYTES = "bytes";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
 
@@ -75,6 +78,11 @@ public record Result(
             return values.max().orElseThrow();
         }
         return COMPILER_CORES.equals(field) || Summary.CORES.equals(field) ? values.average().orElseThrow() : Spread.summarize(values).median();
+    }
+
+    /** Formats a rate of this series. A rate of bytes names its unit, and any other is a plain number. */
+    String formatRate(final double perSecond) {
+        return BYTES.equals(extraFields.get(RATE_UNIT)) ? Figures.bytes(perSecond) + "/s" : Figures.count(perSecond);
     }
 
     /** Returns true if the series writes and waits for an fsync. {@code otherwise} is the durability of a series that does not name its own. */

@@ -272,7 +272,7 @@ public final class TextReport {
     private void row(final String label, final Result result) {
         name(label);
         HtmlReport.cells(result.latency()).forEach(text -> cell(text, FIGURE_WIDTH));
-        cell(Figures.count(result.achievedRate()), RATE_WIDTH);
+        cell(result.formatRate(result.achievedRate()), RATE_WIDTH);
         cell(Figures.count(result.count()), COUNT_WIDTH);
         cell(Figures.bytesPerOperation(result.allocatedBytesPerOperation()), BYTES_WIDTH);
         out.append('\n');
@@ -300,7 +300,9 @@ public final class TextReport {
                 range("99.9%", summary.spread("p99.9"));
             }
             final Spread rate = summary.spread(Summary.RATE);
-            out.append("  ").append(Figures.count(rate.median())).append("/s (").append(rate.range(Figures::count)).append(')');
+            final String median = summary.sample().formatRate(rate.median());
+            out.append("  ").append(median).append(median.endsWith("/s") ? " (" : "/s (");
+            out.append(rate.range(summary.sample()::formatRate)).append(')');
             if (summary.spread(Summary.CORES) != null) {
                 out.append("  cores ").append(withRange(summary.spread(Summary.CORES), Figures::threeDigits, true));
             }

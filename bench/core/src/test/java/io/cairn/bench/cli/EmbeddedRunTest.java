@@ -4,6 +4,7 @@ import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.TextReport;
 import io.cairn.bench.report.Timeline;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -130,6 +131,9 @@ final class EmbeddedRunTest {
         assertEquals(4, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
         assertEquals(List.of("open", "cat", "replay", "cat"), document.results().stream().map(Result::operation).toList());
+        final List<String> rows = TextReport.render(document).lines().filter(line -> line.matches(" *(open|cat|replay),.*")).toList();
+        assertFalse(rows.isEmpty());
+        rows.forEach(row -> assertEquals(!row.contains("replay"), row.contains("B/s"), row));
     }
 
     @Test
