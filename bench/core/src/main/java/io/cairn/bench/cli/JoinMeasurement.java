@@ -33,6 +33,9 @@ final class JoinMeasurement {
     private static final long EXIT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int PUTS_BETWEEN_SNAPSHOTS = 100;
+    private static final long ROUND_BYTES_MAX = 16 << 20;
+    /** About what a put logs besides its key and value. */
+    private static final int RECORD_OVERHEAD_BYTES = 100;
     private static final int WINDOW = 200;
     /** Timeout for log compaction. After sending a snapshot, a leader retains the entries that follow it for one minute. */
     private static final long COMPACTION_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(3);
@@ -73,7 +76,7 @@ final class JoinMeasurement {
     }
 
     void run() {
-        progress.show("snapshots, so that the log is compacted");
+        progress.announce("snapshots, so that the log is compacted");
         compactLog(members.leader(), 1, cluster.data().chooser());
         if (options.isJoin) {
             measureJoin();
@@ -89,21 +92,21 @@ final class JoinMeasurement {
         final int joining = members.count();
         final String address = rig.processes().startEmpty();
         load.start(cluster.data().chooser());
-        progress.show("warming up");
+        progress.announce("warming up");
         members.transferCounters();
         runWhilePolling(leader, warmUpNs);
         load.beginPhase();
-        progress.show("before");
+        progress.announce("before");
         final Map<String, Long> sentBefore = members.transferCounters();
         runWhilePolling(leader, durationNs);
         final Result before = load.endPhase("before");
-        progress.show("member " + joining + " joins");
+        progress.announce("member " + joining + " joins");
         final long addedNs = System.nanoTime();
         members.add(leader, joining, address);
         awaitStatus(leader, status -> status.configuration().membership().isVoter(joining), "member " + joining + " to be promoted");
         join.put("seconds", (System.nanoTime() - addedNs) / 1e9);
         final Result meanwhile = load.endPhase("while a member joins");
-        progress.show("after");
+        progress.announce("after");
         runWhilePolling(leader, durationNs);
         final Result after = load.endPhase("after it joined");
         load.stop();
@@ -124,18 +127,18 @@ final class JoinMeasurement {
         final int leader = members.leader();
         final int follower = leader == 0 ? 1 : 0;
         load.start(changedKeys());
-        progress.show("warming up");
+        progress.announce("warming up");
         load.runFor(warmUpNs);
         load.beginPhase();
         load.runFor(durationNs);
         load.endPhase("before a member is away");
-        progress.show("member " + follower + " is away for a short time");
+        progress.announce("member " + follower + " is away for a short time");
         stopMember(follower);
         load.runFor(durationNs);
         load.endPhase("while it is away");
         restartAndCatchUp(follower, leader, shortOutage);
         load.endPhase("while it comes back after a short time");
-        progress.show("member " + follower + " is away for a long time");
+        progress.announce("member " + follower + " is away for a long time");
         final long held = members.status(follower).lastIndex();
         stopMember(follower);
         load.stop();
@@ -167,17 +170,21 @@ final class JoinMeasurement {
 
     /**
      * Alternates full snapshots on every member with puts until the leader's first log index is at least {@code first}. This takes at least two
-     * snapshots, because the log is compacted only up to the older one.
+     * snapshots, because the log is compacted only up to the older one. It also takes a full segment, so the puts double with each round.
      */
     private void compactLog(final int leader, final long first, final KeyChooser keys) {
         final long sinceNs = System.nanoTime();
+        long puts = PUTS_BETWEEN_SNAPSHOTS + cluster.keys / 20;
+        final long putsMax = Math.max(puts, ROUND_BYTES_MAX / (cluster.keyBytes + cluster.valueBytes + RECORD_OVERHEAD_BYTES));
         for (int round = 0; System.nanoTime() - sinceNs < COMPACTION_TIMEOUT_NS; round++) {
             members.takeSnapshots();
             final long firstIndex = members.status(leader).firstIndex();
             if (round > 0 && firstIndex > 1 && firstIndex >= first) {
                 return;
             }
-            session.closedLoop(OperationMix.only(LoadOperation.PUT), keys, WINDOW, CATCH_UP_TIMEOUT_NS, PUTS_BETWEEN_SNAPSHOTS + cluster.keys / 20);
+            progress.announce("the log still begins at entry " + firstIndex + ": " + Figures.count(puts) + " more puts, then snapshots");
+            session.closedLoop(OperationMix.only(LoadOperation.PUT), keys, WINDOW, CATCH_UP_TIMEOUT_NS, puts);
+            puts = Math.min(2 * puts, putsMax);
         }
         throw new BenchException("the leader's log still reaches back to entry " + members.status(leader).firstIndex() +
             ": set log.trailing.entries and log.trailing.bytes lower, or more keys");

@@ -5,7 +5,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Shows progress on standard error as a single line that is overwritten. Prints nothing unless standard error is a terminal. */
+/** Shows progress on standard error as a single line that is overwritten. Without a terminal, it prints only announcements. */
 public final class Progress implements AutoCloseable {
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
@@ -29,6 +29,15 @@ public final class Progress implements AutoCloseable {
             width = text.length();
             out.print("\r" + text + " ".repeat(Math.max(0, before - width)));
             out.flush();
+        }
+    }
+
+    /** Like {@link #show}, but prints a line if there is no terminal. For steps whose length the user cannot foresee. */
+    void announce(final String text) {
+        if (isShown) {
+            show(text);
+        } else {
+            out.println(text);
         }
     }
 

@@ -187,6 +187,16 @@ final class CommandLinesTest {
     }
 
     @Test
+    void shouldPrintOnlyAnnouncementsWithoutATerminal() throws IOException {
+        final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        final Progress progress = new Progress(new PrintStream(bytes, true, "UTF-8"), false);
+        progress.show("run 1");
+        progress.announce("member 3 joins");
+        progress.clear();
+        assertEquals("member 3 joins\n", bytes.toString("UTF-8"));
+    }
+
+    @Test
     void shouldWriteOverItsLineAndWipeItAway() throws IOException {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         final Progress progress = new Progress(new PrintStream(bytes, true, "UTF-8"), true);
