@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.TypedTable;
+import io.cairn.engine.node.events.ApiEvents;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;
@@ -53,11 +54,15 @@ public final class Importer implements ExportReader.Visitor {
 
     /** Implements {@link KeyValueStore#importFrom}. */
     public static ExportSummary run(final KeyValueStore store, final InputStream in, final boolean merge) throws IOException {
+        final ExportReader reader = ExportReader.open("the export", in);
+        if (reader.salvageWarning() != null) {
+            ApiEvents.onBackupProblem(reader.salvageWarning());
+        }
         return new Importer(store, name -> {
             if (!merge) {
                 throw new IllegalStateException("table '" + name + "' has keys already, and the import stopped before it; pass merge to accept that");
             }
-        }, () -> { }).run(ExportReader.open("the export", in));
+        }, () -> { }).run(reader);
     }
 
     /** Writes all rows and syncs the store. If the export is damaged or a table is refused, it writes the rows before that point. */
@@ -78,7 +83,7 @@ public final class Importer implements ExportReader.Visitor {
         }
     }
 
-    /** Imported rows bypass a table's indexes, so those must be built again before a lookup uses them. */
+    /** Imported rows bypass a table's indexes, so unless the engine notes them, those must be built again before a lookup. */
     private static void invalidateIndexes(final KeyValueTable table) {
         new TypedTable<>(table, KeyCodec.BYTES, Codec.BYTES).invalidateIndexes();
     }

@@ -18,7 +18,7 @@ public final class ApiEvents {
         LoggerFactory.getLogger(EventTopic.RECOVERY.loggerName()).warn(warning);
     }
 
-    /** Logs a failure of a backup that follows the log. */
+    /** Logs a problem of a backup, a restore or an import that does not end it with an exception. */
     public static void onBackupProblem(final String problem) {
         LoggerFactory.getLogger(EventTopic.SNAPSHOT.loggerName()).warn(problem);
     }
