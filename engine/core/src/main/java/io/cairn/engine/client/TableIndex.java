@@ -91,7 +91,8 @@ public final class TableIndex<K, V, I> {
      * Reads the rows of a range into memory, from one consistent state.
      *
      * @param range a range of the index's keys, from its {@link KeyCodec}, {@link Index#equalTo} or {@link KeyRange#all}. Its limit counts rows.
-     * @throws IllegalArgumentException if the range has {@link KeyRange#after} and the index is not unique. All methods that take a range check this.
+     * @throws IllegalArgumentException if the range has both {@link KeyRange#after} and a limit, and the index is not unique. All methods that take
+     *     a range check this.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
         requireOwnKeys(range);
@@ -204,9 +205,10 @@ public final class TableIndex<K, V, I> {
 
     private void requireOwnKeys(final KeyRange range) {
         RangeEncoding.requireMatch(range, index.keys(), "index", index.name());
-        if (!index.isUnique() && range.after().length > 0) {
+        final boolean pagesByKey = range.after().length > 0 && range.limit() > 0;
+        if (pagesByKey && !index.isUnique()) {
             throw new IllegalArgumentException(catalog.describe(index.name()) +
-                " is not unique, so after(key) would skip the other rows with that key; use page(range, cursor), or a range with a bound");
+                " is not unique, so paging with after(key) would skip the other rows with that key; use page(range, cursor), or set no limit");
         }
     }
 

@@ -51,6 +51,14 @@ final class IndexApiTest {
     }
 
     @Test
+    void shouldTakeAfterWithoutALimitAsAnExclusiveBound() {
+        users.putAll(Map.of(1L, new User("a", 1), 2L, new User("b", 2), 3L, new User("c", 2), 4L, new User("d", 3)));
+        final KeyRange afterTwo = KeyRange.all().after(KeyCodec.INT.encode(2));
+        assertEquals(List.of(users.last()), users.by(AGE).scan(afterTwo));
+        assertEquals(List.of(users.first()), users.by(AGE).stream(afterTwo.reversed()).toList());
+    }
+
+    @Test
     void shouldPageWithACursorThatOutlastsTheEntries() {
         users.putAll(model);
         final KeyRange ten = KeyRange.all().atMost(10);
