@@ -131,8 +131,15 @@ public final class TableIndex<K, V, I> {
     /**
      * Deletes the table's rows within a range of this index, in the range's order and up to its limit, and returns their number. It works batch by
      * batch, so it is atomic only {@linkplain #in within a transaction}. After a failure the rest remains, and the call can be repeated.
+     *
+     * @throws IllegalArgumentException if the range is from another index's {@link Index#equalTo}.
      */
     public long deleteRange(final KeyRange range) {
+        final String madeBy = range.encoding() == null ? null : range.encoding().indexName();
+        if (madeBy != null && !madeBy.equals(index.name())) {
+            throw new IllegalArgumentException(catalog.describe(index.name()) + " was given a range of the index '" + madeBy +
+                "', which would delete other rows; use the same index for by(index) and equalTo");
+        }
         final Iterator<KeyValueTable.Row> found = stream(range).map(row -> new KeyValueTable.Row(table.keys().encode(row.getKey()),
             table.encode(row.getValue()))).iterator();
         final MutableLong count = new MutableLong();

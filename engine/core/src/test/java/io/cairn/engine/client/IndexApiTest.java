@@ -51,6 +51,14 @@ final class IndexApiTest {
     }
 
     @Test
+    void shouldRefuseToDeleteByTheRangeOfAnotherIndex() {
+        users.put(1L, new User("ada", 7));
+        final Index<User, Integer> byLength = Index.of("length", KeyCodec.INT, user -> user.email().length());
+        assertThrows(IllegalArgumentException.class, () -> users.by(AGE).deleteRange(byLength.equalTo(7)));
+        assertEquals(1, users.by(AGE).deleteRange(AGE.deferred().equalTo(7)));
+    }
+
+    @Test
     void shouldTakeAfterWithoutALimitAsAnExclusiveBound() {
         users.putAll(Map.of(1L, new User("a", 1), 2L, new User("b", 2), 3L, new User("c", 2), 4L, new User("d", 3)));
         final KeyRange afterTwo = KeyRange.all().after(KeyCodec.INT.encode(2));
