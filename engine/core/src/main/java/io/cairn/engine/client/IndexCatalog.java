@@ -29,7 +29,8 @@ final class IndexCatalog<V> {
     /** The last record under which the functions were tested; null before the first test. */
     private volatile Sampled sampled;
 
-    private record Sampled(byte[] stored, IndexRecord record) {
+    /** @param wasEmpty true if a function could not be tested, because the table had no rows. */
+    private record Sampled(byte[] stored, IndexRecord record, boolean wasEmpty) {
     }
 
     /**
@@ -110,10 +111,23 @@ final class IndexCatalog<V> {
             return last.record();
         }
         final IndexRecord record = parse(stored);
+        final boolean wasEmpty = !declared.isEmpty() && !hasRows();
         Transactions.runBeside(transaction, () -> record.indexes().stream().filter(index -> index.isComplete() && isDeclared(index))
             .forEach(index -> new IndexSample<>(this, index).test()));
-        sampled = new Sampled(stored, record);
+        sampled = new Sampled(stored, record, wasEmpty);
         return record;
+    }
+
+    /** Makes the next transaction test the functions again, if the table has got its first rows since the last test. */
+    void discardEmptySample() {
+        final Sampled last = sampled;
+        if (last != null && last.wasEmpty() && hasRows()) {
+            sampled = null;
+        }
+    }
+
+    private boolean hasRows() {
+        return !table().pageKeys(KeyRange.all().atMost(1)).rows().isEmpty();
     }
 
     IndexRecord parse(final byte[] stored) {

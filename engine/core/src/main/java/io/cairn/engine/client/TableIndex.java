@@ -221,6 +221,7 @@ public final class TableIndex<K, V, I> {
 
     /** Runs a lookup, after a catch-up if there are notes. The result is exact either way. */
     private <T> T read(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        catalog.discardEmptySample();
         if (transaction != null) {
             final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
             catchUpBeside(state);

@@ -176,6 +176,17 @@ final class IndexDeploymentTest {
     }
 
     @Test
+    void shouldDetectAChangedFunctionIfTheTableWasEmptyAtTheOpen() {
+        final Index<User, Integer> changed = Index.of("age", KeyCodec.INT, user -> user.age() + 100);
+        final TypedTable<Long, User> before = start(List.of(AGE)).users();
+        final TypedTable<Long, User> after = start(List.of(changed)).users();
+        assertEquals(List.of(), after.by(changed).findAll(101));
+        before.put(1L, new User("ada", 1));
+        assertTrue(assertThrows(IllegalStateException.class, () -> after.by(changed).findAll(101)).getMessage().contains("another function"));
+        assertEquals(1, before.by(AGE).findAll(1).size());
+    }
+
+    @Test
     void shouldAnswerAndRefuseDuplicatesThroughoutARebuild() {
         final TypedTable<Long, User> users = IndexModel.open(cairn);
         users.putAll(IndexTest.users(300));
