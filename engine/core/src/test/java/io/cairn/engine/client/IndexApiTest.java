@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Timeout;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -56,6 +57,23 @@ final class IndexApiTest {
         final Index<User, Integer> byLength = Index.of("length", KeyCodec.INT, user -> user.email().length());
         assertThrows(IllegalArgumentException.class, () -> users.by(AGE).deleteRange(byLength.equalTo(7)));
         assertEquals(1, users.by(AGE).deleteRange(AGE.deferred().equalTo(7)));
+    }
+
+    @Test
+    void shouldNotDeleteARowThatLeftTheRangeAfterItWasFound() {
+        final AtomicBoolean isArmed = new AtomicBoolean();
+        // The delete encodes each row after its lookup has ended, to size the batch.
+        final Codec<User> moving = Codec.of(USERS.name(), user -> {
+            if (isArmed.getAndSet(false)) {
+                users.put(1L, new User("ada", 8));
+            }
+            return USERS.encode(user);
+        }, USERS::decode);
+        users.putAll(Map.of(1L, new User("ada", 7), 2L, new User("bob", 7)));
+        final TypedTable<Long, User> deleter = cairn.table("users", LONG, moving, List.of(EMAIL, AGE));
+        isArmed.set(true);
+        assertEquals(1, deleter.by(AGE).deleteRange(AGE.equalTo(7)));
+        assertEquals(Map.of(1L, new User("ada", 8)), users.asMap());
     }
 
     @Test

@@ -149,6 +149,28 @@ final class IndexDeploymentTest {
     }
 
     @Test
+    void shouldKeepTheUniqueKeyOfARowThatOnlyANewerVersionCanDecode() {
+        final Codec<User> newer = Codec.STRING.<User>map(User::email, email -> new User(email, 0)).named(USERS.name());
+        final TypedTable<Long, User> before = start(List.of(EMAIL)).users();
+        final TypedTable<Long, User> after = cairn.table("users", LONG, newer, List.of(EMAIL));
+        after.put(1L, new User("ada", 0));
+        assertThrows(DuplicateKeyException.class, () -> before.put(2L, new User("ada", 1)));
+        assertEquals(1L, after.by(EMAIL).get("ada").getKey());
+    }
+
+    @Test
+    void shouldFindARawRowOfATransactionThatAlsoMadeATypedWrite() {
+        model.putAll(IndexTest.users(2));
+        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        final TypedTable<Long, User> raw = rawOf(cairn);
+        cairn.runTransaction(tx -> {
+            users.in(tx).put(0L, model.get(0L));
+            raw.in(tx).put(1L, model.get(1L));
+        });
+        IndexModel.assertMatches(model, users);
+    }
+
+    @Test
     void shouldFindRawRowsWhoseKeysDoNotFitInANoteOrAnEntry() {
         final TypedTable<String, User> users = cairn.table("long", KeyCodec.STRING, USERS, List.of(EMAIL, AGE));
         for (final String end : List.of("a", "b")) {
