@@ -1,7 +1,5 @@
 package io.cairn.fsm.page;
 
-import java.util.concurrent.atomic.AtomicReferenceArray;
-
 /**
  * The chains of deleted values whose links are only on disk. Freeing a chain needs the ids of its pages, and the writer must not wait for them. So it
  * queues the chain here, one background thread reads the ids, and the writer then retires those pages. Until then they count as live, and a frozen
@@ -16,14 +14,14 @@ final class DroppedChains {
 
     private final int[] firstPageIds = new int[CAPACITY];
     private final int[] pageCounts = new int[CAPACITY];
-    private final AtomicReferenceArray<Result> results = new AtomicReferenceArray<>(CAPACITY);
+    private final Result[] results = new Result[CAPACITY];
     private final int pagesMax;
     /** The sequence numbers of the oldest chain and of the next to be added, and the pages between them. Only the writer changes these three. */
     private volatile long head;
     private volatile long tail;
     private int pages;
-    /** Owned by the reader. */
-    private long nextToRead;
+    /** Only the reader changes it. Advancing it publishes the result of the chain before. */
+    private volatile long nextToRead;
 
     /** @param pageIds null if the chain could not be read. The writer then reads it, and meets the damage as any operation does. */
     private record Result(long sequence, int[] pageIds) {
@@ -56,12 +54,12 @@ final class DroppedChains {
     /** Retires the oldest chain if it has been read, or if {@code mayRead} lets this thread read it. Returns the number of pages retired. */
     int retireOldest(final PageArena arena, final boolean mayRead) {
         final int slot = slot(head);
-        final Result result = results.get(slot);
+        final Result result = head < nextToRead ? results[slot] : null;
         final boolean isRead = result != null && result.sequence == head;
         if (size() == 0 || !(isRead || mayRead)) {
             return 0;
         }
-        results.set(slot, null);
+        results[slot] = null;
         pages -= pageCounts[slot];
         head++;
         if (isRead && result.pageIds != null) {
@@ -88,7 +86,7 @@ final class DroppedChains {
         final int slot = slot(nextToRead);
         final int[] pageIds = new int[pageCounts[slot]];
         pageIds[0] = firstPageIds[slot];
-        results.set(slot, new Result(nextToRead, readLinks(memory, pageIds) ? pageIds : null));
+        results[slot] = new Result(nextToRead, readLinks(memory, pageIds) ? pageIds : null);
         nextToRead++;
         return pageIds.length;
     }

@@ -6,7 +6,6 @@ import org.agrona.collections.IntArrayList;
 import java.lang.ref.Reference;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLongArray;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 import static io.cairn.fsm.page.PageDescriptor.HEADER_LENGTH;
@@ -37,9 +36,10 @@ public final class OptimisticTree {
     /** A descent at the latest operation fails only if it overlaps a change to one of its pages, which is soon over. */
     private static final int DESCENT_ATTEMPTS = 8;
 
-    /** The positions in {@link #sizeCells}, which is padded because every insert writes it. */
-    private static final int SIZE = 16;
-    private static final int SIZE_STAMP = SIZE + 1;
+    /** The length of and the offsets in {@link #sizeCells}, which is padded because every insert writes it. */
+    private static final int SIZE_CELLS = 32;
+    private static final long SIZE = UnsafeApi.arrayBaseOffset(long[].class) + SIZE_CELLS / 2 * Long.BYTES;
+    private static final long SIZE_STAMP = SIZE + Long.BYTES;
 
     final PageArena arena;
     /** Readers go here directly, because the writer keeps changing the fields of the arena. */
@@ -49,7 +49,7 @@ public final class OptimisticTree {
     private final PageVersions versions;
     /** Reads the same tree at the versions of {@link PageVersions#operations}. Null in that reader itself. */
     private final OptimisticTree byOperation;
-    private final AtomicLongArray sizeCells;
+    private final long[] sizeCells;
     private volatile long rootVersion;
     private volatile int rootPageId;
 
@@ -60,7 +60,7 @@ public final class OptimisticTree {
         pageSize = arena.pageSize();
         shortLengthMax = PageDescriptor.keyLengthMax(pageSize);
         this.versions = Objects.requireNonNull(versions, "the arena has no PageVersions");
-        sizeCells = versions.operations == null ? null : new AtomicLongArray(SIZE_STAMP + SIZE);
+        sizeCells = versions.operations == null ? null : new long[SIZE_CELLS];
         byOperation = versions.operations == null ? null : new OptimisticTree(arena, versions.operations, rootPageId);
     }
 
@@ -72,7 +72,7 @@ public final class OptimisticTree {
     public static OptimisticTree of(final BTree tree) {
         if (tree.optimistic == null) {
             tree.optimistic = new OptimisticTree(tree.arena(), tree.arena().versions(), tree.rootPageId());
-            tree.optimistic.sizeCells.lazySet(SIZE, tree.size());
+            UnsafeApi.putLongRelease(tree.optimistic.sizeCells, SIZE, tree.size());
         }
         return tree.optimistic;
     }
@@ -428,14 +428,14 @@ public final class OptimisticTree {
 
     /** Publishes a new number of entries, in the same way as a root. Writer thread only. */
     void onResized(final long size) {
-        sizeCells.lazySet(SIZE_STAMP, versions.pending());
-        sizeCells.lazySet(SIZE, size);
+        UnsafeApi.putLongRelease(sizeCells, SIZE_STAMP, versions.pending());
+        UnsafeApi.putLongRelease(sizeCells, SIZE, size);
     }
 
     /** Returns the number of entries as of a version, or {@link #CONFLICT}. Needs no guard. */
     public long size(final long version) {
-        final long size = sizeCells.get(SIZE);
-        return sizeCells.get(SIZE_STAMP) <= version ? size : CONFLICT;
+        final long size = UnsafeApi.getLongAcquire(sizeCells, SIZE);
+        return UnsafeApi.getLongAcquire(sizeCells, SIZE_STAMP) <= version ? size : CONFLICT;
     }
 
     /** Returns the root page id as of a version, {@link #ABSENT} if the tree is empty, or {@link #CONFLICT}. */
