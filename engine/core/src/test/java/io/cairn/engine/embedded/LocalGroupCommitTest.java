@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.OutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -207,6 +209,27 @@ final class LocalGroupCommitTest {
         indexes.getAsync(key(2));
         indexes.pageAsync(KeyRange.all());
         assertEquals(before, localReads.sum());
+    }
+
+    /** Reopens with dedicated threads, which answer queries during an fsync. */
+    @Test
+    void shouldExportAnAsynchronousWriteThatIsStillInFlight() throws Exception {
+        close();
+        engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", "dedicated")
+            .storageIo(intercept(StorageIo.class, new MappedStorageIo())));
+        store = engine.keyValueStore();
+        store.put(key(0), key(0));
+        final Hold fsync = new Hold();
+        nextHold.set(fsync);
+        store.putAsync(key(1), key(1));
+        final FutureTask<Long> rows = new FutureTask<>(() -> store.exportTo(OutputStream.nullOutputStream()).rows());
+        final Thread exporter = new Thread(rows);
+        exporter.start();
+        // This is the export's chance to overtake the write. A correct one passes however long it takes.
+        exporter.join(300);
+        fsync.succeeds.complete(true);
+
+        assertEquals(3, rows.get());
     }
 
     private KeyValueTable createTableAndHoldAnFsync() {
