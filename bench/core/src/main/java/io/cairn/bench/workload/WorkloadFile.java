@@ -98,6 +98,10 @@ public final class WorkloadFile {
             name + ", line " + lineOfKey.get("key.order") + ": increment and 'writers.keys = separate' need scattered keys; remove this line");
         Notation.require(!workload.uses(Mix.Operation.INCREMENT) || workload.timeToLive() == null,
             name + ", line " + lineOfKey.get("ttl") + ": an increment sets no time to live; remove one of the two");
+        for (final String key : List.of("writers.call", "writers.keys")) {
+            Notation.require(!lineOfKey.containsKey(key) || lineOfKey.containsKey("writers"),
+                name + ", line " + lineOfKey.get(key) + ": " + key + " has no effect without writers; add 'writers = 1' or remove this line");
+        }
         return workload;
     }
 

@@ -94,6 +94,8 @@ final class ShapesTest {
         "mix = delete;key.order = ascending;series = 5|line 3: series only grow",
         "mix = increment;key.order = ascending|need scattered keys",
         "mix = increment;ttl = 1m|sets no time to live",
+        "mix = get;writers.call = putasync|line 2: writers.call has no effect without writers",
+        "mix = get;writers.keys = separate|line 2: writers.keys has no effect without writers",
         "mix = get;cache = 1m-2m|expected one size",
         "mix = get;writers.call = scan|putasync"})
     void shouldRefuseSettingsThatDoNotFit(final String lines, final String words) {
