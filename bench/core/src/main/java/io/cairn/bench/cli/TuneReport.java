@@ -126,7 +126,7 @@ final class TuneReport {
         if (!late.isEmpty()) {
             caveats.add("fewer than " + Figures.count(plan.rate()) + "/s were achieved with "
                 + (late.size() == results().size() ? "every value" : String.join(", ", late))
-                + ", so latency is mostly queueing there: try a lower --rate");
+                + ", so latency is mostly queueing there: try a lower --rate" + (workload == null ? "" : " or more --threads"));
         }
         for (final ConfigKey key : ConfigKeys.all()) {
             final EffectiveConfiguration.Setting setting = configuration.setting(key);

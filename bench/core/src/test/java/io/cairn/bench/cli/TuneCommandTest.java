@@ -98,6 +98,14 @@ final class TuneCommandTest {
     }
 
     @Test
+    void shouldNameTheThreadsIfTheyCannotReachTheRate() throws IOException {
+        assertEquals(0, run("tune --profile small --durability os --only state.huge.pages --runs 2 --duration 2ms --rate 10m --threads 1 "
+            + "--keys 100 --value-size 2k --out DIR/tuned"), err.toString());
+
+        assertTrue(Files.readString(directory.resolve("tuned")).contains("try a lower --rate or more --threads"));
+    }
+
+    @Test
     void shouldTuneForAWorkloadFile() throws IOException {
         Files.writeString(directory.resolve("w"), "keys = 100\nmix = get 80%, put 20%\nthreads = 3\nrate = 2k\nduration = 20ms\ndurability = os\n");
 
