@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.directory.LeftoverDirectories;
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.wal.io.GradualRemoval;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Copies a snapshot and its chain from one directory to another. The source may belong to a running node: it is only read, and its files are opened
@@ -345,6 +347,42 @@ public final class SnapshotCopy {
          * @param revoke closes the files without waiting for the disk. The node runs it on its own thread if its writers need the space.
          */
         AutoCloseable hold(String snapshot, long bytes, Runnable revoke);
+    }
+
+    /**
+     * Removes snapshots from the target of earlier copies, for an owner that has its own retention. Each method that changes something returns an
+     * error message, or null on success.
+     *
+     * @hidden
+     */
+    public static final class Removal {
+        private final SnapshotDirectory directory;
+
+        /** @param deletion deletes each file of a snapshot. */
+        public Removal(final StorageIo io, final Consumer<Path> deletion, final Path target) {
+            directory = new SnapshotDirectory(io, deletion, target);
+        }
+
+        /** Returns true for what a crash has left, and for a quarantined snapshot whose index lies strictly between the two. */
+        public static boolean isLeftover(final String name, final long damagedAfterIndex, final long damagedBeforeIndex) {
+            if (!SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
+                return LeftoverDirectories.isLeftover(name);
+            }
+            final long index = SnapshotNames.index(name.substring(0, name.indexOf('.')));
+            return index > damagedAfterIndex && index < damagedBeforeIndex;
+        }
+
+        public String removeLeftover(final String name) {
+            return directory.removeOrphan(name);
+        }
+
+        public String remove(final String name) {
+            return directory.remove(name);
+        }
+
+        public String quarantine(final String name) {
+            return directory.quarantine(name);
+        }
     }
 
     /** Receives progress reports from a copy. */

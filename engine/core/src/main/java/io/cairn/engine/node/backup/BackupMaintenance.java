@@ -3,7 +3,6 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.client.EngineException;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotFinding;
-import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
 
@@ -118,7 +117,7 @@ public final class BackupMaintenance {
         final List<Path> log = catalog.log().verify(0);
         synchronized (files) {
             for (final SnapshotFinding finding : snapshots) {
-                final String error = new SnapshotDirectory(io, io::delete, dir).quarantine(finding.snapshot());
+                final String error = new SnapshotCopy.Removal(io, io::delete, dir).quarantine(finding.snapshot());
                 if (error != null) {
                     throw new EngineException(dir + ": " + finding + "; " + error);
                 }

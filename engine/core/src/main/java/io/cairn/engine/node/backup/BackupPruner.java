@@ -2,10 +2,8 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.storage.History;
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.directory.LeftoverDirectories;
-import io.cairn.snapshot.directory.SnapshotDirectory;
-import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.StorageException;
@@ -112,8 +110,8 @@ public final class BackupPruner {
         kept.removeAll(new HashSet<>(own.subList(0, first)));
         final List<String> snapshots = catalog.archive().unneeded(neededSnapshots(catalog, kept, floorIndex), !makesRoom).stream()
             .map(SnapshotManifest::name).toList();
-        final List<String> leftovers =
-            io.list(dir).stream().filter(name -> isLeftover(name, info.inheritedIndex(), makesRoom ? Long.MAX_VALUE : floorIndex)).toList();
+        final List<String> leftovers = io.list(dir).stream()
+            .filter(name -> SnapshotCopy.Removal.isLeftover(name, info.inheritedIndex(), makesRoom ? Long.MAX_VALUE : floorIndex)).toList();
         final List<Path> log = catalog.log().filesWithin(info.inheritedIndex(), floorIndex);
         if (first == 0 && snapshots.isEmpty() && leftovers.isEmpty() && log.isEmpty()) {
             return null;
@@ -144,14 +142,6 @@ public final class BackupPruner {
         return needed;
     }
 
-    private static boolean isLeftover(final String name, final long inheritedIndex, final long damagedBeforeIndex) {
-        if (!SnapshotNames.isSnapshot(name, SnapshotNames.DAMAGED)) {
-            return LeftoverDirectories.isLeftover(name);
-        }
-        final long index = SnapshotNames.index(name.substring(0, name.indexOf('.')));
-        return index > inheritedIndex && index < damagedBeforeIndex;
-    }
-
     private void carryOut(final Plan plan, final Consumer<Path> deletion) {
         try {
             files.record(plan.catalog());
@@ -160,15 +150,15 @@ public final class BackupPruner {
                 throw failure;
             }
         }
-        final SnapshotDirectory directory = new SnapshotDirectory(io, deletion, dir);
-        plan.leftovers().forEach(name -> check(directory.removeOrphan(name)));
+        final SnapshotCopy.Removal removal = new SnapshotCopy.Removal(io, deletion, dir);
+        plan.leftovers().forEach(name -> check(removal.removeLeftover(name)));
         for (final Path file : plan.log()) {
             files.watch().remove(file);
             deletion.accept(file);
         }
         for (final String name : plan.snapshots()) {
             files.watch().remove(dir.resolve(name));
-            check(directory.remove(name));
+            check(removal.remove(name));
         }
         files.log().load();
         files.record(plan.catalog());
