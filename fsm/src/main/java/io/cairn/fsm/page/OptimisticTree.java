@@ -284,6 +284,15 @@ public final class OptimisticTree {
      * @return the field, or {@link #CONFLICT}.
      */
     public long valueField(final long version, final long entry, final int offset, final boolean isLong) {
+        return valueField(version, entry, offset, isLong, false);
+    }
+
+    /** Returns the first byte of a value like {@link #valueField}, for a caller that copies the value next. One disk read then serves both. */
+    public long firstByteOfCopy(final long version, final long entry) {
+        return valueField(version, entry, 0, false, true);
+    }
+
+    private long valueField(final long version, final long entry, final int offset, final boolean isLong, final boolean loadsChain) {
         int pageId = pageId(entry);
         final long page = memory.address(pageId);
         final long slot = SlottedPage.slot(page, (int)entry);
@@ -297,6 +306,9 @@ public final class OptimisticTree {
             final int paged = LeafValues.pagedLength(length, address);
             if (!isUnchanged(pageId, version)) {
                 return CONFLICT;
+            }
+            if (loadsChain) {
+                OverflowPages.readFromStart(memory, chain, OverflowPages.pages(pageSize, paged));
             }
             pageId = chain;
             address = memory.address(chain) + HEADER_LENGTH + LeafValues.pagedOffset(length, pageSize);

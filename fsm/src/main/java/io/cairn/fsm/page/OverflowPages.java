@@ -86,6 +86,11 @@ final class OverflowPages {
         return Math.min(WINDOW_MAX, WINDOW_PER_LOADED_PAGE * Math.max(1, loaded));
     }
 
+    /** Like {@link #readAhead}, before any link is known. A chain is written from its end, so its ids usually descend. */
+    static void readFromStart(final PageMemory memory, final int firstPageId, final long pages) {
+        readAhead(memory, firstPageId + 1, firstPageId, pages, WINDOW_MAX);
+    }
+
     /**
      * Retires a value's chain of {@code pages} pages. That reads nothing if this arena has written the chain, because it has kept the links.
      *

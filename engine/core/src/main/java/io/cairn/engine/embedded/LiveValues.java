@@ -54,7 +54,7 @@ final class LiveValues {
         if (entry < 0) {
             return entry == OptimisticTree.ABSENT ? null : DECLINED;
         }
-        final long form = tree.valueField(version, entry, 0, false);
+        final long form = isCopied ? tree.firstByteOfCopy(version, entry) : tree.valueField(version, entry, 0, false);
         final long expiryMs = form == StoredValue.PLAIN ? Long.MAX_VALUE : form < 0 ? form : tree.valueField(version, entry, EXPIRY_OFFSET, true);
         if (expiryMs < 0) {
             return DECLINED;
