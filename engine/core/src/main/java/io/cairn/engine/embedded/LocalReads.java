@@ -134,7 +134,12 @@ public final class LocalReads {
 
     /** Reads all keys from one version. Returns a row for each key, with null for an absent one, or null if the read is declined. */
     List<Row> rows(final int tableId, final List<byte[]> keys) {
-        return read(tableId, key -> true, new LocalMultiGet(keys), keys.stream().allMatch(key -> isValid(key)));
+        for (final byte[] key : keys) {
+            if (!isValid(key)) {
+                return null;
+            }
+        }
+        return read(tableId, key -> true, new LocalMultiGet(keys), true);
     }
 
     /** Reads as many rows of the range as fit in {@code bytesMax}, possibly none, from one version. Returns null if the read is declined. */

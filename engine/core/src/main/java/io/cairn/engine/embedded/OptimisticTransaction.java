@@ -308,6 +308,10 @@ final class OptimisticTransaction {
     }
 
     private int sumOverTables(final ToIntFunction<TransactionTable> count) {
-        return tables.values().stream().mapToInt(count).sum();
+        int sum = 0;
+        for (final TransactionTable table : tables.values()) {
+            sum += count.applyAsInt(table);
+        }
+        return sum;
     }
 }
