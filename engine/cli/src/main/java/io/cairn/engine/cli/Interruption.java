@@ -12,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 final class Interruption {
     private static final long STOP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_MS = 20;
+    /** How long a command gets to print its last message, once it has closed what the signal waited for. */
+    private static final long REPORT_MS = 2_000;
 
     private final CountDownLatch finished = new CountDownLatch(1);
     private final CountDownLatch requested = new CountDownLatch(1);
@@ -78,11 +80,14 @@ final class Interruption {
         requested.countDown();
         final long startNs = System.nanoTime();
         try {
-            boolean isFinished = false;
-            while (!isFinished && System.nanoTime() - startNs < stopTimeoutNs) {
-                // Read the flag before waiting, so that a command that has just released its hold gets one more interval to finish.
-                final boolean wasDeferred = isExitDeferred || isSignalExpected;
-                isFinished = finished.await(POLL_MS, TimeUnit.MILLISECONDS) || !wasDeferred;
+            boolean hasWaited = false;
+            while (!isFinished() && System.nanoTime() - startNs < stopTimeoutNs) {
+                if (!isExitDeferred && !isSignalExpected) {
+                    finished.await(hasWaited ? REPORT_MS : POLL_MS, TimeUnit.MILLISECONDS);
+                    break;
+                }
+                hasWaited = true;
+                finished.await(POLL_MS, TimeUnit.MILLISECONDS);
             }
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
