@@ -134,8 +134,23 @@ final class MeasuredRuns {
             // An election reports only its median, minimum and maximum, which have the same spread as all its kills.
             case "election" -> List.of("ledNs", "silentNs").forEach(metric -> ((Map<?, ?>) fields.get(metric)).values().forEach(value ->
                 add(benchmark, fields.get("signal").toString(), metric, product, value)));
+            case "ycsb-client" -> loadYcsb(benchmark, Document.fromJson(json));
             default -> load(benchmark, product, Document.fromJson(json));
         }
+    }
+
+    /** A variant is a phase such as {@code load} or {@code load on rocksdb}. YCSB counts a read-modify-write also as a read and an update. */
+    private void loadYcsb(final String benchmark, final Document document) {
+        final Map<List<String>, Double> rates = new LinkedHashMap<>();
+        for (final Result result : document.results()) {
+            final String[] variant = (result.extraFields().get(Result.VARIANT) + " on cairn").split(" on ");
+            final String series = variant[0] + ", " + result.operation();
+            add(benchmark, series, CALLS, variant[1], result.recordedCount());
+            Latency.KEYS.forEach(key -> add(benchmark, series, key, variant[1], result.latency().percentile(key)));
+            final int sign = "read-modify-write".equals(result.operation()) ? -1 : 1;
+            rates.merge(List.of(variant[0], variant[1]), sign * result.achievedRate(), Double::sum);
+        }
+        rates.forEach((phase, rate) -> add(benchmark, phase.get(0), Summary.RATE, phase.get(1), rate));
     }
 
     private void addCapacity(final String benchmark, final String name, final String product, final double value) {
