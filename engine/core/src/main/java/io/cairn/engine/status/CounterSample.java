@@ -26,6 +26,16 @@ public record CounterSample(EngineCounter counter, AgentKind agent, int nodeId, 
 
     static List<CounterSample> all(final CountersReader reader) {
         final List<CounterSample> samples = new ArrayList<>();
+        addAll(reader, samples);
+        final CountersReader further = CountersDescriptor.furtherCounters(reader);
+        if (further != null) {
+            addAll(further, samples);
+        }
+        samples.sort(ORDER);
+        return samples;
+    }
+
+    private static void addAll(final CountersReader reader, final List<CounterSample> samples) {
         final UnsafeBuffer key = new UnsafeBuffer(0, 0);
         // Identify counters by type id. The labels in the file are for other tools, and their stored lengths cannot be trusted.
         for (int counterId = 0; counterId <= reader.maxCounterId(); counterId++) {
@@ -40,7 +50,5 @@ public record CounterSample(EngineCounter counter, AgentKind agent, int nodeId, 
                 samples.add(new CounterSample(counter, CountersDescriptor.agent(key), key.getInt(0), reader.getCounterValue(counterId)));
             }
         }
-        samples.sort(ORDER);
-        return samples;
     }
 }

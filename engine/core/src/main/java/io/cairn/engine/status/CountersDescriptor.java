@@ -9,6 +9,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.CountersReader;
 
 import java.nio.ByteOrder;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -25,11 +26,16 @@ import java.util.function.Consumer;
  *       32       8  process start time, ms since the epoch
  *       40       8  node start time, ms since the epoch
  *       48       8  process start time, kernel ticks since boot; 0 if unknown, as in files of older releases
+ *       56       4  number of further counters
  *      256          latency histograms, see {@link HistogramRegion}
  *     4096          counter metadata, as in Agrona's CountersReader (512 bytes each)
  *      ...          counter values (128 bytes each)
  *      ...          distinct error log, as in Agrona's DistinctErrorLog
+ *      ...          metadata and values of the further counters, which end with the file
  * </pre>
+ *
+ * <p>Older releases refuse a file with more than {@value #COUNTERS_MAX} counters before the error log, or with bytes after it. The capacity in the
+ * header therefore includes any further counters. The error log never fills that part, and its readers stop at the zeros before it.
  *
  * <p>A counter's key is {@code i32 node id | i32 agent}. The agent is the ordinal of an {@link AgentKind}, or -1 for none.
  */
@@ -49,13 +55,45 @@ final class CountersDescriptor {
     private static final int PROCESS_START_OFFSET = 32;
     private static final int NODE_START_OFFSET = 40;
     private static final int PROCESS_TICKS_OFFSET = 48;
+    private static final int FURTHER_COUNTERS_OFFSET = 56;
+    private static final int BYTES_PER_COUNTER = CountersReader.METADATA_LENGTH + CountersReader.COUNTER_LENGTH;
+    private static final int ZEROS_AFTER_ERRORS = 16;
 
     private CountersDescriptor() {
     }
 
     static int fileLength(final int errorLogLength) {
-        final int countersLength = COUNTERS_MAX * (CountersReader.METADATA_LENGTH + CountersReader.COUNTER_LENGTH);
-        return BitUtil.align(HEADER_LENGTH + countersLength + errorLogLength, HEADER_LENGTH);
+        return BitUtil.align(HEADER_LENGTH + COUNTERS_MAX * BYTES_PER_COUNTER + errorLogLength, HEADER_LENGTH);
+    }
+
+    /** Returns the capacity to state in the header, for an error log that is followed by so many counters. */
+    static int statedErrorLogLength(final int errorLogLength, final int furtherCounters) {
+        return errorLogLength + (furtherCounters == 0 ? 0 : ZEROS_AFTER_ERRORS + furtherCounters * BYTES_PER_COUNTER);
+    }
+
+    static void furtherCounters(final AtomicBuffer file, final int count) {
+        file.putInt(FURTHER_COUNTERS_OFFSET, count);
+    }
+
+    static boolean hasRoomForFurtherCounters(final DirectBuffer file) {
+        return Integer.toUnsignedLong(file.getInt(FURTHER_COUNTERS_OFFSET)) * BYTES_PER_COUNTER <= errorLogLength(file);
+    }
+
+    /** Wraps the metadata and the values of the counters after the error log, or returns null if there are none. */
+    static <T> T furtherCounters(final DirectBuffer file, final BiFunction<AtomicBuffer, AtomicBuffer, T> wrapper) {
+        final int count = file.getInt(FURTHER_COUNTERS_OFFSET);
+        final int valuesLength = count * CountersReader.COUNTER_LENGTH;
+        return count == 0 ? null : wrapper.apply(
+            new UnsafeBuffer(file, file.capacity() - count * BYTES_PER_COUNTER, count * CountersReader.METADATA_LENGTH),
+            new UnsafeBuffer(file, file.capacity() - valuesLength, valuesLength));
+    }
+
+    /** Returns a reader of the further counters in the file that holds {@code first}, or null if there are none or it is not a node's. */
+    static CountersReader furtherCounters(final CountersReader first) {
+        final AtomicBuffer metaData = first.metaDataBuffer();
+        final boolean hasHeader = metaData.byteBuffer() != null && metaData.wrapAdjustment() == HEADER_LENGTH;
+        final UnsafeBuffer file = hasHeader ? new UnsafeBuffer(metaData.byteBuffer()) : null;
+        return file != null && isPublished(file) ? furtherCounters(file, CountersReader::new) : null;
     }
 
     static void writeHeader(
@@ -112,7 +150,7 @@ final class CountersDescriptor {
     }
 
     static UnsafeBuffer errorLog(final DirectBuffer file, final int countersMax, final int errorLogLength) {
-        final int offset = HEADER_LENGTH + countersMax * (CountersReader.METADATA_LENGTH + CountersReader.COUNTER_LENGTH);
+        final int offset = HEADER_LENGTH + countersMax * BYTES_PER_COUNTER;
         return new UnsafeBuffer(file, offset, errorLogLength);
     }
 

@@ -82,7 +82,8 @@ public final class CountersView implements AutoCloseable {
         final int countersMax = CountersDescriptor.countersMax(buffer);
         final int errorLogLength = CountersDescriptor.errorLogLength(buffer);
         final boolean plausible = countersMax > 0 && countersMax <= CountersDescriptor.COUNTERS_MAX && errorLogLength > 0 &&
-            errorLogLength <= buffer.capacity() && CountersDescriptor.fileLength(errorLogLength) == buffer.capacity();
+            errorLogLength <= buffer.capacity() && CountersDescriptor.fileLength(errorLogLength) == buffer.capacity() &&
+            CountersDescriptor.hasRoomForFurtherCounters(buffer);
         return plausible ? null : "is a damaged counters file: its length and its header disagree";
     }
 

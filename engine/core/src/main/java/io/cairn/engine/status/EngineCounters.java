@@ -31,16 +31,27 @@ import java.util.Map;
  * @hidden
  */
 public final class EngineCounters implements AutoCloseable {
+    private static final int COUNT = EngineCounter.values().length - 1 + AgentKind.values().length;
+    private static final int FURTHER_COUNT = Math.max(0, COUNT - CountersDescriptor.COUNTERS_MAX);
+
     private final UnsafeBuffer buffer;
     private final CountersManager countersManager;
+    /** The counters after the error log, or null if there are none. */
+    private final CountersManager furtherManager;
+    private final int furtherCount;
     private final DistinctErrorLog errorLog;
     private final Map<EngineCounter, AtomicCounter> counters = new EnumMap<>(EngineCounter.class);
     private final Map<AgentKind, AtomicCounter> dutyCycles = new EnumMap<>(AgentKind.class);
     private boolean isClosed;
 
-    private EngineCounters(final UnsafeBuffer buffer, final int errorLogLength, final int nodeId, final EpochClock clock) {
+    /** @param furtherCount how many of the last counters are placed after the error log. */
+    EngineCounters(final UnsafeBuffer buffer, final int errorLogLength, final int furtherCount, final int nodeId, final EpochClock clock) {
         this.buffer = buffer;
-        CountersDescriptor.writeHeader(buffer, errorLogLength, nodeId, ProcessIdentity.current(), clock.time());
+        this.furtherCount = furtherCount;
+        CountersDescriptor.writeHeader(
+            buffer, CountersDescriptor.statedErrorLogLength(errorLogLength, furtherCount), nodeId, ProcessIdentity.current(), clock.time());
+        CountersDescriptor.furtherCounters(buffer, furtherCount);
+        furtherManager = CountersDescriptor.furtherCounters(buffer, CountersManager::new);
         countersManager = new CountersManager(
             CountersDescriptor.metaData(buffer, CountersDescriptor.COUNTERS_MAX), CountersDescriptor.values(buffer, CountersDescriptor.COUNTERS_MAX));
         errorLog = new DistinctErrorLog(CountersDescriptor.errorLog(buffer, CountersDescriptor.COUNTERS_MAX, errorLogLength), clock);
@@ -57,7 +68,12 @@ public final class EngineCounters implements AutoCloseable {
     }
 
     private AtomicCounter allocate(final EngineCounter counter, final String label, final int nodeId, final int agent) {
-        return countersManager.newCounter(label, counter.typeId(), CountersDescriptor.key(nodeId, agent));
+        final CountersManager manager = counters.size() + dutyCycles.size() < COUNT - furtherCount ? countersManager : furtherManager;
+        return manager.newCounter(label, counter.typeId(), CountersDescriptor.key(nodeId, agent));
+    }
+
+    private static int fileLength(final int errorLogLength) {
+        return CountersDescriptor.fileLength(CountersDescriptor.statedErrorLogLength(errorLogLength, FURTHER_COUNT));
     }
 
     /**
@@ -73,14 +89,14 @@ public final class EngineCounters implements AutoCloseable {
         try {
             Files.createDirectories(file.toAbsolutePath().getParent());
             Files.deleteIfExists(file);
-            mapping = newMapping(file, CountersDescriptor.fileLength(errorLogLength));
+            mapping = newMapping(file, fileLength(errorLogLength));
         } catch (final IOException ex) {
             final StorageException refusal = FileRefusal.of(file, "it cannot be made", ex);
             throw new StatusException(
                 "counters file " + file + " cannot be created: " + FileRefusal.reason(file, ex) +
                     "; set counters.dir to a directory that can be written", refusal.kind() == StorageException.Kind.NO_SPACE);
         }
-        return new EngineCounters(new UnsafeBuffer(mapping), errorLogLength, nodeId, clock);
+        return new EngineCounters(new UnsafeBuffer(mapping), errorLogLength, FURTHER_COUNT, nodeId, clock);
     }
 
     /**
@@ -110,8 +126,8 @@ public final class EngineCounters implements AutoCloseable {
      * @param clock supplies the timestamps of errors.
      */
     public static EngineCounters inMemory(final int errorLogLength, final int nodeId, final EpochClock clock) {
-        final ByteBuffer memory = ByteBuffer.allocateDirect(CountersDescriptor.fileLength(errorLogLength));
-        return new EngineCounters(new UnsafeBuffer(memory), errorLogLength, nodeId, clock);
+        final ByteBuffer memory = ByteBuffer.allocateDirect(fileLength(errorLogLength));
+        return new EngineCounters(new UnsafeBuffer(memory), errorLogLength, FURTHER_COUNT, nodeId, clock);
     }
 
     /** Returns a counter that is not per-agent. Look it up at startup, not on the data path. */

@@ -3,7 +3,10 @@ package io.cairn.engine.status;
 import io.cairn.engine.status.layout.HistogramRegion;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.wal.io.SmallDisk;
+import org.agrona.BitUtil;
+import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.agrona.concurrent.errors.ErrorLogReader;
 import org.agrona.concurrent.status.CountersReader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -63,6 +67,33 @@ class EngineCountersTest {
             assertEquals(1, value(view.samples(), "forces"));
             assertEquals(5_000, value(view.samples(), "duty-cycle-max.applier"));
             assertEquals(0, value(view.samples(), "duty-cycle-max.syncer"));
+        }
+    }
+
+    @Test
+    void shouldKeepFurtherCountersWhereOlderReadersIgnoreThem() throws IOException {
+        final int errorLogLength = 4_001;
+        final int statedLength = CountersDescriptor.statedErrorLogLength(errorLogLength, 6);
+        final Path file = dir.resolve("counters.dat");
+        final UnsafeBuffer bytes = new UnsafeBuffer(IoUtil.mapNewFile(file.toFile(), CountersDescriptor.fileLength(statedLength)));
+        try (EngineCounters counters = new EngineCounters(bytes, errorLogLength, 6, NODE_ID, () -> 1L); CountersView view = CountersView.open(file)) {
+            for (int i = 0; i < 100; i++) {
+                final Exception error = new IllegalStateException("error " + i);
+                error.setStackTrace(new StackTraceElement[0]);
+                counters.onError(error);
+            }
+            Stream.of(EngineCounter.values()).filter(each -> !each.isPerAgent()).forEach(each -> counters.counter(each).setRelease(each.typeId()));
+
+            assertEquals(EngineCounter.values().length - 1 + AgentKind.values().length, view.samples().size());
+            assertTrue(view.samples().stream().allMatch(sample -> sample.agent() != null || sample.value() == sample.counter().typeId()));
+            assertEquals(view.samples(), counters.status().counters());
+            assertEquals(ErrorLogReader.read(counters.errorLog().buffer(), (count, first, last, text) -> { }), view.errors().size());
+            // This is all that older releases check.
+            assertEquals(List.of(1, 128, statedLength), List.of(bytes.getInt(8), bytes.getInt(12), bytes.getInt(16)));
+            assertEquals(BitUtil.align(4_096 + 128 * 640 + statedLength, 4_096), Files.size(file));
+
+            bytes.putInt(56, 1_000);
+            assertThrows(StatusException.class, () -> CountersView.open(file));
         }
     }
 
