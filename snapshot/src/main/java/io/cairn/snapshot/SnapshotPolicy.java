@@ -63,7 +63,7 @@ public final class SnapshotPolicy {
         }
         planner = new Planner(limits, new WriteLimit());
         input = planner.input;
-        planner.onRestored(0, 0, 0, nowNs);
+        planner.history.onRestored(0, 0, 0, nowNs);
     }
 
     /**
@@ -74,7 +74,7 @@ public final class SnapshotPolicy {
      * @param snapshotBytes the size of the snapshot and its chain, or 0 if there is none.
      */
     public void restored(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        planner.onRestored(index, logBytes, snapshotBytes, nowNs);
+        planner.history.onRestored(index, logBytes, snapshotBytes, nowNs);
         input.isFailing = false;
     }
 
@@ -88,7 +88,7 @@ public final class SnapshotPolicy {
      * @param nowNs the current monotonic time.
      */
     public void countsSince(final long sinceMs, final long epochMs, final long nowNs) {
-        planner.backdate(sinceMs, epochMs, nowNs);
+        planner.history.backdate(sinceMs, epochMs, nowNs);
     }
 
     /**
@@ -96,7 +96,7 @@ public final class SnapshotPolicy {
      * triggers again.
      */
     public void newest(final long index) {
-        planner.lowerNewestIndex(index);
+        planner.history.lowerNewestIndex(index);
     }
 
     /** Sets whether the log is out of space, which makes a snapshot due so that the log can be compacted. */
@@ -124,7 +124,7 @@ public final class SnapshotPolicy {
 
     /** Requests a snapshot as soon as none is in progress. The request is dropped if nothing was applied since the last snapshot. */
     public void demand() {
-        planner.requestSnapshot();
+        planner.history.requestSnapshot();
     }
 
     /**
@@ -143,7 +143,7 @@ public final class SnapshotPolicy {
 
     /** Records that a snapshot has started, which satisfies all requests so far. No trigger fires until it is published, fails or is cancelled. */
     public void begun() {
-        planner.onStarted();
+        planner.history.onStarted();
     }
 
     /**
@@ -154,23 +154,23 @@ public final class SnapshotPolicy {
      * @param snapshotBytes the size of its files and those of its chain.
      */
     public void published(final long index, final long logBytes, final long snapshotBytes, final long nowNs) {
-        planner.onPublished(index, logBytes, snapshotBytes, nowNs);
+        planner.history.onPublished(index, logBytes, snapshotBytes, nowNs);
         input.isFailing = false;
     }
 
     /** Records that a snapshot failed, and starts the backoff. */
     public void failed(final long nowNs) {
-        planner.onFailed(nowNs);
+        planner.history.onFailed(nowNs);
     }
 
     /** Records that a snapshot was cancelled, which causes no backoff. */
     public void cancelled() {
-        planner.onCancelled();
+        planner.history.onCancelled();
     }
 
     /** Returns the number of consecutive failed snapshots. */
     public int failures() {
-        return planner.failures();
+        return planner.history.failures();
     }
 
     private static long notNegative(final String name, final long value) {

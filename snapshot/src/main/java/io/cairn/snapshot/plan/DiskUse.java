@@ -5,10 +5,14 @@ public final class DiskUse {
     /** The free space on the snapshot volume, and the space that this node uses there, including an unfinished snapshot. */
     public long freeBytes = Long.MAX_VALUE / 4;
     public long usedBytes;
+    /** What {@code disk.max} leaves on that volume; negative if the node takes more. */
+    public long limitRoomBytes = Long.MAX_VALUE / 4;
     /** True if recently deleted files may still be occupying disk space. */
     public boolean isFreeing;
-    /** True while a loader has spill files, which count as another program's. */
-    public boolean isSpilling;
+    /** True if files were deleted recently, and older snapshots or spare segments may still be left. */
+    public boolean isSurplusLeft;
+    /** The size of loaders' spill files, which count as another program's. */
+    public long spilledBytes;
 
     /** Whether the log is on a separate volume, the free space there, what the log uses, and what it keeps once it is compacted completely. */
     public boolean isLogOnOtherVolume;
@@ -18,6 +22,9 @@ public final class DiskUse {
     /** Whether there is no space for another log segment, and whether the log has entries that are not applied yet. */
     public boolean isLogFull;
     public boolean hasUnapplied;
+    /** Whether entries from before this start are among those, and whether followers need segments that recovery does not. */
+    public boolean isReplaying;
+    public boolean doFollowersNeedOldLog;
 
     /** The live pages of the newest snapshot, uncompressed and as stored, and how much the uncompressed state has shrunk or grown since. */
     public long liveBytes;
@@ -51,10 +58,12 @@ public final class DiskUse {
 
     /** The stored size of the dead pages that open views still need. */
     public long pinnedBytes;
-    /** The size of the newest chain's files that have hard links elsewhere. Deleting them frees nothing. */
+    /** The size of the newest chain's files that have hard links elsewhere. Deleting them frees nothing on the volume. */
     public long linkedBytes;
-    /** True while a reader keeps files on disk that cleaning has emptied, so that further cleaning would only take space. */
-    public boolean hasUnfreedFiles;
+    /** Who keeps files on disk that cleaning has emptied: views that are about to let go, backups, and transfers to other members. */
+    public boolean isFreeingPinned;
+    public boolean isHeldByBackups;
+    public boolean hasOutdatedLease;
 
     /** The cost of the command that waits to be logged, whether it may add data, and the cost of the entry that waits to be applied; 0 for none. */
     public long commandBytes;
@@ -64,13 +73,42 @@ public final class DiskUse {
     public long largestDeleteBytes;
     public boolean isLargestDeleteGuessed;
 
-    /** Returns the space needed to finish the snapshot in progress and to write the next one. */
-    long snapshotBytes() {
-        return unwrittenBytes + capturedDirtyBytes + nextDirtyBytes + machineBytes + overheadBytes;
+    /** Returns the space that both the volume and {@code disk.max} leave; negative beyond that limit. */
+    public long roomBytes() {
+        return Math.min(freeBytes, limitRoomBytes);
     }
 
-    /** Returns the space that copies of old pages may take, including those of the snapshot in progress. */
-    long copySpaceBytes() {
-        return freeBytes - unwrittenBytes + copyingBytes - overheadBytes;
+    /** Returns the space that can be written if {@code disk.max} may be exceeded by this much. */
+    long usableBytes(final long excessBytes) {
+        return Math.max(0, Math.min(freeBytes, limitRoomBytes + excessBytes));
+    }
+
+    /** Returns the linked bytes whose deletion would bring no room. It does bring room under {@code disk.max}, as far as the volume has more. */
+    long unfreeableBytes() {
+        return Math.max(0, linkedBytes - (freeBytes - usableBytes(0)));
+    }
+
+    /** Returns the space that the copies of the running snapshot or compaction step are certain to free. */
+    long freedByCopiesBytes() {
+        return unfreeableBytes() > 0 ? 0 : copyingBytes;
+    }
+
+    long changedBytes() {
+        return capturedDirtyBytes + nextDirtyBytes;
+    }
+
+    /** Returns the space needed to finish the snapshot in progress and to write the next one. */
+    long snapshotBytes() {
+        return unwrittenBytes + changedBytes() + machineBytes + overheadBytes;
+    }
+
+    long logBytesBesideSnapshots() {
+        return isLogOnOtherVolume ? 0 : logUsedBytes;
+    }
+
+    /** Returns what would remain on the snapshot volume if all dead bytes and the log were reclaimed. */
+    long keptBytes() {
+        final long shrunkStoredBytes = (long)((double)liveStoredBytes * Math.min(shrunkBytes, liveBytes) / Math.max(1, liveBytes));
+        return liveStoredBytes - shrunkStoredBytes + Math.min(logBytesBesideSnapshots(), logBytesMin) + machineBytes + 2 * overheadBytes;
     }
 }

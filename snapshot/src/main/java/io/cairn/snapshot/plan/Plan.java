@@ -17,7 +17,7 @@ public final class Plan {
     public Action action = Action.NONE;
     public Reason reason = Reason.NONE;
     /** True if a snapshot that starts now should not be incremental. */
-    public boolean isFull;
+    public boolean isFullSnapshot;
     /** True if the running snapshot or compaction should ignore {@code snapshot.rate}. */
     public boolean isUnthrottled;
     /** True if a compaction that the planner started should continue. */
@@ -43,9 +43,16 @@ public final class Plan {
     /** The space for the temporary file of a transfer to a peer, and for the file and the pages of an incremental snapshot from one. */
     public long temporaryBytes;
     public long incomingBytes;
-    /** The bytes that may be added to spill files. */
+    /** The bytes that may be added to spill files now, and the total beyond which waiting would not help. */
     public long spillBytes;
+    public long spilledBytesMax;
+    /** Whether space is about to become free without further writing, and whether writers wait for deleted files that a backup holds. */
+    public boolean awaitsFreeing;
+    public boolean awaitsBackups;
 
+    /** By how much the node may exceed {@code disk.max} in order to get below it, and the space that it can then use on the snapshot volume. */
+    public long excessBytes;
+    public long freeBytes;
     /** The free space beyond all reserves, and the part of it that commands which add data may take. Both are negative on a full volume. */
     public long headroomBytes;
     public long growthHeadroomBytes;

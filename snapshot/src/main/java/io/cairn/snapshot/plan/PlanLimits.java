@@ -18,4 +18,8 @@ package io.cairn.snapshot.plan;
 public record PlanLimits(
     long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,
     boolean hasFallback, boolean boundsFallbackLog, long backoffMinNs, long backoffMaxNs) {
+
+    public boolean mustKeepFallback() {
+        return hasFallback && !mayDropFallback;
+    }
 }

@@ -2,8 +2,7 @@ package io.cairn.snapshot.plan;
 
 /**
  * Decides what the Snapshotter does next, why and how fast, and how fast writers may write. What concerns disk space it leaves to its
- * {@link DiskBudget}. The caller reports how each snapshot begins and ends, and supplies all times. It does no I/O and allocates nothing. Owned by
- * the Snapshotter.
+ * {@link DiskBudget}. It does no I/O and allocates nothing. Owned by the Snapshotter.
  */
 public final class Planner {
     private static final long UNLIMITED_BYTES = 1L << 61;
@@ -22,11 +21,6 @@ public final class Planner {
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
     private static final int IDLE_WASTE_UNITS = 4;
-    private static final long NS_PER_MS = 1_000_000L;
-    /** Caps the backoff while writes are being rejected because the cache or the volume is full, so that a recovered disk is noticed quickly. */
-    private static final long URGENT_BACKOFF_MAX_NS = 4_000 * NS_PER_MS;
-    /** Room that returns within this time of a failure is taken for that of the failed snapshot's own files. */
-    private static final long FAILED_FILES_FREED_NS = 100 * NS_PER_MS;
     /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state. */
     private static final double NEW_LOG_PER_COPY_MAX = 1.35;
     /** When writes have ended, a state of up to this many units is written whole if one page in so many has changed. */
@@ -38,25 +32,22 @@ public final class Planner {
     /** The output, together with the budget's state. */
     public final Plan plan = new Plan();
     public final DiskBudget budget;
+    public final SnapshotHistory history;
 
     private final PlanLimits limits;
     private final WriteLimit writeLimit;
     private final DiskUse use;
-    /** The newest snapshot's index, the log position of its capture, and the time from which its age counts. */
-    private long snapshotIndex;
-    private long snapshotLogPosition;
-    private long snapshotNs;
-    /** The number of consecutive failed snapshots, and when the last one failed. */
-    private int failures;
-    private long failedNs;
-    /** True if a snapshot did not fit at some time during this backoff, which then ends once one does. Otherwise the log would take that room. */
-    private boolean hasLackedRoom;
+    private final SpaceTerms space;
+    private final SpaceTriggers triggers;
 
     public Planner(final PlanLimits limits, final WriteLimit writeLimit) {
         this.limits = limits;
         this.writeLimit = writeLimit;
         budget = new DiskBudget(limits, input, plan);
         use = budget.use;
+        space = budget.terms;
+        triggers = new SpaceTriggers(space, use, input);
+        history = new SnapshotHistory(limits, input);
     }
 
     /**
@@ -67,114 +58,60 @@ public final class Planner {
         return logBytes >= limits.unitBytes() || dirtyBytes >= limits.unitBytes();
     }
 
-    /** Records that the state was restored from a snapshot, or is empty. {@code logPosition} counts bytes of log and never decreases. */
-    public void onRestored(final long index, final long logPosition, final long chainBytes, final long nowNs) {
-        snapshotIndex = index;
-        snapshotLogPosition = logPosition;
-        snapshotNs = nowNs;
-        input.chainBytes = chainBytes;
-    }
-
-    /**
-     * Backdates the snapshot's age to before this start. Otherwise a node that restarts more often than the interval would never take a snapshot. The
-     * wall clock may have been changed, so a time in the future counts as a full interval.
-     */
-    public void backdate(final long sinceMs, final long epochMs, final long nowNs) {
-        final boolean isWithin = sinceMs <= epochMs && epochMs - sinceMs < limits.intervalNs() / NS_PER_MS;
-        snapshotNs = nowNs - (isWithin ? (epochMs - sinceMs) * NS_PER_MS : limits.intervalNs());
-    }
-
-    /** Lowers the newest snapshot's index after a snapshot was found damaged, so that the entries it covered count towards the triggers again. */
-    public void lowerNewestIndex(final long index) {
-        snapshotIndex = Math.min(snapshotIndex, index);
-    }
-
-    /** Requests a snapshot, ignoring any backoff. The request is dropped if nothing was applied since the last snapshot. */
-    public void requestSnapshot() {
-        input.isRequested = true;
-    }
-
-    /** Records that a snapshot has started, which satisfies all requests so far. */
-    public void onStarted() {
-        input.isWriting = true;
-        input.isRequested = false;
-    }
-
-    public void onPublished(final long index, final long logPosition, final long chainBytes, final long nowNs) {
-        onRestored(index, logPosition, chainBytes, nowNs);
-        input.isWriting = false;
-        failures = 0;
-    }
-
-    public void onFailed(final long nowNs) {
-        input.isWriting = false;
-        failures++;
-        failedNs = nowNs;
-        hasLackedRoom = false;
-    }
-
-    /** Records that the snapshot was cancelled, which causes no backoff. */
-    public void onCancelled() {
-        input.isWriting = false;
-    }
-
-    public int failures() {
-        return failures;
-    }
-
     /** Completes the measurements, and computes the plan and the budget. {@code index} is the one that a snapshot would have now. */
     public void plan(final long index, final long logPosition, final long nowNs) {
-        input.entries = index - snapshotIndex;
-        input.isRequested &= input.isWriting || input.entries > 0;
-        input.logPosition = logPosition;
-        input.logBytes = Math.max(0, logPosition - snapshotLogPosition);
-        input.ageNs = nowNs - snapshotNs;
-        final long urgentMaxNs = input.isCacheDirty || budget.state().refusesGrowth() ? URGENT_BACKOFF_MAX_NS : Long.MAX_VALUE;
-        final double backoffNs = Math.min(Math.scalb((double)limits.backoffMinNs(), failures - 1), Math.min(limits.backoffMaxNs(), urgentMaxNs));
-        final boolean hasRoom = use.freeBytes >= use.snapshotBytes();
-        hasLackedRoom |= !hasRoom && nowNs - failedNs >= FAILED_FILES_FREED_NS;
-        input.isBackingOff = failures > 0 && nowNs - failedNs < backoffNs && !(hasLackedRoom && hasRoom);
+        history.measure(index, logPosition, nowNs, budget.state().refusesGrowth(), use.usableBytes(plan.excessBytes) >= use.snapshotBytes());
         plan();
     }
 
     void plan() {
-        budget.assess();
-        chooseAction();
-        budget.settle(plan.action != Plan.Action.NONE);
-        plan.continuesCompaction = input.isIdle || budget.needsCompactionFinished();
-        // No further writes would pay for cleaning the pages that this snapshot replaces.
-        plan.isFull = (input.isIdle || input.isClosing) && use.liveBytes <= REWRITTEN_UNITS_MAX * limits.unitBytes() && budget.fitsFallback() &&
-            input.dirtyBytes >= Math.max(IDLE_WASTE_UNITS * limits.unitBytes(), use.liveBytes / REWRITTEN_PAGES_PER_CHANGED);
-        final boolean isThrottling = limitReplay();
-        final boolean areWritersWaiting = isThrottling || input.isCacheDirty || input.hasTooManyCopies || isLate();
-        plan.isUnthrottled = input.isClosing || budget.isShort() || input.isWriting && areWritersWaiting;
-    }
-
-    private void chooseAction() {
-        plan.action = Plan.Action.NONE;
-        plan.reason = Reason.NONE;
-        if (input.isWriting) {
-            return;
-        }
-        if (budget.wantsFallbackDropped()) {
-            // Wait while files are still being deleted, because that may free enough space.
-            plan.action = use.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
-            plan.reason = Reason.SPACE;
-            return;
-        }
+        space.derive(budget.state());
         final Reason snapshot = snapshotReason();
         final Reason compaction = compactionReason();
-        // Start a compaction for space before any snapshot, because snapshots advance a compaction once it is running.
-        final boolean isCompactionFirst = snapshot == Reason.NONE || compaction == Reason.SPACE && !input.isCompacting;
-        if (compaction != Reason.NONE && isCompactionFirst) {
-            plan.action = Plan.Action.COMPACT;
-            plan.reason = compaction;
-        } else if (snapshot != Reason.NONE) {
-            plan.action = Plan.Action.SNAPSHOT;
-            plan.reason = snapshot;
-        } else if (use.isFallbackDropped && !budget.isShort() && budget.fitsFallback()) {
-            plan.action = Plan.Action.KEEP_FALLBACK;
+        plan.action = action(snapshot, compaction);
+        plan.reason = reasonFor(plan.action, snapshot, compaction);
+        budget.decide(plan.action != Plan.Action.NONE);
+        plan.continuesCompaction = input.isIdle || triggers.needsCompactionFinished();
+        plan.isFullSnapshot = prefersFullSnapshot();
+        final boolean isThrottling = limitReplay();
+        final boolean areWritersWaiting = isThrottling || input.isCacheDirty || input.hasTooManyCopies || isLate();
+        plan.isUnthrottled = input.isClosing || space.isShort || (input.isWriting && areWritersWaiting);
+    }
+
+    private Plan.Action action(final Reason snapshot, final Reason compaction) {
+        if (input.isWriting) {
+            return Plan.Action.NONE;
         }
+        if (triggers.wantsFallbackDropped()) {
+            // Wait while files are still being deleted, because that may free enough space.
+            return space.isFreeing ? Plan.Action.NONE : Plan.Action.DROP_FALLBACK;
+        }
+        // Start a compaction for space before any snapshot, because snapshots advance a compaction once it is running.
+        final boolean isCompactionFirst = compaction == Reason.SPACE && !input.isCompacting;
+        if (snapshot != Reason.NONE && !isCompactionFirst) {
+            return Plan.Action.SNAPSHOT;
+        }
+        if (compaction != Reason.NONE) {
+            return Plan.Action.COMPACT;
+        }
+        return use.isFallbackDropped && !space.isShort && triggers.fitsFallback() ? Plan.Action.KEEP_FALLBACK : Plan.Action.NONE;
+    }
+
+    private static Reason reasonFor(final Plan.Action action, final Reason snapshot, final Reason compaction) {
+        return switch (action) {
+            case SNAPSHOT -> snapshot;
+            case COMPACT -> compaction;
+            case DROP_FALLBACK -> Reason.SPACE;
+            case NONE, KEEP_FALLBACK -> Reason.NONE;
+        };
+    }
+
+    /** Once writes have ended, none would pay for cleaning the pages that an incremental snapshot replaces. */
+    private boolean prefersFullSnapshot() {
+        final boolean haveWritesEnded = input.isIdle || input.isClosing;
+        final long changedBytesMin = Math.max(IDLE_WASTE_UNITS * limits.unitBytes(), use.liveBytes / REWRITTEN_PAGES_PER_CHANGED);
+        final boolean isSmall = use.liveBytes <= REWRITTEN_UNITS_MAX * limits.unitBytes();
+        return haveWritesEnded && isSmall && input.dirtyBytes >= changedBytesMin && triggers.fitsFallback();
     }
 
     private Reason snapshotReason() {
@@ -184,7 +121,7 @@ public final class Planner {
         if (input.isRequested) {
             return Reason.ON_DEMAND;
         }
-        final boolean mayPostpone = budget.isSnapshotTooSmall() && !input.isCacheDirty && !input.isFailing;
+        final boolean mayPostpone = triggers.isSnapshotTooSmall() && !input.isCacheDirty && !input.isFailing;
         if (input.isBackingOff || mayPostpone) {
             return Reason.NONE;
         }
@@ -193,13 +130,13 @@ public final class Planner {
             return configured;
         }
         // With a mandatory fallback, only a compaction frees log space, and ordinary snapshots would use up the space that it needs.
-        if (use.isLogFull && !use.isFreeing && !budget.copiesFreeNothing()) {
+        if (use.isLogFull && !space.isFreeing && !space.model.copiesFreeNothing()) {
             return Reason.LOG_FULL;
         }
         if (input.isCacheDirty) {
             return Reason.DIRTY;
         }
-        if (budget.wantsSnapshot()) {
+        if (triggers.wantsSnapshot(budget.state().refusesGrowth())) {
             return Reason.SPACE;
         }
         final boolean isWorthIt = isWorthASnapshot(input.logBytes, input.dirtyBytes);
@@ -227,7 +164,7 @@ public final class Planner {
         }
         // A fallback keeps the log for two snapshots instead of one.
         final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes / Math.max(1, use.liveBytes));
-        final boolean exceedsCopy = limits.boundsFallbackLog() && budget.keepsFallback() && input.logBytes >= NEW_LOG_PER_COPY_MAX * copyBytes;
+        final boolean exceedsCopy = limits.boundsFallbackLog() && space.keepsFallback() && input.logBytes >= NEW_LOG_PER_COPY_MAX * copyBytes;
         final boolean exceedsRatio = exceedsCopy || input.logBytes >= input.chainBytes / 100.0 * limits.ratioPercent();
         if (limits.ratioPercent() > 0 && input.logBytes >= limits.ratioBytesMin() && exceedsRatio) {
             return Reason.RATIO;
@@ -236,13 +173,14 @@ public final class Planner {
     }
 
     private Reason compactionReason() {
-        if (input.isClosing || input.isCompactionBlocked || budget.isPinned() || !budget.canCompact()) {
+        if (input.isClosing || input.isCompactionBlocked || space.isPinned() || !space.canCompact) {
             return Reason.NONE;
         }
-        if (budget.wantsCompaction()) {
+        if (triggers.wantsCompaction(budget.state().refusesGrowth())) {
             return Reason.SPACE;
         }
-        final boolean isWorthIt = input.isCompacting || use.lacksFallback && budget.fitsFallback() ||
+        final boolean restoresFallback = space.keepsFallback() && use.lacksFallback && triggers.fitsFallback();
+        final boolean isWorthIt = input.isCompacting || restoresFallback ||
             use.wasteBytes >= Math.max(use.liveStoredBytes, IDLE_WASTE_UNITS * limits.unitBytes());
         return input.isIdle && isWorthIt ? Reason.IDLE : Reason.NONE;
     }

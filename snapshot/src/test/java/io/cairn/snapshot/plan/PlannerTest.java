@@ -121,15 +121,15 @@ final class PlannerTest {
         use.liveBytes = 256 * MIB;
         use.liveStoredBytes = 128 * MIB;
         input.dirtyBytes = 32 * MIB;
-        assertFalse(plan().plan.isFull);
+        assertFalse(plan().plan.isFullSnapshot);
         input.isClosing = true;
-        assertTrue(plan().plan.isFull);
+        assertTrue(plan().plan.isFullSnapshot);
         input.dirtyBytes--;
-        assertFalse(plan().plan.isFull, "too little has changed");
+        assertFalse(plan().plan.isFullSnapshot, "too little has changed");
         input.dirtyBytes = use.liveBytes++;
-        assertFalse(plan().plan.isFull, "too large");
+        assertFalse(plan().plan.isFullSnapshot, "too large");
         use.liveBytes--;
-        assertFalse(planWithHeadroom(4 * MARGIN).plan.isFull, "too little space");
+        assertFalse(planWithHeadroom(4 * MARGIN).plan.isFullSnapshot, "too little space");
     }
 
     @Test
@@ -190,7 +190,7 @@ final class PlannerTest {
     @Test
     void shouldTakeTheShareOfSpillFilesFromTheLog() {
         final long leftByLogBytes = planWithHeadroom(8 * MARGIN).plan.logMustLeaveBytes;
-        use.isSpilling = true;
+        use.spilledBytes = MIB;
         assertEquals(leftByLogBytes + MARGIN, plan().plan.logMustLeaveBytes);
         assertEquals(MARGIN, plan.spillBytes);
     }
@@ -609,8 +609,8 @@ final class PlannerTest {
         assertEquals(Action.NONE, actionAt(SECOND / 4, MIB));
         assertEquals(Action.SNAPSHOT, actionAt(SECOND / 2, VOLUME));
 
-        planner.onStarted();
-        planner.onFailed(SECOND);
+        planner.history.onStarted();
+        planner.history.onFailed(SECOND);
         assertEquals(Action.NONE, actionAt(2 * SECOND, VOLUME), "this failure had another cause");
         assertEquals(Action.SNAPSHOT, actionAt(3 * SECOND, VOLUME));
     }
@@ -656,8 +656,8 @@ final class PlannerTest {
     private void failSnapshot() {
         start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, false, false, false, SECOND, 30 * SECOND));
         use.nextDirtyBytes = 10 * MIB;
-        planner.onStarted();
-        planner.onFailed(0);
+        planner.history.onStarted();
+        planner.history.onFailed(0);
         input.isFailing = true;
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.space;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -78,12 +80,56 @@ final class DiskLimitTest {
         deleteMostAndWriteAgain();
     }
 
+    /** Leaves the state in one large file, and restarts with the limit. */
+    private void limitExistingStore(final int keys) {
+        rig = new VolumeRig(1, VOLUME_BYTES).set("snapshot.incremental", "false").launch();
+        rig.load(keys);
+        rig.await(rig.members[0].takeSnapshot());
+        rig.stop(0);
+        rig.set("snapshot.incremental", "true").set("disk.max", "" + LIMIT_BYTES).launch();
+    }
+
+    private void assertStaysWithinLimit(final int keys) {
+        rig.check = () -> assertTrue(usedBytes(0) <= LIMIT_BYTES, rig::describe);
+        rig.overwrite(KEYS_PER_LIMIT / 4, keys);
+        rig.verify();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {55})
+    void shouldUpdateAStoreThatGotItsLimitLater(final int percent) {
+        final int keys = KEYS_PER_LIMIT * percent / 100;
+        limitExistingStore(keys);
+        rig.overwrite(20, keys);
+        rig.crash(0, true);
+        rig.launch();
+        rig.overwrite(KEYS_PER_LIMIT / 4, keys);
+        assertStaysWithinLimit(keys);
+    }
+
+    @Test
+    void shouldGetBelowALowerLimitByDeleting() {
+        limitExistingStore(KEYS_PER_LIMIT * 3 / 2);
+        assertEquals(ReplyStatus.NO_SPACE, rig.write(1, () -> -1, false));
+        deleteMostAndWriteAgain();
+        assertStaysWithinLimit(KEYS_PER_LIMIT / 4);
+    }
+
+    @Test
+    void shouldUpdateBesideACheckpointThatTheVolumeHasRoomFor() {
+        rig = new VolumeRig(1, VOLUME_BYTES).set("disk.max", "" + LIMIT_BYTES).launch();
+        rig.load(KEYS_PER_LIMIT / 2);
+        assertTrue(EngineAccess.takeCheckpoint(rig.members[0], Path.of("/checkpoint"), rig::cycle).linkedBytes() > LIMIT_BYTES / 2);
+        rig.overwrite(KEYS_PER_LIMIT / 2, KEYS_PER_LIMIT / 2);
+        rig.verify();
+    }
+
     @Test
     void shouldCountSpillFilesAgainstDiskMax() {
         launchLimited();
         final DiskHolders holders = EngineInternals.positions(rig.members[0]).space.holders;
         final long pieceBytes = 32 << 10;
-        while (holders.spillBytes() < LIMIT_BYTES / 2) {
+        while (holders.spillBytes() < LIMIT_BYTES / 4) {
             holders.reserveSpill(VolumeRig.DATA, pieceBytes);
             rig.driveFor(50);
         }

@@ -32,6 +32,8 @@ public final class DiskHolders {
     /** The limit of {@link #spilledTotalBytes}, and whether waiting may raise it. Writer: Snapshotter. */
     private volatile long spillLimit;
     private volatile boolean isReclaiming;
+    /** The most that spill files may take together, however long they wait. Writer: Snapshotter. */
+    private volatile long spillBytesMax;
 
     DiskHolders(final Wakeup snapshotterWakeup) {
         this.snapshotterWakeup = snapshotterWakeup;
@@ -59,7 +61,7 @@ public final class DiskHolders {
     public void reserveSpill(final Path file, final long bytes) {
         final long startNs = System.nanoTime();
         while (!tryReserveSpill(bytes)) {
-            if (System.nanoTime() - startNs > (isReclaiming ? WAIT_MAX_NS : WAIT_MIN_NS)) {
+            if (spillBytes + bytes > spillBytesMax || System.nanoTime() - startNs > (isReclaiming ? WAIT_MAX_NS : WAIT_MIN_NS)) {
                 throw new StorageException(StorageException.Kind.NO_SPACE, file, "the store has no room for more than " + spillBytes +
                     " bytes of spill files; load less at a time, free space or raise disk.max");
             }
@@ -69,7 +71,7 @@ public final class DiskHolders {
     }
 
     private synchronized boolean tryReserveSpill(final long bytes) {
-        if (spilledTotalBytes + bytes > spillLimit) {
+        if (spilledTotalBytes + bytes > spillLimit || spillBytes + bytes > spillBytesMax) {
             return false;
         }
         spillBytes += bytes;
@@ -91,9 +93,10 @@ public final class DiskHolders {
         return spilledTotalBytes;
     }
 
-    /** Lets {@link #spilledTotalBytes} grow to {@code limit}. Called by the Snapshotter. */
-    public void limitSpills(final long limit, final boolean isReclaimingSpace) {
+    /** Lets {@link #spilledTotalBytes} grow to {@code limit}, and {@link #spillBytes} to {@code bytesMax}. Called by the Snapshotter. */
+    public void limitSpills(final long limit, final long bytesMax, final boolean isReclaimingSpace) {
         spillLimit = limit;
+        spillBytesMax = bytesMax;
         isReclaiming = isReclaimingSpace;
     }
 

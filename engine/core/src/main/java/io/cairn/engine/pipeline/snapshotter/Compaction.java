@@ -1,27 +1,20 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.CompactionStatus;
-import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.pipeline.link.Invariants;
-import io.cairn.engine.pipeline.link.SyncerRequests;
-import io.cairn.engine.storage.LogRetention;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.plan.Planner;
+import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.wal.WriteAheadLog;
 
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
- * Drives all compactions, of snapshots and of the log. The store performs their steps, which are ordinary snapshots or deletions, and so
- * crash-safe.
+ * Drives the compactions of snapshots. The store performs their steps, which are ordinary snapshots or deletions, and so crash-safe.
  *
  * <p>A compaction that a user requests takes over from a planned one. It first takes a snapshot, and ends only when the old files and log segments
- * are deleted. Requests that arrive meanwhile share the next one. The Syncer is told how far it may compact the log whenever a snapshot, a compaction
- * or a transfer changes that. Runs on the Snapshotter.
+ * are deleted. Requests that arrive meanwhile share the next one. Runs on the Snapshotter.
  */
 final class Compaction {
     private enum State {
@@ -31,13 +24,12 @@ final class Compaction {
     }
 
     private static final long STATUS_STEP_BYTES = 1 << 20;
-    /** A node that is idle or short of space deletes its trailing log only if that frees at least this much. */
-    private static final long TRIMMED_BYTES_MIN = 16 << 20;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(5);
     /** A state that has lost this much and half of its size is compacted even under load, once it has stopped shrinking for this long. */
     private static final long SHRINK_BYTES_MIN = 32 << 20;
     private static final long SHRINK_SETTLED_NS = TimeUnit.SECONDS.toNanos(1);
 
+    final LogCompaction ofLog;
     final PendingRequests<CompactionStatus> requests = new PendingRequests<>();
     /** The progress of the requested compaction, or the result of the last one. Any thread may read it. */
     volatile CompactionStatus status = new CompactionStatus(0, 0, 0, 0);
@@ -45,10 +37,6 @@ final class Compaction {
     private final NodeStorage storage;
     private final SnapshotStore store;
     private final WriteAheadLog log;
-    private final EffectiveConfiguration configuration;
-    private final SyncerRequests syncer;
-    private final LongSupplier neededFrom;
-    private final boolean isTrailingExplicit;
     private final long shrinkBytesMin;
     private State state = State.IDLE;
     /** The running compaction replaces every file older than this index. */
@@ -68,24 +56,11 @@ final class Compaction {
     private long peakStateBytes;
     private long settledStateBytes;
     private long settledNs;
-    /** True from the preparation of a requested compaction until its end. The default trailing log is then not kept. */
-    private boolean isShrinkingLog;
-    /** The inputs from which {@link #compactableIndex} was computed: the index before which recovery needs no entry, and the latest snapshot's. */
-    private long coveredIndex;
-    private long newestIndex;
-    /** The index below which the log can be compacted without shortening the trailing log. At most {@link #coveredIndex}. */
-    private long compactableIndex;
-    /** No compaction is requested beyond this index; {@code Long.MAX_VALUE} for no limit. */
-    private long retainedIndex = Long.MAX_VALUE;
 
-    /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
-    Compaction(final NodeSettings settings, final NodeStorage storage, final SyncerRequests syncer, final LongSupplier neededFrom) {
+    Compaction(final NodeSettings settings, final NodeStorage storage, final LogCompaction ofLog) {
         this.storage = storage;
-        this.syncer = syncer;
-        this.neededFrom = neededFrom;
+        this.ofLog = ofLog;
         log = storage.log();
-        configuration = settings.configuration();
-        isTrailingExplicit = LogRetention.isExplicit(configuration);
         store = storage.snapshots();
         shrinkBytesMin = settings.hooks().scaled(SHRINK_BYTES_MIN);
     }
@@ -104,7 +79,7 @@ final class Compaction {
 
     /** Returns true if planning a compaction would be pointless, or conflict with a requested one. */
     boolean isBlocked() {
-        return isRequested() || failedIndex >= 0 || state == State.IDLE && store.newestIndex() == completedIndex;
+        return isRequested() || failedIndex >= 0 || (state == State.IDLE && store.newestIndex() == completedIndex);
     }
 
     /**
@@ -143,8 +118,7 @@ final class Compaction {
 
     private void end() {
         store.upkeep().compact(0);
-        isShrinkingLog = false;
-        log.allocator().shrink(false);
+        ofLog.shrink(false);
         state = State.IDLE;
     }
 
@@ -157,13 +131,17 @@ final class Compaction {
             failedIndex = store.damage().failedMergeCount() == failedStepsBefore ? -1 : store.newestIndex();
             failedNs = nowNs;
             final boolean isComplete = store.upkeep().isCompacted();
-            completedIndex = isComplete ? targetIndex : completedIndex;
+            if (isComplete) {
+                completedIndex = targetIndex;
+            }
             if (isComplete || failedIndex >= 0 || !isWanted || store.newestIndex() < targetIndex) {
                 end();
             }
         }
         // Retry after a delay, or as soon as there is a new snapshot, because further snapshots would use up the space for the retry.
-        failedIndex = nowNs - failedNs < RETRY_NS && store.newestIndex() == failedIndex ? failedIndex : -1;
+        if (nowNs - failedNs >= RETRY_NS || store.newestIndex() != failedIndex) {
+            failedIndex = -1;
+        }
     }
 
     /** Once the fallback has been dropped or re-enabled, the same chain needs another compaction. */
@@ -172,14 +150,13 @@ final class Compaction {
     }
 
     /** Advances a requested compaction by one step. Must not be called while a snapshot is being written or received. */
-    int serveRequests(final long appliedIndex, final Planner planner) {
+    int serveRequests(final long appliedIndex, final SnapshotHistory history) {
         if (!isRequested()) {
             if (!isDue && !requests.hasQueued()) {
                 return 0;
             }
             // An oversized active segment is rolled first, so that the snapshot covers all of it.
-            isShrinkingLog = true;
-            log.allocator().shrink(true);
+            ofLog.shrink(true);
             if (!log.allocator().isTrimmed()) {
                 return 0;
             }
@@ -194,15 +171,15 @@ final class Compaction {
             return 1;
         }
         if (store.newestIndex() < targetIndex) {
-            planner.requestSnapshot();
+            history.requestSnapshot();
             return 0;
         }
         if (targetIndex > 0 && !store.upkeep().isCompacted()) {
             return 0;
         }
         store.removeExpendable();
-        compactLog(store.newestIndex());
-        state = isLogCompacted() ? State.FREEING_LOG : State.REQUESTED;
+        ofLog.compact(store.newestIndex());
+        state = ofLog.isDone() ? State.FREEING_LOG : State.REQUESTED;
         if (!isFreeingLog() || storage.snapshotRemoval().isFreeing() || !log.allocator().isTrimmed()) {
             return 0;
         }
@@ -223,78 +200,5 @@ final class Compaction {
             end();
             requests.fail(cause);
         }
-    }
-
-    /** Shrinks a large log for the close of a single node, and returns true once that is done. Call it between snapshots. */
-    boolean shrinkLogForClose() {
-        if (log.diskBytes() < TRIMMED_BYTES_MIN) {
-            return true;
-        }
-        log.allocator().shrink(true);
-        compactLog(store.newestIndex());
-        return isLogCompacted() && log.allocator().isTrimmed();
-    }
-
-    /** Sets whether the entries that followers need now are kept, until the next call. Returns true if that keeps segments from being deleted. */
-    boolean retainLogForFollowers(final boolean value) {
-        retainedIndex = value ? syncer.currentFollowersNeedFrom() : Long.MAX_VALUE;
-        return retainedIndex != Long.MAX_VALUE && log.sizeBytesBefore(retainedIndex) < log.sizeBytesBefore(store.releasableIndex());
-    }
-
-    /**
-     * Requests the deletion of the trailing log, and returns true if that is more than was requested before.
-     *
-     * @param isExhausted true to also delete what a peer needs after the snapshot being sent. It can get another, but the volume has no other remedy.
-     */
-    boolean compactTrailingLog(final boolean isExhausted) {
-        final long index = Math.min(Math.min(store.releasableIndex(), retainedIndex), isExhausted ? Long.MAX_VALUE : neededFrom.getAsLong());
-        final boolean isMore = compactLogBelow(index);
-        if (index > syncer.compactIfFullBelow()) {
-            syncer.requestCompactionIfFull(index);
-        }
-        return isMore;
-    }
-
-    /**
-     * Requests log compaction as far as the snapshots allow, which is cheap if nothing has changed. Must not be called while a received snapshot is
-     * ahead of the log. The trailing log is measured from a snapshot as soon as it starts, because disk usage peaks before the snapshot ends.
-     *
-     * @param snapshotIndex the index of the snapshot being written, or else of the newest one.
-     */
-    void compactLog(final long snapshotIndex) {
-        if (store.releasableIndex() != coveredIndex || snapshotIndex != newestIndex) {
-            newestIndex = snapshotIndex;
-            coveredIndex = store.releasableIndex();
-            compactableIndex = LogRetention.compactableIndex(configuration, log, coveredIndex, newestIndex);
-        }
-        final long wantedIndex = Math.max(compactableIndex, indexWithoutTrailing());
-        if (wantedIndex > syncer.compactBelow()) {
-            compactLogBelow(Math.min(Math.min(wantedIndex, retainedIndex), neededFrom.getAsLong()));
-        }
-    }
-
-    /** Returns true if that is more than was requested before. The Syncer cannot check the index, because a snapshot may be found damaged later. */
-    private boolean compactLogBelow(final long index) {
-        Invariants.checkAtMost(index - 1, store.newestIndex(), "the log would be compacted beyond the newest snapshot");
-        final boolean isMore = index > syncer.compactBelow();
-        if (isMore) {
-            syncer.requestCompaction(index);
-        }
-        return isMore;
-    }
-
-    /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
-    private long indexWithoutTrailing() {
-        final boolean isReclaimingSpace = isShrinkingLog || log.allocator().isTrimming();
-        if (isTrailingExplicit || coveredIndex == 0 || !isReclaimingSpace) {
-            return 0;
-        }
-        final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
-        return isShrinkingLog || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
-    }
-
-    /** Returns true if the Syncer has completed all requested log compaction. */
-    boolean isLogCompacted() {
-        return syncer.compactedBelow() >= syncer.compactBelow();
     }
 }

@@ -18,8 +18,8 @@ import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.plan.Plan;
-import io.cairn.snapshot.plan.Planner;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.snapshot.plan.SnapshotHistory;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import io.cairn.wal.WriteAheadLog;
@@ -54,7 +54,7 @@ final class LocalSnapshots {
     private final ApplierRequests applier;
     private final SnapshotHandover handover;
     private final EngineStatistics statistics;
-    private final Planner planner;
+    private final SnapshotHistory history;
     private final ReplayEstimate replay;
     private final RewriteWatch rewrites;
     private final OutcomeWriter outcomes;
@@ -100,7 +100,7 @@ final class LocalSnapshots {
         this.onPublished = onPublished;
         store = storage.snapshots();
         handover = applier.snapshot();
-        planner = schedule.planner;
+        history = schedule.planner.history;
         replay = schedule.replay;
         rewrites = new RewriteWatch(statistics);
     }
@@ -137,12 +137,12 @@ final class LocalSnapshots {
     }
 
     void begin(final Plan plan, final long nowNs) {
-        planner.onStarted();
+        history.onStarted();
         retiredBytesBefore = retiredBytes();
         hadTooManyCopies = false;
         begunNs = nowNs;
         reason = plan.reason;
-        isIncremental = !plan.isFull && settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
+        isIncremental = !plan.isFullSnapshot && settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
         span.begin();
         // This format is safe for all members: the state records a feature level only once it is committed, and the snapshot captures this state or a
         // later one.
@@ -177,7 +177,7 @@ final class LocalSnapshots {
         replay.onCaptured(frozen.index(), frozen.logBytes());
         syncer.requestSnapshotSync(frozen.index());
         // A retry writes the same pages for another reason.
-        rewrites.onCaptured(reason == Reason.DIRTY && planner.failures() == 0, frozen.pin(), storage.cache());
+        rewrites.onCaptured(reason == Reason.DIRTY && history.failures() == 0, frozen.pin(), storage.cache());
         state = State.FORCING;
         return 1;
     }
@@ -199,7 +199,7 @@ final class LocalSnapshots {
         try {
             writer = store.begin(request);
             state = State.WRITING;
-            compaction.compactLog(frozen.index());
+            compaction.ofLog.compact(frozen.index());
         } catch (final SnapshotException ex) {
             onFailed(ex);
         }
@@ -215,7 +215,7 @@ final class LocalSnapshots {
                 completePublication(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
             } else if (store.damage().damagedCount() != damagedBefore) {
                 // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
-                planner.onCancelled();
+                history.onCancelled();
                 finish();
             } else {
                 onFailed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
@@ -227,7 +227,7 @@ final class LocalSnapshots {
 
     private void completePublication(final SnapshotManifest manifest, final long nowNs) {
         final FrozenState frozen = handover.captured();
-        planner.onPublished(manifest.index(), frozen.logBytes(), store.chainBytes(manifest), nowNs);
+        history.onPublished(manifest.index(), frozen.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
         replay.onPublished();
         positions.snapshotDurationNs.set(nowNs - begunNs);
@@ -248,7 +248,7 @@ final class LocalSnapshots {
 
     private void onFailed(final SnapshotException cause) {
         newFailure = cause;
-        planner.onFailed(settings.nanoClock().nanoTime());
+        history.onFailed(settings.nanoClock().nanoTime());
         if (!storage.state().tables().arena().memory().isDamaged()) {
             positions.snapshotsFailing.set(1);
         }

@@ -61,9 +61,10 @@ final class SnapshotSchedule {
         this.compaction = compaction;
         this.positions = positions;
         store = storage.snapshots();
-        planner = new Planner(limits(settings), positions.writeLimit);
+        final PlanLimits limits = limits(settings);
+        planner = new Planner(limits, positions.writeLimit);
         input = planner.input;
-        space = new DiskSpace(planner, settings, storage, compaction, positions, reports);
+        space = new DiskSpace(planner, limits, settings, storage, compaction, positions, reports);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
         idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
         exceedsRateToSaveMemory = isAuto(settings.configuration(), ConfigKeys.SNAPSHOT_RATE) &&
@@ -77,7 +78,7 @@ final class SnapshotSchedule {
         onRestored(storage.state(), lastActiveNs);
         final long sinceMs = storage.state().manifest() == null ? storage.firstTimestampMs() : storage.state().manifest().createdMs();
         if (sinceMs != 0) {
-            planner.backdate(sinceMs, settings.epochClock().time(), lastActiveNs);
+            planner.history.backdate(sinceMs, settings.epochClock().time(), lastActiveNs);
         }
     }
 
@@ -135,7 +136,7 @@ final class SnapshotSchedule {
         input.recoveredNs = replay.recoveredNs();
         input.replayNs = replay.replayNs();
         input.hasNearlyEmptySegment = hasNearlyEmptySegment();
-        planner.lowerNewestIndex(store.newestIndex());
+        planner.history.lowerNewestIndex(store.newestIndex());
         final SnapshotWriter writer = snapshots.writer();
         input.writingNs = nowNs - snapshots.begunNs();
         input.hasTooManyCopies = writer != null && exceedsRateToSaveMemory && snapshots.hasTooManyCopies();
@@ -165,7 +166,8 @@ final class SnapshotSchedule {
 
     /** Resets the triggers after the live state has been replaced by a restored or empty one. */
     void onRestored(final NodeState state, final long nowNs) {
-        planner.onRestored(state.index(), positions.appliedBytes.get(), state.manifest() == null ? 0 : store.chainBytes(state.manifest()), nowNs);
+        final long chainBytes = state.manifest() == null ? 0 : store.chainBytes(state.manifest());
+        planner.history.onRestored(state.index(), positions.appliedBytes.get(), chainBytes, nowNs);
         replay.onRestored();
     }
 }

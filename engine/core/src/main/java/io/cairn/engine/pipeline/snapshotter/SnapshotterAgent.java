@@ -142,7 +142,7 @@ public final class SnapshotterAgent implements Agent {
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
             positions, reports, received, received::incrementalBase);
         final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
-        compaction = new Compaction(settings, storage, syncer, logNeededFrom);
+        compaction = new Compaction(settings, storage, new LogCompaction(settings, storage, syncer, logNeededFrom));
         schedule = new SnapshotSchedule(settings, storage, compaction, positions, reports);
         space = schedule.space;
         readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
@@ -265,7 +265,7 @@ public final class SnapshotterAgent implements Agent {
 
     @Override
     public void onStart() {
-        compaction.compactLog(store.newestIndex());
+        compaction.ofLog.compact(store.newestIndex());
     }
 
     @Override
@@ -332,7 +332,7 @@ public final class SnapshotterAgent implements Agent {
         }
         if (isClosing) {
             store.upkeep().onClosing();
-            isLogShrunk = transfers != null || isIdle() && compaction.shrinkLogForClose();
+            isLogShrunk = transfers != null || isIdle() && compaction.ofLog.shrinkForClose();
         }
     }
 
@@ -341,13 +341,13 @@ public final class SnapshotterAgent implements Agent {
         // Renew the request while callers are waiting. The planner drops it if there is nothing to write, for example while a received snapshot is
         // ahead of the state.
         if (transfers != null && transfers.takeSnapshotWanted() || localSnapshots.requests.isWaiting()) {
-            planner.requestSnapshot();
+            planner.history.requestSnapshot();
         }
     }
 
     private void onDamage(final SnapshotFinding finding) {
         Scrubber.report(finding, statistics);
-        planner.requestSnapshot();
+        planner.history.requestSnapshot();
     }
 
     private int awaitRebuild(final long nowNs) {
@@ -370,7 +370,7 @@ public final class SnapshotterAgent implements Agent {
         if (!isReceiving() && space.tryRemoveDamaged(nowNs)) {
             return 1;
         }
-        final int compacted = isReceiving() ? 0 : compaction.serveRequests(applied, planner);
+        final int compacted = isReceiving() ? 0 : compaction.serveRequests(applied, planner.history);
         if (plan.action == Plan.Action.SNAPSHOT) {
             if (!isReceiving()) {
                 // Run retention now, because back-to-back snapshots leave no other time for it.
@@ -422,21 +422,21 @@ public final class SnapshotterAgent implements Agent {
         if (nowNs - nextMaintenanceNs < 0 && !isUrgent) {
             final int scrubbed = scrubber.doWork(nowNs);
             if (scrubber.takeDamaged()) {
-                planner.requestSnapshot();
+                planner.history.requestSnapshot();
             }
             return scrubbed;
         }
         final int work = store.doWork(nowNs);
         nextMaintenanceNs = work > 0 || store.upkeep().isRewriting() ? nowNs : nowNs + MAINTENANCE_INTERVAL_NS;
         if (store.newestIndex() <= positions.applied.get()) {
-            compaction.compactLog(store.newestIndex());
+            compaction.ofLog.compact(store.newestIndex());
         }
         return work;
     }
 
     /** Frees the log and the older snapshots that a newly published snapshot has made unnecessary. */
     private void onPublished(final long nowNs) {
-        compaction.compactLog(store.newestIndex());
+        compaction.ofLog.compact(store.newestIndex());
         if ((planner.budget.state().isShort() || isClosing) && !isReceiving()) {
             store.removeExpendable();
             space.compactTrailingLog(nowNs);
@@ -519,7 +519,7 @@ public final class SnapshotterAgent implements Agent {
 
         @Override
         public void requestSnapshot() {
-            planner.requestSnapshot();
+            planner.history.requestSnapshot();
         }
 
         @Override
@@ -541,7 +541,7 @@ public final class SnapshotterAgent implements Agent {
         @Override
         public void onInstalled() {
             transfers.receiver().onInstalled();
-            compaction.compactLog(store.newestIndex());
+            compaction.ofLog.compact(store.newestIndex());
         }
 
         @Override

@@ -1,0 +1,128 @@
+package io.cairn.engine.pipeline.snapshotter;
+
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.pipeline.link.Invariants;
+import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.storage.LogRetention;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.NodeStorage;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.WriteAheadLog;
+
+import java.util.function.LongSupplier;
+
+/** Tells the Syncer how far it may compact the log, whenever a snapshot, a compaction or a transfer changes that. Runs on the Snapshotter. */
+final class LogCompaction {
+    /** A node that is idle or short of space deletes its trailing log only if that frees at least this much. */
+    private static final long TRIMMED_BYTES_MIN = 16 << 20;
+
+    private final SnapshotStore store;
+    private final WriteAheadLog log;
+    private final EffectiveConfiguration configuration;
+    private final SyncerRequests syncer;
+    private final LongSupplier neededFrom;
+    private final boolean isTrailingExplicit;
+    /** True from the preparation of a requested compaction until its end. The default trailing log is then not kept. */
+    private boolean isShrinking;
+    /** The inputs from which {@link #compactableIndex} was computed: the index before which recovery needs no entry, and the latest snapshot's. */
+    private long coveredIndex;
+    private long newestIndex;
+    /** The index below which the log can be compacted without shortening the trailing log. At most {@link #coveredIndex}. */
+    private long compactableIndex;
+    /** No compaction is requested beyond this index; {@code Long.MAX_VALUE} for no limit. */
+    private long retainedIndex = Long.MAX_VALUE;
+
+    /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
+    LogCompaction(final NodeSettings settings, final NodeStorage storage, final SyncerRequests syncer, final LongSupplier neededFrom) {
+        this.syncer = syncer;
+        this.neededFrom = neededFrom;
+        log = storage.log();
+        configuration = settings.configuration();
+        isTrailingExplicit = LogRetention.isExplicit(configuration);
+        store = storage.snapshots();
+    }
+
+    /** Shrinks a large log for the close of a single node, and returns true once that is done. Call it between snapshots. */
+    boolean shrinkForClose() {
+        if (log.diskBytes() < TRIMMED_BYTES_MIN) {
+            return true;
+        }
+        log.allocator().shrink(true);
+        compact(store.newestIndex());
+        return isDone() && log.allocator().isTrimmed();
+    }
+
+    /** Sets whether a requested compaction runs, for which the log becomes as small as it can. */
+    void shrink(final boolean value) {
+        isShrinking = value;
+        log.allocator().shrink(value);
+    }
+
+    /** Sets whether the entries that followers need now are kept, until the next call. */
+    void retainForFollowers(final boolean value) {
+        retainedIndex = value ? syncer.currentFollowersNeedFrom() : Long.MAX_VALUE;
+    }
+
+    /** Returns true if followers need segments that recovery does not. */
+    boolean doFollowersNeedOldLog() {
+        final long index = syncer.currentFollowersNeedFrom();
+        return index < store.releasableIndex() && log.sizeBytesBefore(index) < log.sizeBytesBefore(store.releasableIndex());
+    }
+
+    /**
+     * Requests the deletion of the trailing log, and returns true if that is more than was requested before.
+     *
+     * @param isExhausted true to also delete what a peer needs after the snapshot being sent. It can get another, but the volume has no other remedy.
+     */
+    boolean compactTrailing(final boolean isExhausted) {
+        final long index = Math.min(Math.min(store.releasableIndex(), retainedIndex), isExhausted ? Long.MAX_VALUE : neededFrom.getAsLong());
+        final boolean isMore = compactBelow(index);
+        if (index > syncer.compactIfFullBelow()) {
+            syncer.requestCompactionIfFull(index);
+        }
+        return isMore;
+    }
+
+    /**
+     * Requests log compaction as far as the snapshots allow, which is cheap if nothing has changed. Must not be called while a received snapshot is
+     * ahead of the log. The trailing log is measured from a snapshot as soon as it starts, because disk usage peaks before the snapshot ends.
+     *
+     * @param snapshotIndex the index of the snapshot being written, or else of the newest one.
+     */
+    void compact(final long snapshotIndex) {
+        if (store.releasableIndex() != coveredIndex || snapshotIndex != newestIndex) {
+            newestIndex = snapshotIndex;
+            coveredIndex = store.releasableIndex();
+            compactableIndex = LogRetention.compactableIndex(configuration, log, coveredIndex, newestIndex);
+        }
+        final long wantedIndex = Math.max(compactableIndex, indexWithoutTrailing());
+        if (wantedIndex > syncer.compactBelow()) {
+            compactBelow(Math.min(Math.min(wantedIndex, retainedIndex), neededFrom.getAsLong()));
+        }
+    }
+
+    /** Returns true if that is more than was requested before. The Syncer cannot check the index, because a snapshot may be found damaged later. */
+    private boolean compactBelow(final long index) {
+        Invariants.checkAtMost(index - 1, store.newestIndex(), "the log would be compacted beyond the newest snapshot");
+        final boolean isMore = index > syncer.compactBelow();
+        if (isMore) {
+            syncer.requestCompaction(index);
+        }
+        return isMore;
+    }
+
+    /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
+    private long indexWithoutTrailing() {
+        final boolean isReclaimingSpace = isShrinking || log.allocator().isTrimming();
+        if (isTrailingExplicit || coveredIndex == 0 || !isReclaimingSpace) {
+            return 0;
+        }
+        final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
+        return isShrinking || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
+    }
+
+    /** Returns true if the Syncer has completed all requested log compaction. */
+    boolean isDone() {
+        return syncer.compactedBelow() >= syncer.compactBelow();
+    }
+}

@@ -1,0 +1,216 @@
+package io.cairn.snapshot.plan;
+
+/**
+ * The quantities in which the {@link DiskBudget} reasons; docs/decisions/disk-space.md has their table. {@link #derive} assigns each field once, from
+ * the measurements, the previous state and the fields above it. They are fields so that planning allocates nothing. Owned by the Snapshotter.
+ */
+final class SpaceTerms {
+    /** A volume is short below this many margins of headroom, and tight below half as many. */
+    static final int SHORT_MARGINS = 4;
+
+    private static final int MARGINS_PER_VOLUME = 32;
+    private static final int MARGIN_UNITS_MIN = 2;
+    private static final int MARGIN_UNITS_MAX = 64;
+    private static final int LIVE_BYTES_PER_SLACK_BYTE = 8;
+
+    final CleaningModel model;
+
+    /** True if space is about to become free without further writing. */
+    boolean isFreeing;
+    /** What growth leaves for deletes, and the part of that which nobody gets, for the file system's own blocks and small snapshots. */
+    long margin;
+    long ungrantedBytes;
+    /** The smallest step of cleaning, which keeps the chain short enough, and the size up to which a file is not worth dividing. */
+    long stepBytes;
+    long fileBytesMax;
+    /** The reserve for the next snapshot and its cleaning. */
+    long neededBytes;
+    /** By how much {@code disk.max} may be exceeded, and the space that the volume and that limit both leave. */
+    long excessBytes;
+    long freeBytes;
+    boolean canCompact;
+
+    /** The headroom and the margin of the volume that has less headroom, and that headroom again, but at most 0 while the log is full. */
+    long headroom;
+    long tighterMargin;
+    long writableHeadroom;
+    /** By how much the state could grow if everything were reclaimed. */
+    long capacityLeft;
+    /** A delete of up to this cost is accepted on a full volume. */
+    long deleteReserveBytes;
+    /** True if the waiting command would not fit even then. */
+    boolean neverFits;
+
+    /** The shares of the spare space: for all writers, for those of them that add data, for cleaning beyond its reserve, and for spill files. */
+    long writeBytes;
+    long growthBytes;
+    long extraCleaningBytes;
+    long spillBytes;
+    /** The reserve and all shares. The rest is the log's. */
+    long takenBytes;
+
+    /** True if a command or an entry waits for space that reclaiming could provide. */
+    boolean isAwaited;
+    /** The degrees of shortage. Each implies the one before. */
+    boolean isShort;
+    boolean isTight;
+    boolean isLow;
+    /** Whether cleaning is pointless because of open views or of hard links, and the most that one snapshot may copy. */
+    boolean isPinnedByViews;
+    boolean isPinnedByLinks;
+    long cleaningBytes;
+
+    private final PlanLimits limits;
+    private final DiskUse use;
+    private final Measurements input;
+    private final LimitExcess excess;
+
+    SpaceTerms(final PlanLimits limits, final DiskUse use, final Measurements input) {
+        this.limits = limits;
+        this.use = use;
+        this.input = input;
+        model = limits.mustKeepFallback() ? new MandatoryFallback(use, input) : new FileByFileCleaning(use, input);
+        excess = new LimitExcess(use);
+    }
+
+    void derive(final DiskBudget.State previous) {
+        isFreeing = use.isFreeing || use.isFreeingPinned || isBeingGivenUp(previous);
+        deriveReserve(previous);
+        deriveHeadroom();
+        deriveShares();
+        deriveShortage(previous);
+    }
+
+    /** Returns true if something still takes space that the node gives up in this state. */
+    private boolean isBeingGivenUp(final DiskBudget.State state) {
+        final boolean awaitsFollowers = use.doFollowersNeedOldLog && !use.isLogFull;
+        final boolean awaitsSurplus = state.isShort() && (use.isSurplusLeft || awaitsFollowers);
+        final boolean awaitsTransfers = state.isExhausted() && use.hasOutdatedLease;
+        return awaitsSurplus || awaitsTransfers || awaitsBackups(state);
+    }
+
+    boolean awaitsBackups(final DiskBudget.State state) {
+        return use.isHeldByBackups && (state.isExhausted() || use.commandBytes > 0 || use.entryBytes > 0);
+    }
+
+    private void deriveReserve(final DiskBudget.State previous) {
+        margin = marginOf(Math.max(0, use.roomBytes() + use.usedBytes));
+        ungrantedBytes = margin / 8;
+        stepBytes = Math.min(use.liveStoredBytes, Math.max(margin, use.liveStoredBytes / DiskBudget.FILES_PER_CHAIN));
+        fileBytesMax = Math.min(use.liveStoredBytes, 2 * stepBytes);
+        neededBytes = use.snapshotBytes() + use.overheadBytes + model.reserveBytes(stepBytes);
+
+        final long compactionBytes = model.compactionBytes(stepBytes, margin, previous.refusesGrowth());
+        final boolean hasDeletedAll = previous.isShort() && !isFreeing && !isWriting() && !hasOptionalFallback();
+        // A follower that has filled up within its limit stops up to one overhead short of the room to clean.
+        final long recoveryBytes = use.snapshotBytes() + compactionBytes + (input.hasPeers ? -use.overheadBytes : use.overheadBytes);
+        excessBytes = excess.update(hasDeletedAll && use.limitRoomBytes < recoveryBytes, neededBytes, margin);
+        freeBytes = use.usableBytes(excessBytes);
+        canCompact = copySpaceBytes() > compactionBytes;
+    }
+
+    private void deriveHeadroom() {
+        final long snapshotHeadroom = freeBytes - neededBytes - margin;
+        final long logMargin = marginOf(use.logFreeBytes + use.logUsedBytes);
+        final long logHeadroom = use.logFreeBytes - logMargin;
+        final boolean isLogTighter = use.isLogOnOtherVolume && (double)logHeadroom / logMargin < (double)snapshotHeadroom / margin;
+        headroom = isLogTighter ? logHeadroom : snapshotHeadroom;
+        tighterMargin = isLogTighter ? logMargin : margin;
+        writableHeadroom = use.isLogFull ? Math.min(0, headroom) : headroom;
+
+        // The state must leave room for the largest batch of deletes, and slack, because cleaning a full volume copies far more than it frees.
+        final long potentialBytes = use.roomBytes() + model.reusableBytes(fileBytesMax) - use.keptBytes();
+        capacityLeft = potentialBytes - Math.max(margin + use.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE, use.largestDeleteBytes + margin / 2);
+        deleteReserveBytes = use.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
+        neverFits = !isReservedDelete() && commandSpaceBytes() > potentialBytes - ungrantedBytes;
+    }
+
+    private void deriveShares() {
+        final int weight = model.weight();
+        final long spareBytes = freeBytes - neededBytes - ungrantedBytes;
+        final long snapshotHeadroom = freeBytes - neededBytes - margin;
+        final long commandBytes = commandSpaceBytes() <= spareBytes ? weight * use.commandBytes : 0;
+        final long entryBytes = weight * use.entryBytes <= spareBytes ? weight * use.entryBytes : 0;
+        final long awaitedBytes = Math.max(commandBytes, entryBytes);
+        final long writersBytes = Math.max(0, (spareBytes + awaitedBytes + 1) / 2);
+        // The stored size of new pages is known only after a snapshot. Until then, their uncompressed size counts against the capacity.
+        final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && use.grownBytes <= capacityLeft + margin / 8;
+
+        writeBytes = writersBytes / weight;
+        growthBytes = mayGrow ? Math.max(0, (snapshotHeadroom + (use.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight : 0;
+        extraCleaningBytes = Math.max(0, snapshotHeadroom - awaitedBytes) / 4;
+        spillBytes = extraCleaningBytes / 2;
+        takenBytes = neededBytes + ungrantedBytes + writersBytes + extraCleaningBytes + (use.spilledBytes > 0 ? spillBytes : 0);
+    }
+
+    private void deriveShortage(final DiskBudget.State previous) {
+        final boolean doesCommandWait = !neverFits && !fitsCommand(writeBytes);
+        isAwaited = doesCommandWait || use.entryBytes > writeBytes;
+        isShort = isAwaited || capacityLeft < 0 || writableHeadroom < SHORT_MARGINS * tighterMargin;
+        isTight = isAwaited || writableHeadroom < SHORT_MARGINS * tighterMargin / 2;
+        isLow = headroom < tighterMargin / 4;
+        isPinnedByViews = isShort && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
+        isPinnedByLinks = isShort && Math.min(use.unfreeableBytes(), use.liveStoredBytes) > Math.max(0, headroom);
+
+        // While a reader keeps files that cleaning has emptied, further cleaning would only take space.
+        final boolean hasUnfreedFiles = use.isFreeingPinned || use.isHeldByBackups || (previous.isShort() && use.hasOutdatedLease);
+        final boolean isCleaningPaused = isPinned() || (isLow && hasUnfreedFiles);
+        cleaningBytes = isCleaningPaused ? 0 : copyBytes();
+    }
+
+    /** Returns how much a snapshot may copy. Less headroom gives smaller files, and so a smaller reserve. Copies that free nothing get no reserve. */
+    private long copyBytes() {
+        if (input.isWriting && model.copiesFreeNothing()) {
+            return extraCleaningBytes;
+        }
+        if (!canCompact) {
+            return 0;
+        }
+        // Each step has its own overhead, and a file frees nothing until its last step.
+        final boolean fitsTwoSteps = copySpaceBytes() - use.overheadBytes > use.cleaningSpaceBytes;
+        final long fileBytes = Math.max(stepBytes, use.cleaningSpaceBytes / (fitsTwoSteps ? 2 : 1)) + extraCleaningBytes;
+        final long bytes = Math.min(model.copyBytesMax(copySpaceBytes()), Math.max(stepBytes / 2, fileBytes - use.changedBytes()));
+        return use.unfreeableBytes() > 0 ? Math.min(bytes, extraCleaningBytes) : bytes;
+    }
+
+    /** Returns the space that copies of old pages may take, including those of the snapshot in progress. */
+    private long copySpaceBytes() {
+        return freeBytes - use.unwrittenBytes + use.copyingBytes - use.overheadBytes;
+    }
+
+    /** Returns the spare space that the waiting command needs, or 0 if none waits. A command that adds data must also leave the margin free. */
+    private long commandSpaceBytes() {
+        return use.commandBytes == 0 ? 0 : model.weight() * use.commandBytes + (use.isCommandGrowth ? margin - ungrantedBytes : 0);
+    }
+
+    long marginOf(final long capacityBytes) {
+        final long minimum = Math.min(MARGIN_UNITS_MIN * limits.unitBytes(), capacityBytes / 8);
+        return Math.max(minimum, Math.min(MARGIN_UNITS_MAX * limits.unitBytes(), capacityBytes / MARGINS_PER_VOLUME));
+    }
+
+    /** Returns true if no command waits, or its grant covers it. */
+    boolean fitsCommand(final long deleteBytes) {
+        return use.commandBytes <= (use.isCommandGrowth ? growthBytes : deleteBytes);
+    }
+
+    boolean isReservedDelete() {
+        return !use.isCommandGrowth && use.commandBytes <= deleteReserveBytes;
+    }
+
+    boolean isPinned() {
+        return isPinnedByViews || isPinnedByLinks;
+    }
+
+    /** Returns true during a snapshot or a step of a compaction. */
+    boolean isWriting() {
+        return input.isWriting || use.writingBytes > 0;
+    }
+
+    boolean keepsFallback() {
+        return limits.hasFallback() && !use.isFallbackDropped;
+    }
+
+    boolean hasOptionalFallback() {
+        return keepsFallback() && limits.mayDropFallback();
+    }
+}

@@ -1,0 +1,65 @@
+package io.cairn.snapshot.plan;
+
+/** Tells the {@link Planner} what work the disk space calls for. It only reads the {@link SpaceTerms}. */
+final class SpaceTriggers {
+    /** Cleaning a full volume copies at most this many bytes per byte freed, unless the node is idle or a writer waits. */
+    private static final int COPIED_PER_FREED_MAX = 16;
+    /** The interval between snapshots on a full volume, because the space that deletes free is known only after a snapshot. */
+    private static final long FULL_INTERVAL_NS = 500_000_000L;
+
+    private final SpaceTerms terms;
+    private final DiskUse use;
+    private final Measurements input;
+
+    SpaceTriggers(final SpaceTerms terms, final DiskUse use, final Measurements input) {
+        this.terms = terms;
+        this.use = use;
+        this.input = input;
+    }
+
+    boolean wantsFallbackDropped() {
+        return terms.hasOptionalFallback() && !use.isFallbackNeeded && terms.isTight;
+    }
+
+    /** Returns true if every volume has enough space that a new fallback would not soon have to be dropped again. */
+    boolean fitsFallback() {
+        final int margins = 2 * SpaceTerms.SHORT_MARGINS;
+        final long logCapacity = use.logFreeBytes + use.logUsedBytes;
+        final long logWanted = margins * terms.marginOf(logCapacity) + Math.min(2 * use.liveStoredBytes, logCapacity / 2);
+        final boolean fitsSnapshots = terms.freeBytes - terms.neededBytes > margins * terms.margin + 4 * (use.liveStoredBytes + use.machineBytes);
+        final boolean fitsLog = !use.isLogOnOtherVolume || use.logFreeBytes > Math.min(logWanted, logCapacity / 4 * 3);
+        return !use.isLogFull && fitsSnapshots && fitsLog;
+    }
+
+    /** Returns true if a snapshot is not worth its fixed overhead, because there is no headroom and more entries are about to be applied. */
+    boolean isSnapshotTooSmall() {
+        // It would also use up the space of a compaction that waits for those entries to shrink the state.
+        final boolean fitsLater = terms.freeBytes >= use.snapshotBytes() + use.entryBytes + terms.ungrantedBytes;
+        final boolean mayWait = fitsLater && terms.model.awaitsEntries(terms.canCompact, terms.cleaningBytes);
+        return terms.writableHeadroom < 0 && use.hasUnapplied && (mayWait || snapshotContentBytes() < terms.tighterMargin / 8);
+    }
+
+    boolean wantsSnapshot(final boolean wasFull) {
+        final boolean isUrgent = terms.isAwaited || (wasFull && input.ageNs >= FULL_INTERVAL_NS);
+        final long dueBytes = isUrgent ? 0 : (terms.writableHeadroom + (wasFull ? terms.tighterMargin : 0)) / 2;
+        return terms.isShort && snapshotContentBytes() >= Math.max(terms.tighterMargin / 8, dueBytes);
+    }
+
+    private long snapshotContentBytes() {
+        return use.nextDirtyBytes + input.logBytes + (terms.isPinnedByViews ? 0 : use.shrunkBytes);
+    }
+
+    /** The more headroom is left, the more a compaction must free. An optional fallback is dropped first, because it doubles the cycles needed. */
+    boolean wantsCompaction(final boolean wasFull) {
+        final boolean isLastResort = terms.isAwaited || (wasFull && input.isIdle) || terms.writableHeadroom < terms.tighterMargin / 4;
+        final long worthBytes = Math.max(use.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(terms.writableHeadroom, use.liveStoredBytes / 2));
+        final long wantedBytes = Math.max(terms.tighterMargin / 8 + use.overheadBytes, isLastResort ? 0 : worthBytes);
+        // Replacing a large file with smaller ones also lowers the reserve for cleaning.
+        final long gainBytes = terms.keepsFallback() ? use.wasteBytes : use.deadBytes + Math.max(0, use.cleaningSpaceBytes - terms.fileBytesMax);
+        return terms.isShort && !terms.hasOptionalFallback() && (input.isCompacting || gainBytes - use.pinnedBytes >= wantedBytes);
+    }
+
+    boolean needsCompactionFinished() {
+        return terms.isShort || terms.headroom < terms.model.abandonBytes() + SpaceTerms.SHORT_MARGINS * terms.tighterMargin;
+    }
+}
