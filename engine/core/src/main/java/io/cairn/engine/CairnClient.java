@@ -18,6 +18,7 @@ import io.cairn.engine.node.LibraryVersions;
 import io.cairn.engine.node.events.LifecycleEvents;
 import io.cairn.engine.pipeline.link.HeapWait;
 import io.cairn.engine.rpc.client.ClusterSurvey;
+import io.cairn.engine.rpc.client.LinkKind;
 import io.cairn.engine.rpc.client.RemoteAgent;
 import io.cairn.engine.rpc.client.RemoteSettings;
 import io.cairn.engine.rpc.protocol.AdminCodec;
@@ -73,6 +74,7 @@ public final class CairnClient implements AutoCloseable {
     private final AgentRunner runner;
     private final boolean isInvoker;
     private final StoreGroup stores;
+    private final StoreGroup urgentCalls;
     /** Held during a duty cycle in invoker mode, and for good once the client is closed. */
     private final ReentrantLock cycleLock = new ReentrantLock();
     private final HeapWait heapWait = new HeapWait();
@@ -89,7 +91,8 @@ public final class CairnClient implements AutoCloseable {
         final Path given = context.aeronDirectory();
         driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_FREE_BYTES) : null;
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
-        stores = StoreGroup.remote(this::newLink, sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
+        stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
+        urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {
@@ -265,12 +268,17 @@ public final class CairnClient implements AutoCloseable {
         return stores.machineClient();
     }
 
+    MachineClient urgentMachineClient() {
+        requireOpen();
+        return urgentCalls.machineClient();
+    }
+
     /**
      * Returns an allocation-free client without a session, for one thread at a time. A command in flight when the connection is lost may or may not
      * take effect, and completes with {@link ReplyStatus#UNKNOWN}.
      */
     public AsyncKeyValue newClient() {
-        return newLink();
+        return newLink(LinkKind.EXCLUSIVE);
     }
 
     /**
@@ -281,7 +289,7 @@ public final class CairnClient implements AutoCloseable {
      * @throws KeyValueException if the session cannot be opened.
      */
     public EmbeddedClient newSessionClient(final String name) {
-        final EmbeddedClient client = newLink();
+        final EmbeddedClient client = newLink(LinkKind.EXCLUSIVE);
         try {
             client.session(SessionOpening.open(client, name, sessionTimeoutNs, () -> !agent.isClosed()));
             return client;
@@ -329,9 +337,9 @@ public final class CairnClient implements AutoCloseable {
         return settings.readFrom();
     }
 
-    private EmbeddedClient newLink() {
+    private EmbeddedClient newLink(final LinkKind kind) {
         requireOpen();
-        return new EmbeddedClient(agent.newLink(isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null);
+        return new EmbeddedClient(agent.newLink(kind, isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null);
     }
 
     private static void noOp() {
@@ -464,7 +472,7 @@ public final class CairnClient implements AutoCloseable {
             cycleLock.lock();
             agent.onClose();
         }
-        CloseHelper.quietCloseAll(stores, driverDirectory);
+        CloseHelper.quietCloseAll(stores, urgentCalls, driverDirectory);
     }
 
     private boolean isCalledFromDutyCycle() {

@@ -241,6 +241,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
         final GatewaySettings settings = new GatewaySettings(
             id,
             transport::clusterId,
+            transport::reachedAddresses,
             channels.clientChannel(id),
             channels.clientStreamId(id),
             cluster.isSharedMemory(),

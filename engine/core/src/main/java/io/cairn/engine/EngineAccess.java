@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ProcessLimits;
@@ -45,6 +46,14 @@ public final class EngineAccess {
     /** Asks a member to pin a state that includes the entry at {@code leastIndex}. The caller must close the result. */
     public static Version version(final CairnClient client, final long leastIndex) {
         return client.pinVersion(leastIndex);
+    }
+
+    /**
+     * Returns a client for short requests that must not wait behind the stores' calls, and are not ordered with them. It has its own queue and
+     * session on the same connection. The caller must close it.
+     */
+    public static MachineClient urgentMachineClient(final CairnClient client) {
+        return client.urgentMachineClient();
     }
 
     /** Returns true if a client runs on its own thread and its reads are linearizable, as leases and caches need. */

@@ -7,6 +7,7 @@ import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.rpc.client.LinkKind;
 import io.cairn.engine.rpc.client.RemoteAgent;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.SystemNanoClock;
@@ -94,7 +95,7 @@ final class NetworkRecoveryTest {
         members.launch(dir, false, 1);
         final RemoteAgent agent = new RemoteAgent(
             EngineInternals.conclude(members.context()), DriverMode.INVOKER, this::newClientDriver, error -> { }, SystemNanoClock.INSTANCE);
-        final EmbeddedClient client = new EmbeddedClient(agent.newLink(agent::doWork, true), null);
+        final EmbeddedClient client = new EmbeddedClient(agent.newLink(LinkKind.EXCLUSIVE, agent::doWork, true), null);
         try (KeyValueStore store = new EmbeddedKeyValueStore(client, SESSION_NS, true, null)) {
             store.put(KEY, bytes("1"));
             Thread.currentThread().interrupt();

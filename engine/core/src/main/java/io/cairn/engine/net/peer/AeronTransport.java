@@ -27,6 +27,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -185,6 +186,11 @@ public final class AeronTransport implements Transport {
     @Override
     public void setClusterId(final long clusterId) {
         codec.clusterId(clusterId);
+    }
+
+    /** Returns the ADDRESS:PORT at which each member with a NAME:PORT receives this member's messages. Only the Sequencer thread may call this. */
+    public Map<String, String> reachedAddresses() {
+        return links.reachedAddresses();
     }
 
     /** Returns the cluster id, or 0 if it is not known yet. Only the Sequencer thread may call this. */

@@ -6,9 +6,12 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The control and log publications to every member of the configuration, and to every peer outside the configuration that has
@@ -37,6 +40,8 @@ final class PeerLinks {
     private long linkedMembers;
     private long members;
     private long nonMembers;
+    /** Immutable, and replaced only when it changes. */
+    private Map<String, String> reachedAddresses = Map.of();
 
     /** @param onUnlinked receives the id of each member whose links are closed. */
     PeerLinks(final int selfId, final TransportChannels channels, final IntConsumer onUnlinked, final long nowNs) {
@@ -123,8 +128,35 @@ final class PeerLinks {
      * name is resolved again. A connected publication does not prove enough, because another member may now listen at that address.
      */
     private String addressOf(final int id) {
-        final boolean isReached = isConnected(id) && nowNs - lastConfirmedNs[id] < SILENCE_NS;
-        return isReached && Objects.equals(linkedEndpoints[id], channels.endpoint(id)) ? linkedAddresses[id] : channels.resolvedAddress(id);
+        return isReached(id) && Objects.equals(linkedEndpoints[id], channels.endpoint(id)) ? linkedAddresses[id] : channels.resolvedAddress(id);
+    }
+
+    private boolean isReached(final int id) {
+        return isConnected(id) && nowNs - lastConfirmedNs[id] < SILENCE_NS;
+    }
+
+    private boolean isReachedByName(final int id) {
+        return !channels.isSharedMemory() && isConfigured(id) && isReached(id) && !linkedAddresses[id].equals(linkedEndpoints[id]);
+    }
+
+    /** Allocates only if an address has changed. */
+    private void updateReachedAddresses() {
+        int count = 0;
+        boolean isChanged = false;
+        for (int id = 0; id < Membership.MEMBERS_MAX; id++) {
+            if (isReachedByName(id)) {
+                count++;
+                isChanged |= !linkedAddresses[id].equals(reachedAddresses.get(linkedEndpoints[id]));
+            }
+        }
+        if (isChanged || count != reachedAddresses.size()) {
+            reachedAddresses = IntStream.range(0, Membership.MEMBERS_MAX).filter(this::isReachedByName).boxed()
+                .collect(Collectors.toUnmodifiableMap(id -> linkedEndpoints[id], id -> linkedAddresses[id], (first, second) -> first));
+        }
+    }
+
+    Map<String, String> reachedAddresses() {
+        return reachedAddresses;
     }
 
     /** Refreshes addresses and maintains the publications. Returns the amount of work done. */
@@ -133,6 +165,7 @@ final class PeerLinks {
         if (nowNs - resolvedNs > RESOLVE_INTERVAL_NS) {
             resolvedNs = nowNs;
             relink();
+            updateReachedAddresses();
         }
         int work = 0;
         for (long rest = linkedMembers; rest != 0; rest &= rest - 1) {

@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import org.agrona.BitUtil;
 import org.agrona.collections.ArrayUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
@@ -19,6 +20,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  */
 public final class ClientRegistry {
     private static final int SLOT_BITS = 10;
+    private static final int SMALL_RING_BYTES = 1 << 20;
     private static final int SLOT_MASK = (1 << SLOT_BITS) - 1;
     private static final int SMALL_SLOT_BYTES = 128;
 
@@ -72,7 +74,17 @@ public final class ClientRegistry {
      * @throws EngineException if the table is full.
      * @throws IllegalArgumentException if the reply ring is too small for {@code inFlightMax}.
      */
-    public synchronized ClientChannel register(final int inFlightMax, final int transportBytesMax) {
+    public ClientChannel register(final int inFlightMax, final int transportBytesMax) {
+        return register(inFlightMax, transportBytesMax, replyRingBytes);
+    }
+
+    /** Like {@link #register(int, int)}, but with a small ring, for a client whose replies are short. */
+    public ClientChannel registerSmall(final int inFlightMax, final int transportBytesMax) {
+        final long neededBytes = BitUtil.findNextPositivePowerOfTwo(2L * inFlightMax * SMALL_SLOT_BYTES);
+        return register(inFlightMax, transportBytesMax, (int)Math.min(replyRingBytes, Math.max(SMALL_RING_BYTES, neededBytes)));
+    }
+
+    private synchronized ClientChannel register(final int inFlightMax, final int transportBytesMax, final int ringBytes) {
         final long reserved = (long)inFlightMax * SMALL_SLOT_BYTES;
         if (reserved > replyRingBytes / 2) {
             throw new IllegalArgumentException(
@@ -83,7 +95,7 @@ public final class ClientRegistry {
             if (channels.get(slot) == null) {
                 generation = (generation + 1) & 0x1FFFFF;
                 final UnsafeBuffer buffer = RingMemory.allocate(
-                    replyRingBytes + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
+                    ringBytes + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
                 final RingBuffer replies = isSingleProducer ? new OneToOneRingBuffer(buffer) : new ManyToOneRingBuffer(buffer);
                 final ClientChannel channel = new ClientChannel(generation << SLOT_BITS | slot, replies, (int)reserved, transportBytesMax);
                 channel.registry(this);

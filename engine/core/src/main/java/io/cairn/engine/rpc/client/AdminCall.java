@@ -27,7 +27,7 @@ final class AdminCall implements ClientTask {
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
-        channel = new AdminChannel(agent, target, context);
+        channel = new AdminChannel(agent, target, context, false);
         explanation = "member " + target + " " + RemoteAgent.NO_RESPONSE_TEXT;
     }
 

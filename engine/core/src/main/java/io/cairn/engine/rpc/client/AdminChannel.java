@@ -17,7 +17,8 @@ final class AdminChannel implements MemberConnection.Listener {
     private final RemoteAgent agent;
     private final String target;
     private final long context;
-    private MemberConnection connection;
+    private final boolean isShared;
+    private Subchannel connection;
     private long disconnectedNs;
     private boolean isPaused;
     private boolean isWaiting;
@@ -25,8 +26,10 @@ final class AdminChannel implements MemberConnection.Listener {
 
     /**
      * @param context selects the member's handler: the engine's or the application's.
+     * @param isShared false for a connection of its own, on which no request waits behind commands that the member cannot take yet.
      */
-    AdminChannel(final RemoteAgent agent, final String target, final long context) {
+    AdminChannel(final RemoteAgent agent, final String target, final long context, final boolean isShared) {
+        this.isShared = isShared;
         this.agent = agent;
         this.target = target;
         this.context = context;
@@ -39,7 +42,7 @@ final class AdminChannel implements MemberConnection.Listener {
     int doWork(final long nowNs) {
         if (connection == null && !(isPaused && nowNs - disconnectedNs < PAUSE_NS)) {
             isPaused = false;
-            connection = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
+            connection = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, isShared, this, nowNs);
         }
         final int work = connection == null ? 0 : connection.doWork(nowNs);
         if (reply == null && isClosed()) {
@@ -90,7 +93,7 @@ final class AdminChannel implements MemberConnection.Listener {
     }
 
     /** Returns the current connection, or null between connections and while the client has no network. */
-    MemberConnection connection() {
+    Subchannel connection() {
         return connection;
     }
 

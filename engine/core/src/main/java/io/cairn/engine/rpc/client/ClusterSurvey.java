@@ -42,15 +42,15 @@ public final class ClusterSurvey implements MemberConnection.Listener {
 
     private final RemoteAgent agent;
     private final ClusterView view;
-    private final List<MemberConnection> probes = new ArrayList<>();
-    private final List<MemberConnection> answeredProbes = new ArrayList<>();
+    private final List<Subchannel> probes = new ArrayList<>();
+    private final List<Subchannel> answeredProbes = new ArrayList<>();
     private final Map<String, Long> clusterIds = new TreeMap<>();
     private final List<CompletableFuture<Result>> pendingResults = new ArrayList<>();
     private boolean isRunning;
     /** True once the client uses the cluster. A client that only administers single members needs no survey. */
     private boolean isEnabled;
     /** The first probe connection that reported a cluster id. */
-    private MemberConnection firstProbe;
+    private Subchannel firstProbe;
     private long firstAnswerNs;
     private boolean isAdmitted;
     private boolean isAnyDown;
@@ -74,7 +74,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     }
 
     /** Returns true if the member on this open connection belongs to the client's cluster. */
-    boolean isOwnCluster(final MemberConnection connection) {
+    boolean isOwnCluster(final Subchannel connection) {
         return connection.historyId() == view.clusterId();
     }
 
@@ -111,7 +111,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         for (int i = probes.size() - 1; i >= 0; i--) {
             work += poll(i, nowNs);
         }
-        if (probes.isEmpty() || isDecided(nowNs) && probes.stream().noneMatch(MemberConnection::isInTlsHandshake)) {
+        if (probes.isEmpty() || isDecided(nowNs) && probes.stream().noneMatch(Subchannel::isInTlsHandshake)) {
             end(nowNs);
             work++;
         }
@@ -136,7 +136,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         answeredProbes.clear();
         isAnyDown = false;
         for (final String target : view.targets()) {
-            final MemberConnection probe = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, this, nowNs);
+            final Subchannel probe = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, true, this, nowNs);
             if (probe != null) {
                 probes.add(probe);
             }
@@ -145,7 +145,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
     }
 
     private int poll(final int at, final long nowNs) {
-        final MemberConnection probe = probes.get(at);
+        final Subchannel probe = probes.get(at);
         try {
             final int work = probe.doWork(nowNs);
             final boolean isConnecting = !probe.isOpen() && !probe.isClosed();
@@ -160,7 +160,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         return 1;
     }
 
-    private void onAnswer(final MemberConnection probe, final long nowNs) {
+    private void onAnswer(final Subchannel probe, final long nowNs) {
         isAdmitted |= probe.isOpen();
         if (!probe.isOpen()) {
             agent.onRefused(probe);
@@ -191,7 +191,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
         return clusterIds.values().stream().anyMatch(id -> id != firstProbe.historyId());
     }
 
-    private boolean isListed(final MemberConnection probe) {
+    private boolean isListed(final Subchannel probe) {
         return firstProbe.members().entrySet().stream()
             .anyMatch(member -> probe.target().equals(member.getValue()) || probe.target().equals(member.getKey().toString()));
     }
@@ -222,7 +222,7 @@ public final class ClusterSurvey implements MemberConnection.Listener {
 
     /** Abandons the running survey. It restarts if it is still needed. */
     void onNetworkLost() {
-        probes.forEach(MemberConnection::close);
+        probes.forEach(Subchannel::close);
         probes.clear();
         isRunning = false;
     }

@@ -19,6 +19,7 @@ final class ClusterView {
     private static final int FORMER_ENDPOINTS_MAX = 64;
 
     private final RemoteSettings settings;
+    private final MemberAddresses addresses;
     private final Map<Integer, String> endpoints = new TreeMap<>();
 
     /** The endpoints that were in an earlier list but are not in the latest, oldest first. */
@@ -40,6 +41,7 @@ final class ClusterView {
 
     ClusterView(final RemoteSettings settings) {
         this.settings = settings;
+        addresses = new MemberAddresses(target -> settings.addresses().resolve(target));
         clusterId = settings.clusterId();
         targets = List.copyOf(settings.targets());
         currentTargets = targets;
@@ -102,6 +104,17 @@ final class ClusterView {
         currentTargets = List.copyOf(all);
         all.addAll(formerEndpoints);
         targets = List.copyOf(all);
+        addresses.retain(targets);
+    }
+
+    MemberAddresses addresses() {
+        return addresses;
+    }
+
+    /** Returns true if the target is listed for one member, but another member of this cluster has answered there. */
+    boolean isOtherMember(final String target, final long ofCluster, final int memberId) {
+        final int listedId = idOf(target);
+        return ofCluster == clusterId && listedId >= 0 && listedId != memberId;
     }
 
     private List<String> listedTargets() {

@@ -39,6 +39,7 @@ final class ConnectionStreams {
     private long publicationId = Aeron.NULL_VALUE;
     private Subscription subscription;
     private ExclusivePublication publication;
+    private boolean isClosed;
 
     ConnectionStreams(final AeronSource network, final RemoteSettings settings, final long connectionId) {
         pending = network.pendingSetups();
@@ -141,9 +142,10 @@ final class ConnectionStreams {
     }
 
     void close() {
-        if (aeron.isClosed()) {
+        if (isClosed || aeron.isClosed()) {
             return;
         }
+        isClosed = true;
         if (publication != null) {
             if (pending != null && member != null && !publication.isConnected()) {
                 pending.abandon(publication.sessionId());

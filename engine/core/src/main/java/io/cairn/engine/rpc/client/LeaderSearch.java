@@ -33,7 +33,9 @@ final class LeaderSearch {
     private final ClusterView view;
     private final Standbys standbys;
     private final ReadFrom readFrom;
+    private final boolean isUrgent;
     private final long livenessNs;
+    private boolean isShared;
     private int nextTargetIndex;
     private int failuresInRow;
     private String lastFailed = "";
@@ -58,7 +60,9 @@ final class LeaderSearch {
     private String avoidedTarget = "";
     private long avoidedUntilNs;
 
-    LeaderSearch(final RemoteAgent agent, final ClusterView view, final Standbys standbys, final RemoteSettings settings) {
+    LeaderSearch(final RemoteAgent agent, final ClusterView view, final Standbys standbys, final RemoteSettings settings, final LinkKind kind) {
+        isUrgent = kind == LinkKind.URGENT;
+        isShared = kind != LinkKind.EXCLUSIVE;
         this.agent = agent;
         this.view = view;
         this.standbys = standbys;
@@ -67,7 +71,7 @@ final class LeaderSearch {
     }
 
     /** Returns a new connection to the next member, or an open standby connection to the leader. Returns null during backoff or without a network. */
-    MemberConnection connect(final MemberConnection.Listener listener, final long nowNs) {
+    Subchannel connect(final MemberConnection.Listener listener, final long nowNs) {
         final String target = nextTarget(nowNs);
         if (target.isEmpty()) {
             return null;
@@ -75,12 +79,17 @@ final class LeaderSearch {
         memberId = view.idOf(target);
         silentNs = 0;
         unansweredNs = 0;
-        final MemberConnection standby = target.equals(view.leader()) ? standbys.take(memberId) : null;
+        final Subchannel standby = !isUrgent && target.equals(view.leader()) ? standbys.take(memberId) : null;
         if (standby != null) {
             standby.listener(listener);
             return standby;
         }
-        return agent.connect(target, connectFlags(), listener, nowNs);
+        return agent.connect(target, connectFlags() | (isUrgent ? ClientMessage.FLAG_SHORT_REPLIES : 0), isShared, listener, nowNs);
+    }
+
+    /** Gives the link its own connections from now on, because it has a request that is too long for a shared one. */
+    void stopSharing() {
+        isShared = false;
     }
 
     private int connectFlags() {
@@ -112,7 +121,7 @@ final class LeaderSearch {
     }
 
     /** Measures the member's silence. Call this once per duty cycle while there is a connection, open or not. */
-    void measureSilence(final MemberConnection connection, final boolean awaitsReplies, final long nowNs) {
+    void measureSilence(final Subchannel connection, final boolean awaitsReplies, final long nowNs) {
         final long cycleNs = Math.min(CYCLE_MAX_NS, nowNs - measuredNs);
         silentNs = connection.lastReceivedNs() == nowNs ? 0 : silentNs + cycleNs;
         unansweredNs = awaitsReplies ? unansweredNs + cycleNs : 0;
@@ -129,7 +138,7 @@ final class LeaderSearch {
     }
 
     /** Records that the link is leaving a member for which {@link #isMemberSilent} returned true. */
-    void onLeavingSilentMember(final MemberConnection connection, final long nowNs) {
+    void onLeavingSilentMember(final Subchannel connection, final long nowNs) {
         silentCount++;
         avoid(connection.target(), nowNs);
         onFailed(connection, nowNs);
@@ -142,17 +151,17 @@ final class LeaderSearch {
 
     /** Returns true if a standby reports that another member is the leader of a newer term. */
     boolean hasNewLeader() {
-        final MemberConnection news = newerLeaderConnection();
+        final Subchannel news = newerLeaderConnection();
         return news != null && news.leaderId() != memberId;
     }
 
-    private MemberConnection newerLeaderConnection() {
+    private Subchannel newerLeaderConnection() {
         return standbys.newerLeader(wasConnected ? historyId : agent.historyId(), term);
     }
 
     /** Directs the next connection to the new leader, without backoff. Call this only after {@link #hasNewLeader} returned true. */
     void followNewLeader() {
-        final MemberConnection news = newerLeaderConnection();
+        final Subchannel news = newerLeaderConnection();
         term = news.leaderTerm();
         view.leader(news.leaderId());
         memberId = -1;
@@ -163,7 +172,7 @@ final class LeaderSearch {
      * Records a refused or lost connection, and sets the backoff. If the leader is unknown and standbys are open, it waits for them, because they
      * report an election's result sooner than trying each member would.
      */
-    void onFailed(final MemberConnection connection, final long nowNs) {
+    void onFailed(final Subchannel connection, final long nowNs) {
         final String target = connection.target();
         if (readFrom != ReadFrom.LEADER && connection.closeReason() == CloseReason.NOT_LEADER && !leaderAtConnect.isEmpty()) {
             // The member has lost its leader, so that leader is probably down.
@@ -190,7 +199,7 @@ final class LeaderSearch {
     }
 
     /** Records that the connection is open, and resets the backoff. */
-    void onConnected(final MemberConnection connection, final long nowNs) {
+    void onConnected(final Subchannel connection, final long nowNs) {
         term = Math.max(connection.historyId() == historyId ? term : 0, connection.leaderTerm());
         historyId = connection.historyId();
         memberId = connection.memberId();

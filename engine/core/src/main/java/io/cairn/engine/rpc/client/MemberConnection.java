@@ -52,6 +52,10 @@ final class MemberConnection {
         /** Handles the reply to an administrative request. */
         default void onAdminReply(final long context, final UnsafeBuffer body) {
         }
+
+        /** Handles a message of a subchannel other than 0. */
+        default void onSubchannelMessage(final ClientMessage message) {
+        }
     }
 
     private static final int FRAGMENTS_LIMIT = 64;
@@ -64,6 +68,7 @@ final class MemberConnection {
     /** TLS gets a longer timeout, because a member runs one handshake at a time and its first ones are slow. */
     private static final long TLS_HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long RESOLVE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
 
@@ -84,6 +89,9 @@ final class MemberConnection {
     private final PartAssembler parts = new PartAssembler();
     private final long startNs;
     private State state = State.FINDING;
+    /** Null while the member's name is unresolved. */
+    private MemberAddresses.Choice place;
+    private long resolvedNs;
     private boolean isAttemptBegun;
     private boolean isTlsBegun;
     private long clusterId;
@@ -92,7 +100,8 @@ final class MemberConnection {
     private int memberId = -1;
     private int leaderId = -1;
     private long leaderTerm;
-    private boolean supportsUnorderedQueries;
+    /** The flags of CONNECTED. */
+    private int features;
     private int inFlightMax;
     private int requestBytesMax;
     private int frameBytesMax;
@@ -112,7 +121,6 @@ final class MemberConnection {
         final RefusedTargets refusals,
         final String target,
         final int flags,
-        final Listener listener,
         final long nowNs) {
         streams = new ConnectionStreams(network, settings, connectionId);
         writer = new MessageWriter(codec);
@@ -125,7 +133,6 @@ final class MemberConnection {
         this.target = target;
         this.flags = flags | ClientMessage.FLAG_PARTS | (streams.sharesSocket() ? ClientMessage.FLAG_SHARED_SOCKET : 0) |
             (settings.tls() == null ? 0 : ClientMessage.FLAG_TLS);
-        this.listener = listener;
         this.nowNs = nowNs;
         startNs = nowNs;
         stateSinceNs = nowNs;
@@ -151,7 +158,7 @@ final class MemberConnection {
             fail("'" + target + "' is not a valid member: write HOST:PORT" + Endpoints.ipv6Hint(target));
             return;
         }
-        final String place = settings.isSharedMemory() ? target : settings.addresses().resolve(target);
+        place = choosePlace();
         if (place == null) {
             explanation = "member " + target + " cannot be reached: its name is not known, or the name server is silent";
             return;
@@ -165,10 +172,21 @@ final class MemberConnection {
             }
         }
         try {
-            streams.request(place);
+            streams.request(place.address());
         } catch (final AeronException | IOException | IllegalArgumentException ex) {
             fail("member " + target + " cannot be reached: " + ex.getMessage());
         }
+    }
+
+    private MemberAddresses.Choice choosePlace() {
+        resolvedNs = nowNs;
+        return settings.isSharedMemory() ? new MemberAddresses.Choice(target, false) : view.addresses().choose(target);
+    }
+
+    /** Returns true if a lookup or a member's report has brought a better address since this attempt began. */
+    private boolean hasMoved() {
+        final MemberAddresses.Choice present = nowNs - resolvedNs > RESOLVE_NS ? choosePlace() : null;
+        return present != null && !present.address().equals(place.address());
     }
 
     /** Polls for messages, advances the handshake and enforces timeouts. Returns the amount of work done. */
@@ -235,6 +253,10 @@ final class MemberConnection {
             return 1;
         }
         if (!streams.isConnected()) {
+            if (hasMoved()) {
+                enterState(State.CLOSED);
+                return 1;
+            }
             if (nowNs - stateSinceNs > CONNECT_TIMEOUT_NS / 2 && nowNs - startNs < BUSY_MEMBER_NS && streams.isMemberBusy()) {
                 explanation = "member " + target + " is busy with unauthenticated connections: try again, or see its datagrams-refused counter";
                 stateSinceNs = nowNs;
@@ -263,7 +285,7 @@ final class MemberConnection {
 
     private int sendAnswer() {
         final byte[] answer = handshake.answer();
-        if (!send(ClientMessage.ANSWER, 0, new UnsafeBuffer(answer), 0, answer.length)) {
+        if (!send(ClientMessage.ANSWER, 0, 0, new UnsafeBuffer(answer), 0, answer.length)) {
             return 0;
         }
         enterState(State.ANSWERED);
@@ -281,7 +303,7 @@ final class MemberConnection {
             fail("member " + target + " has fallen silent");
             return 1;
         }
-        return nowNs - lastSentNs > HEARTBEAT_NS && send(ClientMessage.HEARTBEAT, 0, NO_BODY, 0, 0) ? 1 : 0;
+        return nowNs - lastSentNs > HEARTBEAT_NS && send(ClientMessage.HEARTBEAT, 0, 0, NO_BODY, 0, 0) ? 1 : 0;
     }
 
     private void enterState(final State newState) {
@@ -336,7 +358,9 @@ final class MemberConnection {
     }
 
     private void onDecoded() {
-        if (in.type != ClientMessage.PART) {
+        if (state == State.OPEN && in.subchannel() != 0) {
+            listener.onSubchannelMessage(in);
+        } else if (in.type != ClientMessage.PART) {
             onCompleteMessage();
         } else if (state != State.OPEN || !parts.isValidPart(in)) {
             fail("member " + target + " sent fragments that cannot be reassembled");
@@ -370,6 +394,40 @@ final class MemberConnection {
         }
     }
 
+    /** Adopts what the OPENED or CLOSED of a subchannel, which the listener is handling, says about the cluster. */
+    void onSubchannelNotice() {
+        leaderId = in.leaderId;
+        leaderTerm = in.term;
+        followNotice();
+    }
+
+    /** Adopts the member list of a CONNECTED, OPENED or CLOSED, and its leader unless it is a refusal. */
+    private void followNotice() {
+        if (!updateClusterView()) {
+            return;
+        }
+        if (in.type != ClientMessage.CLOSED) {
+            view.leader(in.leaderId);
+        } else if (in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING) {
+            view.leader(in.leaderId == in.memberId ? -1 : in.leaderId);
+        }
+    }
+
+    /**
+     * Checks who has answered the connection attempt, because addresses are reused. Returns false, and ends the attempt, if a reported address does
+     * not lead to its member.
+     */
+    private boolean checkIdentity() {
+        final boolean isOtherCluster = view.clusterId() != 0 && in.clusterId != view.clusterId();
+        if (isOtherCluster || view.isOtherMember(target, in.clusterId, in.memberId)) {
+            view.addresses().onFailed(target, place);
+            if (place.isReported()) {
+                fail(timeoutText());
+            }
+        }
+        return state != State.CLOSED;
+    }
+
     private void onChallenge() {
         if (!handshake.usesSecret()) {
             refuse("the cluster asks for a secret: give the client the one that its members have");
@@ -385,17 +443,18 @@ final class MemberConnection {
             refuse("member " + target + " failed to authenticate: it belongs to another cluster, or has no secret");
             return;
         }
+        if (!checkIdentity()) {
+            return;
+        }
         refusals.onNotRefused(refusalKey());
         frameBytesMax = writer.frameBytesMax(streams.publication());
         memberId = in.memberId;
         leaderId = in.leaderId;
         leaderTerm = in.term;
-        supportsUnorderedQueries = (in.flags & ClientMessage.FLAG_UNORDERED_QUERIES) != 0;
+        features = in.flags;
         inFlightMax = in.inFlightMax;
         requestBytesMax = in.requestBytesMax;
-        if (updateClusterView()) {
-            view.leader(in.leaderId);
-        }
+        followNotice();
         enterState(State.OPEN);
     }
 
@@ -403,35 +462,43 @@ final class MemberConnection {
     private boolean updateClusterView() {
         clusterId = in.clusterId;
         members = ConnectionBody.members(in.body);
-        return view.updateMembers(clusterId, members, in.term, in.leaderId >= 0 && in.leaderId == in.memberId);
+        if (!view.updateMembers(clusterId, members, in.term, in.leaderId >= 0 && in.leaderId == in.memberId)) {
+            return false;
+        }
+        ConnectionBody.addresses(in.body).forEach((id, address) -> view.addresses().onReported(members.getOrDefault(id, ""), address));
+        return true;
     }
 
     /** @param isTrusted true if the member list and leader in the message may be used. */
     private void onClosed(final boolean isTrusted) {
+        if (state != State.OPEN && !checkIdentity()) {
+            return;
+        }
         closeReason = in.status;
-        final boolean isRedirect = in.status == CloseReason.NOT_LEADER || in.status == CloseReason.STOPPING;
-        if (isTrusted && updateClusterView() && isRedirect) {
-            view.leader(in.leaderId == in.memberId ? -1 : in.leaderId);
+        if (isTrusted) {
+            followNotice();
         }
         fail(new String(ConnectionBody.prefix(in.body), StandardCharsets.UTF_8));
     }
 
     /** Sends a message to the member. Returns false if it was not sent; retry in a later cycle unless the connection has closed. */
-    boolean send(final int type, final long context, final DirectBuffer body, final int offset, final int length) {
+    boolean send(final int type, final int subchannel, final long context, final DirectBuffer body, final int offset, final int length) {
         out.reset(type, connectionId);
         out.clusterId = clusterId;
         out.context = context;
+        out.subchannel(subchannel);
         return offer(body, offset, length);
     }
 
+    /** Sends the OPEN or CLOSED of a subchannel. Returns false if it was not sent. */
+    boolean sendControl(final int type, final int subchannel, final int openFlags) {
+        out.reset(type, connectionId);
+        out.subchannel(subchannel);
+        out.flags = openFlags;
+        return offer(NO_BODY, 0, 0);
+    }
+
     private boolean offer(final DirectBuffer body, final int offset, final int length) {
-        if (length > messageBytesMax()) {
-            // Aeron would throw on a message this long. Oversized commands and queries are refused before they get here.
-            closeReason = CloseReason.VIOLATION;
-            fail("the request to member " + target + " has " + length + " bytes, and " + messageBytesMax() +
-                " is the limit of this connection: send a smaller request, or raise bufferLength");
-            return false;
-        }
         final long result = writer.offer(streams.publication(), out, body, offset, length);
         if (result > 0) {
             lastSentNs = nowNs;
@@ -454,7 +521,13 @@ final class MemberConnection {
         fail(why);
     }
 
-    private void fail(final String why) {
+    void fail(final String why) {
+        final boolean isNotFound = closeReason == CloseReason.TIMED_OUT || CloseReason.isFinal(closeReason);
+        if (isAttemptBegun && state != State.OPEN && isNotFound) {
+            view.addresses().onFailed(target, place);
+            // A refusal at a reported address may be a stranger's, so it is not final.
+            closeReason = place != null && place.isReported() ? CloseReason.TIMED_OUT : closeReason;
+        }
         final boolean isFullAfterHandshake = closeReason == CloseReason.FULL && isTlsBegun && state == State.GREETED;
         if (isAttemptBegun && (closeReason == CloseReason.NOT_AUTHENTICATED || isFullAfterHandshake)) {
             refusals.onRefused(refusalKey(), new RefusedTargets.Refusal(closeReason, why), nowNs);
@@ -568,12 +641,17 @@ final class MemberConnection {
         return streams.pathFault(startNs - RECENT_NS);
     }
 
-    boolean supportsUnorderedQueries() {
-        return supportsUnorderedQueries;
+    /** Returns true if both open connections lead to the same address. */
+    boolean hasSameAddress(final MemberConnection other) {
+        return place.address().equals(other.place.address());
     }
 
-    /** Returns true if the {@link #explanation} names a problem to fix, and not just a timeout or a redirect. */
-    boolean hasSpecificCause() {
-        return isPathFaulty || closeReason == CloseReason.FULL || closeReason == CloseReason.VIOLATION || CloseReason.isFinal(closeReason);
+    /** Returns true if the member has set this flag in its CONNECTED. */
+    boolean supports(final int feature) {
+        return (features & feature) != 0;
+    }
+
+    boolean isPathFaulty() {
+        return isPathFaulty;
     }
 }

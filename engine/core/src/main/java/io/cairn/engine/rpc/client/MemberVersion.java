@@ -149,7 +149,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     }
 
     @Override
-    public byte[] request(final MemberConnection connection, final long nowNs) {
+    public byte[] request(final Subchannel connection, final long nowNs) {
         lastRequestNs = nowNs;
         if (isEnded) {
             return null;

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Serves all of a client's watches that read from one member, over two connections. Watches that are up to date share one long poll. The others take
- * turns on the second connection, where watches at nearby indexes also share a request. So a slow or lagging watch never delays an up-to-date one,
+ * Serves all of a client's watches that read from one member, over two subchannels. Watches that are up to date share one long poll. The others take
+ * turns on the second subchannel, where watches at nearby indexes also share a request. So a slow or lagging watch never delays an up-to-date one,
  * and the member reads each new entry once per client. Owned by the client's network thread.
  *
  * <p>A watch that has just caught up is not part of the outstanding long poll. Until the next one starts, it uses short polls on the second
- * connection.
+ * subchannel.
  */
 final class MemberWatches {
     private static final int TAIL_WAIT_MS = 500;
@@ -104,7 +104,7 @@ final class MemberWatches {
     }
 
     /** Binds new watches to the member's history, and moves away those that must not read from this member. */
-    private void checkHistory(final MemberConnection connection, final long nowNs) {
+    private void checkHistory(final Subchannel connection, final long nowNs) {
         final long historyId = connection.historyId();
         keyedHistoryId = keyedHistoryId == historyId ? historyId : 0;
         for (final ChangeFeed feed : watches.feedsOf(this)) {
@@ -128,7 +128,7 @@ final class MemberWatches {
         return new Refusal(Cause.REFUSED, reason);
     }
 
-    /** The current request on one of the two connections, from the time it is queued until its reply is delivered. */
+    /** The current request on one of the two subchannels, from the time it is queued until its reply is delivered. */
     private final class Request implements SharedChannel.Caller {
         private final SharedChannel.Purpose purpose;
         /** The watches that share the request, or null between requests. */
@@ -155,7 +155,7 @@ final class MemberWatches {
         }
 
         @Override
-        public byte[] request(final MemberConnection connection, final long nowNs) {
+        public byte[] request(final Subchannel connection, final long nowNs) {
             checkHistory(connection, nowNs);
             group = activeFeeds();
             if (group.isEmpty() || group.size() > 1 && !group.stream().allMatch(MemberWatches.this::mayShare)) {

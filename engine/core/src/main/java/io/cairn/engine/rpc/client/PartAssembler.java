@@ -5,7 +5,7 @@ import io.cairn.wal.io.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Reassembles a reply that was too long for one message. Parts arrive in order, and the parts of two replies are never interleaved. Owned by the
+ * Reassembles a reply that was too long for one message. Parts arrive in order, and those of one subchannel are never interleaved. Owned by the
  * client's network thread.
  */
 final class PartAssembler {

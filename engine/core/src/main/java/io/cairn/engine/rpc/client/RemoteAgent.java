@@ -50,7 +50,7 @@ public final class RemoteAgent implements Agent {
 
     private final RemoteSettings settings;
     private final RemoteSettings shortTermSettings;
-    /** The settings for new connections. Their term buffers stay short until a request needs longer ones. */
+    /** The settings for connections that are not shared. Their term buffers stay short until a request needs longer ones. */
     private RemoteSettings connectionSettings;
     private final ErrorHandler errorHandler;
     private final NanoClock clock;
@@ -61,6 +61,7 @@ public final class RemoteAgent implements Agent {
     private final List<RemoteLink> links = new ArrayList<>();
     private final List<ClientTask> tasks = new ArrayList<>();
     private final AeronNetwork network;
+    private final ConnectionPool pool;
     private final Standbys standbys;
     private final ClusterSurvey survey;
     private final SharedChannels channels;
@@ -85,8 +86,10 @@ public final class RemoteAgent implements Agent {
         final ErrorHandler errorHandler,
         final NanoClock clock) {
         this.settings = settings;
-        shortTermSettings = settings.withTermLength(Math.min(settings.termLength(), TransportChannels.CLIENT_TERM_LENGTH));
-        connectionSettings = settings.tls() == null ? shortTermSettings : settings;
+        // With TLS, the term length only limits the length of a message.
+        shortTermSettings =
+            settings.tls() == null ? settings.withTermLength(Math.min(settings.termLength(), TransportChannels.CLIENT_TERM_LENGTH)) : settings;
+        connectionSettings = shortTermSettings;
         this.errorHandler = errorHandler;
         this.clock = clock;
         view = new ClusterView(settings);
@@ -94,6 +97,7 @@ public final class RemoteAgent implements Agent {
         network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, AdmissionControl.ofClient(settings.authenticator()), errorHandler);
         aeron = network.current();
         lastWorkNs = clock.nanoTime();
+        pool = new ConnectionPool(this::newConnection, view);
         standbys = new Standbys(this, view, lastWorkNs);
         survey = new ClusterSurvey(this, view, lastWorkNs);
         channels = new SharedChannels(this);
@@ -147,6 +151,8 @@ public final class RemoteAgent implements Agent {
             work++;
         }
         final long nowNs = clock.nanoTime();
+        // Short requests go first, because the stores may fill all the room that a shared connection has gained since the last cycle.
+        work += pool.doWork(nowNs) + channels.flush();
         work += survey.doWork(nowNs) + runStandbys(nowNs);
         for (int i = 0; i < links.size(); i++) {
             work += links.get(i).doWork(nowNs);
@@ -193,15 +199,31 @@ public final class RemoteAgent implements Agent {
             for (final ClientTask conversation : tasks) {
                 conversation.onNetworkLost();
             }
+            pool.close();
             aeron = network.current();
         }
         return work;
     }
 
-    /** Starts a connection to a member. A standby connection always has short term buffers. Returns null while there is no network. */
-    MemberConnection connect(final String target, final int flags, final MemberConnection.Listener listener, final long nowNs) {
-        final RemoteSettings chosen = flags == ClientMessage.FLAG_STANDBY ? shortTermSettings : connectionSettings;
-        return aeron == null ? null : new MemberConnection(network, chosen, codec, view, refusals, target, flags, listener, nowNs);
+    /** Starts a subchannel to a member, on the shared connection or on one of its own. Returns null while there is no network. */
+    Subchannel connect(final String target, final int flags, final boolean isShared, final MemberConnection.Listener listener, final long nowNs) {
+        if (aeron == null) {
+            return null;
+        }
+        final Subchannel subchannel = new Subchannel(target, flags, listener);
+        if (isShared) {
+            pool.share(subchannel, nowNs);
+        } else {
+            pool.connectAlone(subchannel, nowNs);
+        }
+        // The next cycle sends the OPEN.
+        signal();
+        return subchannel;
+    }
+
+    private MemberConnection newConnection(final String target, final int flags, final boolean isShared, final long nowNs) {
+        final boolean isShort = isShared || flags == ClientMessage.FLAG_STANDBY;
+        return new MemberConnection(network, isShort ? shortTermSettings : connectionSettings, codec, view, refusals, target, flags, nowNs);
     }
 
     /**
@@ -242,7 +264,7 @@ public final class RemoteAgent implements Agent {
     }
 
     /** Remembers a permanent refusal, so that {@link #refusal} can report it. */
-    void onRefused(final MemberConnection connection) {
+    void onRefused(final Subchannel connection) {
         if (CloseReason.isFinal(connection.closeReason())) {
             refusal = connection.explanation();
         }
@@ -290,14 +312,15 @@ public final class RemoteAgent implements Agent {
      * @param driver what the client runs before it reads replies: this agent in invoker mode, otherwise a no-op.
      * @param isInvoker true if the application polls this agent.
      */
-    public ClientLink newLink(final Runnable driver, final boolean isInvoker) {
-        final RemoteLink link = new RemoteLink(this, settings, new LeaderSearch(this, view, standbys, settings), new SendDelay(isInvoker));
+    public ClientLink newLink(final LinkKind kind, final Runnable driver, final boolean isInvoker) {
+        final RemoteSettings sizes = kind == LinkKind.URGENT ? settings.withSmallBuffers() : settings;
+        final RemoteLink link = new RemoteLink(this, sizes, new LeaderSearch(this, view, standbys, settings, kind), new SendDelay(isInvoker));
         submit(() -> {
             survey.enable();
-            links.add(link);
+            links.add(kind == LinkKind.URGENT ? 0 : links.size(), link);
         });
         return new ClientLink(
-            link.ingress(), link.channel(), settings.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));
+            link.ingress(), link.channel(), sizes.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));
     }
 
     /**
@@ -408,6 +431,7 @@ public final class RemoteAgent implements Agent {
                 tasks.remove(tasks.size() - 1).close();
             }
             channels.close();
+            pool.close();
             runNetwork();
             network.close();
         } finally {

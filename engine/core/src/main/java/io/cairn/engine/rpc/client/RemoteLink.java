@@ -67,7 +67,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private final ClientChannel channel;
     private final RequestStore store;
     private final UnsafeBuffer keepAlive = new UnsafeBuffer(BufferUtil.allocateDirectAligned(RequestEntry.alignedLength(Long.BYTES), 64));
-    private MemberConnection connection;
+    private Subchannel connection;
     private boolean isConnected;
     private boolean isRedirecting;
     private long nextToSend;
@@ -307,6 +307,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     /** Reconnects with longer term buffers, once all requests on the current connection are answered. */
     private void reconnectWithLongerTerms() {
         agent.useFullTermLength();
+        search.stopSharing();
         if (outstanding == 0) {
             disconnect();
         }

@@ -38,6 +38,16 @@ public record RemoteSettings(
     int mtuLength,
     ReadFrom readFrom,
     HostAddresses addresses) {
+    private static final int SMALL_BUFFER_LENGTH = 1 << 20;
+    private static final int SMALL_IN_FLIGHT_MAX = 1_024;
+
+    /** Returns a copy of these settings for a link with short requests and replies. */
+    RemoteSettings withSmallBuffers() {
+        return new RemoteSettings(
+            targets, isSharedMemory, clusterId, authenticator, tls, timeoutNs, livenessNs, Math.min(inFlightMax, SMALL_IN_FLIGHT_MAX),
+            Math.min(bufferLength, SMALL_BUFFER_LENGTH), termLength, mtuLength, readFrom, addresses);
+    }
+
     /** Returns a copy of these settings with another term buffer length. */
     RemoteSettings withTermLength(final int length) {
         return new RemoteSettings(

@@ -9,14 +9,14 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection to one member that several callers share, one request at a time. It needs no correlation ids in replies, so it works with members of
+ * A subchannel to one member that several callers share, one request at a time. It needs no correlation ids in replies, so it works with members of
  * every release. It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
  */
 final class SharedChannel {
     /** How long an unused connection stays open. This is longer than the keep-alive interval of an open iterator. */
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(15);
 
-    /** Each purpose has its own connection, so that a long poll does not delay other requests. */
+    /** Each purpose has its own subchannel, so that a long poll does not delay other requests. */
     enum Purpose {
         /** Long polls for the watches that are up to date. */
         TAIL,
@@ -32,7 +32,7 @@ final class SharedChannel {
      */
     interface Caller {
         /** Returns the request to send now that it is this caller's turn on an open connection, or null to skip the turn. */
-        byte[] request(MemberConnection connection, long nowNs);
+        byte[] request(Subchannel connection, long nowNs);
 
         long replyTimeoutNs();
 
@@ -62,7 +62,7 @@ final class SharedChannel {
         survey = agent.survey();
         this.target = target;
         this.purpose = purpose;
-        channel = new AdminChannel(agent, target, ClientMessage.TO_ENGINE);
+        channel = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, true);
     }
 
     boolean isFor(final String member, final Purpose use) {
@@ -116,17 +116,23 @@ final class SharedChannel {
                 wasOpen = false;
             }
         }
-        if (unsent != null && channel.send(unsent)) {
-            unsent = null;
+        return work + flush();
+    }
+
+    /** Sends the current request unless it has been sent. Returns the amount of work done. */
+    int flush() {
+        if (unsent == null || !channel.send(unsent)) {
+            return 0;
         }
-        return work;
+        unsent = null;
+        return 1;
     }
 
     /**
      * Returns true if the connection should be replaced. Only a new connection reveals that the member has since joined a cluster, or triggers
      * another survey if it belongs to a different one.
      */
-    private boolean isOutdated(final MemberConnection connection, final long nowNs) {
+    private boolean isOutdated(final Subchannel connection, final long nowNs) {
         return connection.historyId() == 0 || !survey.isOwnCluster(connection) && !survey.isPending(nowNs);
     }
 

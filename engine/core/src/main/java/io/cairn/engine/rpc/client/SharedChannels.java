@@ -3,7 +3,7 @@ package io.cairn.engine.rpc.client;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The connections that a client's watches and iterators share: at most one for each member and purpose. Owned by the client's network thread. */
+/** The subchannels that a client's watches and iterators share: at most one for each member and purpose. Owned by the client's network thread. */
 final class SharedChannels {
     private final RemoteAgent agent;
     private final List<SharedChannel> channels = new ArrayList<>();
@@ -31,6 +31,15 @@ final class SharedChannels {
             if (channels.get(i).isIdle(nowNs)) {
                 channels.remove(i).close();
             }
+        }
+        return work;
+    }
+
+    /** Sends the requests that were back pressured. Returns the amount of work done. */
+    int flush() {
+        int work = 0;
+        for (int i = 0; i < channels.size(); i++) {
+            work += channels.get(i).flush();
         }
         return work;
     }

@@ -23,7 +23,7 @@ final class Standbys implements MemberConnection.Listener {
 
     private final RemoteAgent agent;
     private final ClusterView view;
-    private final MemberConnection[] connections = new MemberConnection[Long.SIZE];
+    private final Subchannel[] connections = new Subchannel[Long.SIZE];
     private final long[] retryAtNs = new long[Long.SIZE];
     private final long[] retryNs = new long[Long.SIZE];
     /** Bit set of the members that have a standby connection, open or not. */
@@ -52,7 +52,7 @@ final class Standbys implements MemberConnection.Listener {
             } else if (connections[id] != null) {
                 work += poll(id, nowNs);
             } else if (nowNs - retryAtNs[id] >= 0 && Long.bitCount(connectedMembers) < CONNECTIONS_MAX) {
-                connections[id] = agent.connect(view.targetOf(id), ClientMessage.FLAG_STANDBY, this, nowNs);
+                connections[id] = agent.connect(view.targetOf(id), ClientMessage.FLAG_STANDBY, true, this, nowNs);
                 connectedMembers |= connections[id] == null ? 0 : 1L << id;
             }
         }
@@ -60,7 +60,7 @@ final class Standbys implements MemberConnection.Listener {
     }
 
     private int poll(final int id, final long nowNs) {
-        final MemberConnection connection = connections[id];
+        final Subchannel connection = connections[id];
         final int work = connection.doWork(nowNs);
         if (connection.isOpen()) {
             retryNs[id] = 0;
@@ -77,10 +77,10 @@ final class Standbys implements MemberConnection.Listener {
      * Returns the connection that reports the leader of the highest term above the given one, or null if there is none. Only members of the given
      * history count, because terms of different histories are not comparable.
      */
-    MemberConnection newerLeader(final long historyId, final long term) {
-        MemberConnection newest = null;
+    Subchannel newerLeader(final long historyId, final long term) {
+        Subchannel newest = null;
         for (long rest = connectedMembers; rest != 0; rest &= rest - 1) {
-            final MemberConnection connection = connections[Long.numberOfTrailingZeros(rest)];
+            final Subchannel connection = connections[Long.numberOfTrailingZeros(rest)];
             if (connection.isOpen() && connection.historyId() == historyId && connection.leaderId() >= 0 &&
                 connection.leaderTerm() > (newest == null ? term : newest.leaderTerm())) {
                 newest = connection;
@@ -90,7 +90,7 @@ final class Standbys implements MemberConnection.Listener {
     }
 
     /** Hands the open connection to the member over to the caller. Returns null if there is none. */
-    MemberConnection take(final int id) {
+    Subchannel take(final int id) {
         return isOpen(id) ? remove(id) : null;
     }
 
@@ -107,8 +107,8 @@ final class Standbys implements MemberConnection.Listener {
         return (connectedMembers & ClusterView.maskOf(id)) != 0 && connections[id].isOpen();
     }
 
-    private MemberConnection remove(final int id) {
-        final MemberConnection connection = connections[id];
+    private Subchannel remove(final int id) {
+        final Subchannel connection = connections[id];
         connections[id] = null;
         connectedMembers &= ~(1L << id);
         return connection;

@@ -92,7 +92,7 @@ public final class ClientCodec {
         message.totalLength = isPart ? decoder.requestBytesMax() : 0;
         message.flags = decoder.flags();
         message.body.wrap(buffer, bodyOffset, offset + length - bodyOffset);
-        if (message.type < ClientMessage.CONNECT || message.type > ClientMessage.PART) {
+        if (message.type < ClientMessage.CONNECT || message.type > ClientMessage.OPENED) {
             malformedCount++;
             return false;
         }

@@ -21,12 +21,17 @@ import org.agrona.concurrent.UnsafeBuffer;
  * <p>With a shared secret, the messages from ANSWER on use {@link AuthenticatedCodec} if both ends support it. With {@link #FLAG_TLS}, a TLS
  * handshake replaces CHALLENGE and ANSWER.
  *
+ * <p>A member that reports {@link #FLAG_SUBCHANNELS} lets one connection serve several users. Each opens a <i>subchannel</i> with OPEN, which is
+ * answered by OPENED or CLOSED. A subchannel behaves like a connection that was made with the same flags: it has its own order and in-flight limit,
+ * and a redirect or a denial closes it alone. Subchannel 0 is the connection itself.
+ *
  * <p>The bodies are:
  * <ul>
  * <li>CONNECT, CHALLENGE and ANSWER: bytes from the {@code Authenticator}.
  * <li>CONNECTED: {@code u16 length, proof, members}, with the members as {@code id=HOST:PORT,…}.
+ * <li>OPENED: {@code u16 0, members}.
  * <li>CLOSED: {@code u16 length, reason, members}.
- * <li>HEARTBEAT: empty, or {@code u16 0, members} after the member's configuration has changed. Older clients ignore it.
+ * <li>HEARTBEAT: empty, or {@code u16 0, members} after the member's list has changed. Older clients ignore it.
  * <li>REQUESTS and REPLIES: a sequence of {@link RequestEntry} or {@link ReplyEntry}.
  * <li>PART: a piece of a longer body.
  * <li>ADMIN and ADMIN_REPLY: the application's own bytes, or a message for the engine. A digest request is {@code u8 all}, and its reply is {@code u8
@@ -56,6 +61,15 @@ public final class ClientMessage {
     public static final int ADMIN_REPLY = 10;
     /** A piece of a REPLIES or ADMIN_REPLY body that is too long for one message. Sent only to clients that set {@link #FLAG_PARTS}. */
     public static final int PART = 11;
+    /** The client requests a subchannel, with the flags of a CONNECT. */
+    public static final int OPEN = 12;
+    /** The member has accepted a subchannel. */
+    public static final int OPENED = 13;
+
+    /** The most subchannels of a connection, not counting subchannel 0. */
+    public static final int SUBCHANNELS_MAX = 16;
+    /** The most subchannels of a connection without {@link #FLAG_ANY_MEMBER}. Each of those takes a reply ring. */
+    public static final int REQUEST_SUBCHANNELS_MAX = 2;
 
     /** The {@link #context} of an administrative request for the application's admin handler. */
     public static final long TO_APPLICATION = 1;
@@ -78,8 +92,12 @@ public final class ClientMessage {
     public static final int FLAG_STANDBY = 64;
     /** In CONNECT: a TLS handshake follows. All further messages travel inside the session, beginning with a second CONNECT with the same flags. */
     public static final int FLAG_TLS = 128;
+    /** In CONNECTED: the member accepts {@link #OPEN}. */
+    public static final int FLAG_SUBCHANNELS = 1;
+    /** In OPEN: the replies are short, so a small reply ring is enough. */
+    public static final int FLAG_SHORT_REPLIES = 16;
 
-    /** The message type, from {@link #CONNECT} to {@link #PART}. */
+    /** The message type, from {@link #CONNECT} to {@link #OPENED}. */
     public int type;
     /** The cluster id, or 0 from a client that accepts any cluster. */
     public long clusterId;
@@ -130,6 +148,15 @@ public final class ClientMessage {
         totalLength = 0;
         flags = 0;
         return this;
+    }
+
+    /** Returns the subchannel's id, which the client chooses. It shares a field with {@link #inFlightMax}, which only CONNECTED has. */
+    public int subchannel() {
+        return type == CONNECTED ? 0 : inFlightMax;
+    }
+
+    public void subchannel(final int id) {
+        inFlightMax = id;
     }
 
     /** No message type has both {@link #context} and {@link #term}, so they share a field on the wire. */

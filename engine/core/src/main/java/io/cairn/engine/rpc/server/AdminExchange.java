@@ -7,19 +7,25 @@ import java.util.Queue;
 /** An administrative request in progress, and its reply. */
 final class AdminExchange implements AdminHandler.Answer {
     private final ClientConnection client;
+    private final ServedSubchannel subchannel;
     private final long context;
     private final Queue<AdminExchange> answered;
     /** Written once, by any thread, before the exchange is queued for the gateway. */
     private byte[] answer;
 
-    AdminExchange(final ClientConnection client, final long context, final Queue<AdminExchange> answered) {
+    AdminExchange(final ClientConnection client, final ServedSubchannel subchannel, final long context, final Queue<AdminExchange> answered) {
         this.answered = answered;
         this.client = client;
+        this.subchannel = subchannel;
         this.context = context;
     }
 
     ClientConnection client() {
         return client;
+    }
+
+    ServedSubchannel subchannel() {
+        return subchannel;
     }
 
     long context() {

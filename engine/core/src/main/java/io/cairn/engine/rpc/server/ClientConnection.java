@@ -2,10 +2,8 @@ package io.cairn.engine.rpc.server;
 
 import io.aeron.ExclusivePublication;
 import io.aeron.Image;
-import io.cairn.engine.client.EngineException;
 import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.pipeline.link.RequestSource;
-import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
@@ -14,11 +12,13 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The life cycle of one remote client's connection, on the member's side. Owned by the Sequencer thread.
@@ -40,12 +40,7 @@ final class ClientConnection {
 
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long CLOSING_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final long REDIRECTING_NS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int ADMIN_MAX = 16;
-    private static final int TEXT_BYTES_MAX = 512;
-    private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
-    private static final String NOT_IN_CLUSTER = " is not in the cluster, so its data is out of date: read from another member";
     private static final String WRONG_SECRET = "the secret of the client is not the secret of the cluster";
 
     private final GatewaySettings settings;
@@ -55,23 +50,21 @@ final class ClientConnection {
     private final ClientTls tls;
     private final ReplyPublisher publisher;
     private final ReplyRingAllocator allocator;
-    private final Deque<AdminExchange> adminAnswers = new ArrayDeque<>();
+    private final ClusterNotices notices;
+    /** Subchannel 0, which has the flags of CONNECT. Closing it closes the connection. */
+    private final ServedSubchannel main;
+    private final List<ServedSubchannel> subchannels = new ArrayList<>();
     private final long startNs;
     private State state = State.AWAITING_PUBLICATION;
+    /** The latest allocation of a reply ring. The next one waits for it, so that a client cannot fill the allocator's queue. */
     private CompletableFuture<ReplyBatcher> allocation;
-    /** Null until the reply ring is allocated, and always null on an administrative connection. */
-    private ReplyBatcher replies;
+    /** The administrative requests that their handlers have not answered yet, including those of closed subchannels. */
     private int adminInFlight;
-    private boolean isStandby;
-    private boolean isRedirecting;
-    private int sentLeaderId;
-    private long sentTerm;
-    private ClusterConfiguration sentConfiguration;
     private String identity;
     private int closeReason;
     private String explanation = "";
     private boolean isClosedSent;
-    /** When the connection started redirecting or closing. */
+    /** When the connection started closing. */
     private long closingSinceNs;
     private long lastReceivedNs;
     /** For a partly processed message that will be redelivered: its position in the stream, and how many bytes were processed. */
@@ -92,7 +85,8 @@ final class ClientConnection {
         this.tls = tls;
         this.publisher = publisher;
         this.allocator = allocator;
-        isStandby = request.has(ClientMessage.FLAG_STANDBY);
+        notices = new ClusterNotices(settings, publisher);
+        main = new ServedSubchannel(0, request.flags(), settings.memberId(), publisher);
         startNs = nowNs;
         lastReceivedNs = nowNs;
     }
@@ -113,7 +107,7 @@ final class ClientConnection {
         return settings.isSharedMemory() ? Long.toHexString(request.connectionId()) : request.image().sourceIdentity();
     }
 
-    /** Returns true if the connection carries watches, iterators or administrative requests instead of commands. */
+    /** Returns true if the connection was made for subchannels, watches, iterators or administrative requests. */
     boolean isAuxiliary() {
         return request.has(ClientMessage.FLAG_ANY_MEMBER);
     }
@@ -153,22 +147,36 @@ final class ClientConnection {
         return identity;
     }
 
-    boolean acceptsRequests() {
-        return state == State.OPEN && replies != null;
+    boolean isOpen() {
+        return state == State.OPEN;
     }
 
-    boolean isAdministrative() {
-        return state == State.OPEN && request.has(ClientMessage.FLAG_ANY_MEMBER);
+    /** Returns the subchannel with this id, or null if there is none. */
+    ServedSubchannel subchannel(final int id) {
+        for (int i = 0; i < subchannels.size(); i++) {
+            if (subchannels.get(i).id() == id) {
+                return subchannels.get(i);
+            }
+        }
+        return id == 0 ? main : null;
     }
 
-    /** Returns true if the client may send only queries. */
-    boolean isReader() {
-        return request.has(ClientMessage.FLAG_READER | ClientMessage.FLAG_LOCAL);
+    /** Starts opening a subchannel. Returns false if its id is in use, or the client has too many. */
+    boolean openSubchannel(final int id, final int flags) {
+        final ServedSubchannel added = new ServedSubchannel(id, flags, settings.memberId(), publisher);
+        final long rings = Stream.concat(Stream.of(main, added), subchannels.stream()).filter(each -> !each.isAdministrative()).count();
+        final boolean hasRoom = subchannels.size() < ClientMessage.SUBCHANNELS_MAX && rings <= ClientMessage.REQUEST_SUBCHANNELS_MAX;
+        return hasRoom && subchannel(id) == null && subchannels.add(added);
     }
 
-    /** Returns true if the client reads this member's applied state, which may be stale. */
-    boolean isLocal() {
-        return request.has(ClientMessage.FLAG_LOCAL);
+    /** Handles the client's CLOSED. The member may have closed the same subchannel meanwhile. */
+    void onClosedByClient(final int id) {
+        final ServedSubchannel closed = subchannel(id);
+        if (closed == main) {
+            disconnect();
+        } else if (subchannels.remove(closed)) {
+            closed.release(allocator);
+        }
     }
 
     /** Returns true if every further message from the client must have a MAC. */
@@ -208,15 +216,15 @@ final class ClientConnection {
     }
 
     /**
-     * Checks the client's role for an administrative request. Such a request has no status code for a denial, so a denial closes the connection and
+     * Checks the client's role for an administrative request. Such a request has no status code for a denial, so a denial closes the subchannel and
      * returns false.
      */
-    boolean permitsAdmin(final ClientMessage message, final long nowNs) {
+    boolean permitsAdmin(final ServedSubchannel subchannel, final ClientMessage message) {
         final Operation operation = tls == null ? null : Operation.ofAdmin(message.context, message.body);
         if (operation == null || tls.permits(operation)) {
             return true;
         }
-        close(CloseReason.PERMISSION_DENIED, tls.denial(operation), nowNs);
+        subchannel.close(CloseReason.PERMISSION_DENIED, tls.denial(operation));
         return false;
     }
 
@@ -234,33 +242,8 @@ final class ClientConnection {
         }
     }
 
-    int clientId() {
-        return replies.channel().id();
-    }
-
-    int inFlight() {
-        return replies.inFlight();
-    }
-
-    void onRequestAccepted() {
-        replies.onRequestAccepted();
-        isStandby = false;
-    }
-
     void onReceived(final long nowNs) {
         lastReceivedNs = nowNs;
-    }
-
-    /** Starts redirecting the client. Once a request is refused with NOT_LEADER, all later ones are too, so that none can overtake an earlier one. */
-    void redirect(final long nowNs) {
-        if (!isRedirecting) {
-            isRedirecting = true;
-            closingSinceNs = nowNs;
-        }
-    }
-
-    boolean isRedirecting() {
-        return isRedirecting;
     }
 
     /** Returns how many bytes of the message at this position were processed in an earlier delivery. */
@@ -304,16 +287,23 @@ final class ClientConnection {
     }
 
     /** Registers an administrative request. Returns null if the client already has too many outstanding. */
-    AdminExchange newExchange(final long context, final Queue<AdminExchange> answered) {
-        if (adminInFlight >= ADMIN_MAX) {
+    AdminExchange newExchange(final ServedSubchannel subchannel, final long context, final Queue<AdminExchange> answered) {
+        int outstanding = adminInFlight + main.unsentAdminAnswers();
+        for (int i = 0; i < subchannels.size(); i++) {
+            outstanding += subchannels.get(i).unsentAdminAnswers();
+        }
+        if (outstanding >= ADMIN_MAX) {
             return null;
         }
         adminInFlight++;
-        return new AdminExchange(this, context, answered);
+        return new AdminExchange(this, subchannel, context, answered);
     }
 
     void onAdminAnswered(final AdminExchange exchange) {
-        adminAnswers.add(exchange);
+        adminInFlight--;
+        if (exchange.subchannel().isOpen()) {
+            exchange.subchannel().onAdminAnswered(exchange);
+        }
     }
 
     /** Enforces timeouts and advances the connection's state. Returns the amount of work done. */
@@ -361,7 +351,7 @@ final class ClientConnection {
     }
 
     private int challenge(final long nowNs) {
-        publisher.begin(ClientMessage.CHALLENGE);
+        main.sender().begin(ClientMessage.CHALLENGE);
         if (!send(handshake.challenge(), nowNs)) {
             return 0;
         }
@@ -370,119 +360,106 @@ final class ClientConnection {
     }
 
     private int admit(final RequestSource.Sink sink, final long nowNs) {
-        final boolean isAnyMember = request.has(ClientMessage.FLAG_ANY_MEMBER);
-        if (!isAnyMember && !sink.acceptsCommands() && (isReader() ? !isLocal() && sink.leaderId() < 0 : !isStandby)) {
-            close(CloseReason.NOT_LEADER, "member " + settings.memberId() + (isReader() ? " knows no leader" : " does not lead"), nowNs);
-            return 1;
+        if (main.admit(sink)) {
+            publisher.open(ReplyPublisher.Purpose.REPLIES);
+            publisher.poll();
+            if (publisher.isConnected() && allocate(main)) {
+                state = State.CONNECTING;
+            }
         }
-        if (!isAnyMember && isLocal() && sink.isRemoved()) {
-            close(CloseReason.NOT_LEADER, "member " + settings.memberId() + NOT_IN_CLUSTER, nowNs);
-            return 1;
+        if (main.isClosed()) {
+            close(main.closeReason(), main.explanation(), nowNs);
         }
-        publisher.open(ReplyPublisher.Purpose.REPLIES);
-        publisher.poll();
-        if (!publisher.isConnected()) {
-            return 0;
-        }
-        if (isAnyMember) {
-            state = State.CONNECTING;
-        } else if (allocation == null) {
-            allocation = allocator.allocate(publisher);
-        } else if (!allocation.isDone()) {
-            return 0;
-        } else if (allocation.isCompletedExceptionally()) {
-            close(CloseReason.FULL, allocation.handle((batcher, failure) -> explain(failure.getCause())).join(), nowNs);
-        } else {
-            replies = allocation.join();
-            state = State.CONNECTING;
-        }
-        return 1;
+        return state == State.ADMITTED ? 0 : 1;
     }
 
-    private String explain(final Throwable failure) {
-        return failure instanceof EngineException ? "all clients of this member are in use: close one first" :
-            "member " + settings.memberId() + " has no memory for one more client (" + failure +
-                "): close one, or give the member more, or smaller reply rings (reply.ring.size)";
+    /** Returns true once the subchannel has the memory that it needs. */
+    private boolean allocate(final ServedSubchannel subchannel) {
+        if (subchannel.needsAllocation() && (allocation == null || allocation.isDone())) {
+            allocation = subchannel.allocate(allocator);
+        }
+        return subchannel.pollAllocation();
     }
 
     private int connect(final RequestSource.Sink sink, final long nowNs) {
-        final ClientMessage connected = publisher.begin(ClientMessage.CONNECTED);
-        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES;
+        final ClientMessage connected = main.sender().begin(ClientMessage.CONNECTED);
+        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES | ClientMessage.FLAG_SUBCHANNELS;
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.requestBytesMax = settings.requestBytesMax();
-        if (!sendWithMembers(connected, handshake.proof(), sink, nowNs)) {
+        if (!notices.sendWithMembers(main.sender(), connected, handshake.proof(), sink, nowNs)) {
             return 0;
         }
         state = State.OPEN;
+        main.onOpened();
         return 1;
     }
 
     private int serve(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
-        int work = sendAdminAnswers(nowNs) + sendReplies(nowNs);
-        if (replies != null && (isReader() ? isLocal() && sink.isRemoved() : !isStandby && !sink.acceptsCommands())) {
-            redirect(nowNs);
+        int work = serveSubchannels(sink, stopping, nowNs);
+        if (main.isOpen()) {
+            work += main.serve(sink, stopping && subchannels.isEmpty(), nowNs);
         }
         if (publisher.blockedNs(nowNs) > settings.timeoutNs() / 2) {
             disconnect();
             return 1;
         }
-        final boolean isFlushed = replies == null || !replies.hasUnsentReplies();
-        final boolean isQuiet = isFlushed && (replies == null || replies.inFlight() == 0);
-        final boolean isDrained = isQuiet || isFlushed && nowNs - closingSinceNs > REDIRECTING_NS;
-        if (stopping && isQuiet && adminAnswers.isEmpty()) {
-            close(CloseReason.STOPPING, "member " + settings.memberId() + " stops", nowNs);
-        } else if (isRedirecting && isDrained) {
-            final String why = isLocal() ? NOT_IN_CLUSTER : isReader() ? " knows no leader any more" : " does not lead any more";
-            close(CloseReason.NOT_LEADER, "member " + settings.memberId() + why, nowNs);
-        } else if (sentConfiguration != sink.configuration() && publisher.blockedNs(nowNs) == 0) {
-            work += sendWithMembers(publisher.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;
-        } else if (nowNs - publisher.lastSentNs() > HEARTBEAT_NS || sentLeaderId != leaderId(sink) || sentTerm != sink.term()) {
-            work += sendWithLeader(publisher.begin(ClientMessage.HEARTBEAT), NO_BODY, sink, nowNs) ? 1 : 0;
+        if (main.isClosed()) {
+            close(main.closeReason(), main.explanation(), nowNs);
+            return work + 1;
+        }
+        return work + notices.keepInformed(main.sender(), sink, nowNs);
+    }
+
+    private int serveSubchannels(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
+        final long sentBefore = publisher.sentCount();
+        int work = 0;
+        for (int i = subchannels.size() - 1; i >= 0; i--) {
+            final ServedSubchannel subchannel = subchannels.get(i);
+            if (subchannel.isOpen()) {
+                work += subchannel.serve(sink, stopping, nowNs);
+            } else if (!subchannel.isClosed()) {
+                work += open(subchannel, sink, stopping, nowNs);
+            }
+            if (subchannel.isClosed() &&
+                notices.sendClosed(subchannel.sender(), subchannel.closeReason(), subchannel.explanation(), true, sink, nowNs)) {
+                subchannels.remove(i).release(allocator);
+                work++;
+            }
+        }
+        if (publisher.isBlocked() && publisher.sentCount() != sentBefore) {
+            // The stream is full, so the subchannels take turns at being the first to send.
+            Collections.rotate(subchannels, 1);
         }
         return work;
     }
 
-    /** Sends pending replies, and returns the amount of work done. */
+    private int open(final ServedSubchannel subchannel, final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
+        final ReplyPublisher.Sender sender = subchannel.sender();
+        if (stopping) {
+            subchannel.close(CloseReason.STOPPING, "member " + settings.memberId() + " stops");
+        } else if (subchannel.admit(sink) && allocate(subchannel) &&
+            notices.sendWithMembers(sender, sender.begin(ClientMessage.OPENED), new byte[0], sink, nowNs)) {
+            subchannel.onOpened();
+        }
+        return subchannel.isOpen() ? 1 : 0;
+    }
+
+    /** Sends pending replies between two calls of {@link #doWork}, unless subchannels are waiting for their turn. Returns the amount of work done. */
     int sendReplies(final long nowNs) {
-        if (!acceptsRequests()) {
+        if (!isOpen()) {
             return 0;
         }
-        final int work = replies.sendReplies(nowNs);
-        if (replies.hasSeenNotLeader()) {
-            redirect(nowNs);
-        }
-        return work;
-    }
-
-    private int sendAdminAnswers(final long nowNs) {
-        int work = 0;
-        while (!adminAnswers.isEmpty()) {
-            final AdminExchange exchange = adminAnswers.peek();
-            if (exchange.answer().length > publisher.bodyBytesMax()) {
-                close(CloseReason.VIOLATION, "the answer has " + exchange.answer().length + " bytes, and " + publisher.bodyBytesMax() +
-                    " is the limit of a connection to member " + settings.memberId() + ": ask for less, or raise cluster.log.term", nowNs);
-                break;
-            }
-            publisher.begin(ClientMessage.ADMIN_REPLY).context = exchange.context();
-            if (!send(exchange.answer(), nowNs)) {
-                break;
-            }
-            adminAnswers.poll();
-            adminInFlight--;
-            work++;
+        int work = main.sendReplies(nowNs);
+        for (int i = 0; i < subchannels.size() && !publisher.isBlocked(); i++) {
+            work += subchannels.get(i).sendReplies(nowNs);
         }
         return work;
     }
 
     private int sendClosed(final RequestSource.Sink sink, final long nowNs) {
-        final String text = explanation.length() > TEXT_BYTES_MAX ? explanation.substring(0, TEXT_BYTES_MAX) : explanation;
-        final ClientMessage closed = publisher.begin(ClientMessage.CLOSED);
-        closed.status = closeReason;
-        // Send the member list only to an authenticated client.
-        final boolean mayKnow = !handshake.isRequired() || handshake.isComplete();
-        final byte[] body = ConnectionBody.encode(text.getBytes(StandardCharsets.UTF_8), mayKnow ? sink.configuration() : null);
-        isClosedSent = isClosedSent || sendWithLeader(closed, new UnsafeBuffer(body), sink, nowNs);
+        final boolean isTrusted = !handshake.isRequired() || handshake.isComplete();
+        isClosedSent = isClosedSent || notices.sendClosed(main.sender(), closeReason, explanation, isTrusted, sink, nowNs);
         final boolean isFlushed = isClosedSent && (tls == null || !handshake.isComplete() || tls.session().isFlushed());
         if (isFlushed || nowNs - closingSinceNs > CLOSING_NS) {
             disconnect();
@@ -491,37 +468,14 @@ final class ClientConnection {
         return 0;
     }
 
-    private boolean sendWithMembers(final ClientMessage message, final byte[] first, final RequestSource.Sink sink, final long nowNs) {
-        final ClusterConfiguration configuration = sink.configuration();
-        final boolean isSent = sendWithLeader(message, new UnsafeBuffer(ConnectionBody.encode(first, configuration)), sink, nowNs);
-        sentConfiguration = isSent ? configuration : sentConfiguration;
-        return isSent;
-    }
-
-    private boolean sendWithLeader(final ClientMessage message, final DirectBuffer body, final RequestSource.Sink sink, final long nowNs) {
-        message.leaderId = leaderId(sink);
-        message.term = sink.term();
-        if (!publisher.send(body, 0, body.capacity(), nowNs)) {
-            return false;
-        }
-        sentLeaderId = message.leaderId;
-        sentTerm = message.term;
-        return true;
-    }
-
-    /** Returns the leader to report to the client, or -1. This member names itself only while it accepts commands. */
-    private int leaderId(final RequestSource.Sink sink) {
-        return sink.acceptsCommands() ? settings.memberId() : sink.leaderId() == settings.memberId() ? -1 : sink.leaderId();
-    }
-
     private boolean send(final byte[] body, final long nowNs) {
-        return publisher.send(new UnsafeBuffer(body), 0, body.length, nowNs);
+        return main.sender().send(new UnsafeBuffer(body), 0, body.length, nowNs);
     }
 
     /** Ends an unauthenticated connection to free its slot for another. Notifies the client if possible, so that it retries immediately. */
     void evict(final long nowNs) {
         if (publisher.isConnected()) {
-            publisher.begin(ClientMessage.CLOSED).status = CloseReason.FULL;
+            main.sender().begin(ClientMessage.CLOSED).status = CloseReason.FULL;
             final String why = "member " + settings.memberId() + " is asked by too many at once: try again";
             send(ConnectionBody.encode(why.getBytes(StandardCharsets.UTF_8), null), nowNs);
         }
@@ -537,8 +491,9 @@ final class ClientConnection {
         if (tls != null) {
             tls.session().close();
         }
-        if (allocation != null) {
-            allocator.release(allocation);
+        main.release(allocator);
+        for (int i = 0; i < subchannels.size(); i++) {
+            subchannels.get(i).release(allocator);
         }
         final ExclusivePublication publication = publisher.release();
         if (isUnauthenticated()) {

@@ -58,6 +58,7 @@ public final class ClientGateway implements RequestSource {
         try {
             MethodHandles.lookup().ensureInitialized(AdminExchange.class);
             MethodHandles.lookup().ensureInitialized(ClientConnection.class);
+            MethodHandles.lookup().ensureInitialized(ServedSubchannel.class);
         } catch (final IllegalAccessException ex) {
             throw new ExceptionInInitializerError(ex);
         }
@@ -113,7 +114,7 @@ public final class ClientGateway implements RequestSource {
         limits = new ConnectionLimits(settings, clients);
         handler = this::onMessage;
         assembler = new ControlledFragmentAssembler(handler, ASSEMBLED_LENGTH_MIN, true);
-        allocator = new ReplyRingAllocator(registry, settings.inFlightMax());
+        allocator = new ReplyRingAllocator(registry, settings.inFlightMax(), source::wake);
     }
 
     @Override
@@ -352,7 +353,8 @@ public final class ClientGateway implements RequestSource {
             }
             case ClientMessage.ANSWER -> onAnswer(client);
             case ClientMessage.ADMIN -> onAdmin(client);
-            case ClientMessage.CLOSED -> client.disconnect();
+            case ClientMessage.OPEN -> onOpen(client);
+            case ClientMessage.CLOSED -> client.onClosedByClient(message.subchannel());
             default -> client.onReceived(nowNs);
         }
         return Action.CONTINUE;
@@ -480,12 +482,21 @@ public final class ClientGateway implements RequestSource {
         return true;
     }
 
+    private void onOpen(final ClientConnection client) {
+        if (!client.isOpen()) {
+            onDropped();
+        } else if (!client.openSubchannel(message.subchannel(), message.flags)) {
+            onViolation(client, "a subchannel is already open, or one too many");
+        }
+    }
+
     private Action onRequests(final ClientConnection client, final long position) {
-        if (!client.acceptsRequests()) {
+        final ServedSubchannel subchannel = client.subchannel(message.subchannel());
+        if (!client.isOpen() || subchannel == null || !subchannel.acceptsRequests()) {
             onDropped();
             return Action.CONTINUE;
         }
-        return intake.onRequests(client, message.body, position) ? Action.CONTINUE : Action.ABORT;
+        return intake.onRequests(client, subchannel, message.body, position) ? Action.CONTINUE : Action.ABORT;
     }
 
     private void onViolation(final ClientConnection client, final String what) {
@@ -495,18 +506,24 @@ public final class ClientGateway implements RequestSource {
 
     private void onAdmin(final ClientConnection client) {
         final AdminHandler handler = message.context == ClientMessage.TO_ENGINE ? settings.engineHandler() : settings.adminHandler();
-        if (!client.isAdministrative() || handler == null) {
+        final ServedSubchannel subchannel = client.subchannel(message.subchannel());
+        if (subchannel == null || subchannel.isClosed()) {
+            onDropped();
+            return;
+        }
+        if (!client.isOpen() || !subchannel.isOpen() || !subchannel.isAdministrative() || handler == null) {
             onDropped();
             client.close(CloseReason.VIOLATION, "this member answers no administrative requests", nowNs);
             return;
         }
-        if (!client.permitsAdmin(message, nowNs)) {
+        if (!client.permitsAdmin(subchannel, message)) {
             return;
         }
         final AdminExchange exchange =
-            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(message.context, answeredExchanges);
+            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(subchannel, message.context, answeredExchanges);
         if (exchange == null) {
-            onViolation(client, "an administrative request is too long, or one too many");
+            onRefused();
+            subchannel.close(CloseReason.VIOLATION, "an administrative request is too long, or one too many");
             return;
         }
         try {
@@ -520,9 +537,7 @@ public final class ClientGateway implements RequestSource {
     private int pollAdminAnswers() {
         int work = 0;
         for (AdminExchange exchange = answeredExchanges.poll(); exchange != null; exchange = answeredExchanges.poll()) {
-            if (exchange.client().isAdministrative()) {
-                exchange.client().onAdminAnswered(exchange);
-            }
+            exchange.client().onAdminAnswered(exchange);
             work++;
         }
         return work;

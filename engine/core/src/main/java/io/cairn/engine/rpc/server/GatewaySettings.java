@@ -5,12 +5,15 @@ import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.tls.MemberTls;
 import org.agrona.concurrent.NanoClock;
 
+import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The settings with which a member serves remote clients.
  *
  * @param identity supplies the cluster id, or 0 before the bootstrap; called on the Sequencer thread.
+ * @param addresses supplies the ADDRESS:PORT of the other members by their NAME:PORT; the same object while they do not change.
  * @param channel the Aeron channel on which the member listens for clients.
  * @param isSharedMemory true if clients share the member's media driver.
  * @param inFlightMax the maximum number of unanswered requests per client.
@@ -27,6 +30,7 @@ import java.util.function.LongSupplier;
 public record GatewaySettings(
     int memberId,
     LongSupplier identity,
+    Supplier<Map<String, String>> addresses,
     String channel,
     int streamId,
     boolean isSharedMemory,

@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.server;
 
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
@@ -21,17 +22,17 @@ final class ReplyBatcher implements ControlledMessageHandler {
 
     private final UnsafeBuffer frame;
     private final ClientChannel channel;
-    private final ReplyPublisher publisher;
+    private final ReplyPublisher.Sender sender;
     private int frameLength;
     private int inFlight;
     private boolean isLongReplySent;
     private boolean hasSeenNotLeader;
     private long nowNs;
 
-    ReplyBatcher(final UnsafeBuffer frame, final ClientChannel channel, final ReplyPublisher publisher) {
+    ReplyBatcher(final UnsafeBuffer frame, final ClientChannel channel, final ReplyPublisher.Sender sender) {
         this.frame = frame;
         this.channel = channel;
-        this.publisher = publisher;
+        this.sender = sender;
     }
 
     static UnsafeBuffer newFrame(final int length) {
@@ -105,7 +106,7 @@ final class ReplyBatcher implements ControlledMessageHandler {
     }
 
     private boolean send(final DirectBuffer replies, final int offset, final int length) {
-        publisher.begin(ClientMessage.REPLIES);
-        return publisher.send(replies, offset, length, nowNs);
+        sender.begin(ClientMessage.REPLIES);
+        return sender.send(replies, offset, length, nowNs);
     }
 }

@@ -53,12 +53,9 @@ final class ReplyPublisher {
     /** The registration id of the requested publication, or {@link Aeron#NULL_VALUE} if no request is pending. */
     private long registrationId = Aeron.NULL_VALUE;
     private ExclusivePublication publication;
-    /** For the message being sent in parts: its type, or 0 if there is none, and the bytes sent so far. */
-    private int partialType;
-    private int partialSentBytes;
     private boolean isBroken;
     private boolean isBlocked;
-    private boolean hasSent;
+    private long sentCount;
     private long blockedSinceNs;
     private long lastSentNs;
 
@@ -166,48 +163,74 @@ final class ReplyPublisher {
         return frames.wrap(publication);
     }
 
-    /** Returns true once {@link #send} has sent anything. */
+    /** Returns true once a {@link Sender} has sent anything. */
     boolean hasSent() {
-        return hasSent;
+        return sentCount > 0;
     }
 
-    /** Starts a message, which the caller fills in and then sends with {@link #send}. */
-    ClientMessage begin(final int type) {
-        message.reset(type, request.connectionId());
-        message.clusterId = settings.clusterId();
-        message.memberId = settings.memberId();
-        return message;
+    long sentCount() {
+        return sentCount;
     }
 
-    /**
-     * Sends the message started by {@link #begin}, in parts if necessary.
-     *
-     * @param length the body's length, at most {@link #bodyBytesMax}.
-     * @return false if the message was not completely sent. The caller must then begin and send it again with the same body, and sending resumes
-     *     where it stopped.
-     */
-    boolean send(final DirectBuffer body, final int offset, final int length, final long nowNs) {
-        final int partBytesMax = publication.maxMessageLength() - ClientCodec.PREFIX_LENGTH;
-        if (length <= partBytesMax) {
-            return offer(body, offset, length, nowNs);
+    /** Returns true if the last message was back pressured. */
+    boolean isBlocked() {
+        return isBlocked;
+    }
+
+    Sender newSender(final int subchannel) {
+        return new Sender(subchannel);
+    }
+
+    /** Sends the messages of one subchannel. The parts of different subchannels may interleave, so a long reply holds up no other. */
+    final class Sender {
+        private final int subchannel;
+        /** For the message being sent in parts: its type, or 0 if there is none, and the bytes sent so far. */
+        private int partialType;
+        private int partialSentBytes;
+
+        private Sender(final int subchannel) {
+            this.subchannel = subchannel;
         }
-        if (partialType != 0 && message.type != partialType) {
-            return false;
+
+        /** Starts a message, which the caller fills in and then sends with {@link #send}. */
+        ClientMessage begin(final int type) {
+            message.reset(type, request.connectionId());
+            message.clusterId = settings.clusterId();
+            message.memberId = settings.memberId();
+            message.subchannel(subchannel);
+            return message;
         }
-        partialType = message.type;
-        message.type = ClientMessage.PART;
-        message.partType = partialType;
-        message.totalLength = length;
-        while (partialSentBytes < length) {
-            final int partBytes = Math.min(partBytesMax, length - partialSentBytes);
-            if (!offer(body, offset + partialSentBytes, partBytes, nowNs)) {
+
+        /**
+         * Sends the message started by {@link #begin}, in parts if necessary.
+         *
+         * @param length the body's length, at most {@link #bodyBytesMax}.
+         * @return false if the message was not completely sent. The caller must then begin and send it again with the same body, and sending
+         *     resumes where it stopped.
+         */
+        boolean send(final DirectBuffer body, final int offset, final int length, final long nowNs) {
+            final int partBytesMax = publication.maxMessageLength() - ClientCodec.PREFIX_LENGTH;
+            if (length <= partBytesMax) {
+                return offer(body, offset, length, nowNs);
+            }
+            if (partialType != 0 && message.type != partialType) {
                 return false;
             }
-            partialSentBytes += partBytes;
+            partialType = message.type;
+            message.type = ClientMessage.PART;
+            message.partType = partialType;
+            message.totalLength = length;
+            while (partialSentBytes < length) {
+                final int partBytes = Math.min(partBytesMax, length - partialSentBytes);
+                if (!offer(body, offset + partialSentBytes, partBytes, nowNs)) {
+                    return false;
+                }
+                partialSentBytes += partBytes;
+            }
+            partialSentBytes = 0;
+            partialType = 0;
+            return true;
         }
-        partialSentBytes = 0;
-        partialType = 0;
-        return true;
     }
 
     private boolean offer(final DirectBuffer body, final int offset, final int length, final long nowNs) {
@@ -215,7 +238,7 @@ final class ReplyPublisher {
         if (result > 0) {
             lastSentNs = nowNs;
             isBlocked = false;
-            hasSent = true;
+            sentCount++;
             return true;
         }
         if (result == Publication.CLOSED || result == Publication.MAX_POSITION_EXCEEDED) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.server;
 
+import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.rpc.protocol.ReplyEntry;
 import io.cairn.threads.Threads;
@@ -20,24 +21,29 @@ final class ReplyRingAllocator implements AutoCloseable {
 
     private final ClientRegistry registry;
     private final int inFlightMax;
+    private final Runnable wakeSequencer;
     private final ThreadPoolExecutor thread =
         new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Threads.daemon(task, "cairn-reply-rings"));
 
-    ReplyRingAllocator(final ClientRegistry registry, final int inFlightMax) {
+    ReplyRingAllocator(final ClientRegistry registry, final int inFlightMax, final Runnable wakeSequencer) {
+        this.wakeSequencer = wakeSequencer;
         this.registry = registry;
         this.inFlightMax = inFlightMax;
         thread.prestartCoreThread();
     }
 
     /** Starts allocating a client's reply ring and batcher. The result must later be passed to {@link #release}. */
-    CompletableFuture<ReplyBatcher> allocate(final ReplyPublisher publisher) {
+    CompletableFuture<ReplyBatcher> allocate(final ReplyPublisher publisher, final ReplyPublisher.Sender sender, final boolean isSmall) {
         final int frameBytesMax = publisher.frameBytesMax();
         final int replyBytesMax = ReplyEntry.bodyBytesMax(publisher.bodyBytesMax());
-        return CompletableFuture.supplyAsync(() -> {
+        final CompletableFuture<ReplyBatcher> allocation = CompletableFuture.supplyAsync(() -> {
             // Allocate the frame first, so that a failure leaves no client registered.
             final UnsafeBuffer frame = ReplyBatcher.newFrame(frameBytesMax);
-            return new ReplyBatcher(frame, registry.register(inFlightMax, replyBytesMax), publisher);
+            final ClientChannel ring = isSmall ? registry.registerSmall(inFlightMax, replyBytesMax) : registry.register(inFlightMax, replyBytesMax);
+            return new ReplyBatcher(frame, ring, sender);
         }, thread);
+        allocation.thenRun(wakeSequencer);
+        return allocation;
     }
 
     /** Frees the ring now, or as soon as it has been allocated. */

@@ -42,14 +42,14 @@ final class RequestIntake {
      *
      * @return false if the message must be redelivered. Processing then resumes at the first request that was not accepted.
      */
-    boolean onRequests(final ClientConnection client, final DirectBuffer body, final long position) {
+    boolean onRequests(final ClientConnection client, final ServedSubchannel subchannel, final DirectBuffer body, final long position) {
         int at = client.resumeAt(position);
-        while (at < body.capacity() && client.acceptsRequests()) {
+        while (at < body.capacity() && client.isOpen()) {
             if (!RequestEntry.isInBounds(body, at)) {
                 onViolation.accept(client, "a request is longer than its message");
                 break;
             }
-            if (!processRequest(client, body, at)) {
+            if (!processRequest(client, subchannel, body, at)) {
                 client.resumeFrom(position, at);
                 return false;
             }
@@ -59,7 +59,7 @@ final class RequestIntake {
     }
 
     /** Validates one request and submits or refuses it. Returns false if it must be offered again later. */
-    private boolean processRequest(final ClientConnection client, final DirectBuffer body, final int at) {
+    private boolean processRequest(final ClientConnection client, final ServedSubchannel subchannel, final DirectBuffer body, final int at) {
         final int type = RequestEntry.type(body, at);
         final int flags = RequestEntry.flags(body, at);
         final int length = RequestEntry.length(body, at);
@@ -71,11 +71,11 @@ final class RequestIntake {
             onViolation.accept(client, "a request is of no known kind");
             return true;
         }
-        if (client.isReader() && type != IngressDescriptor.QUERY) {
+        if (subchannel.isReader() && type != IngressDescriptor.QUERY) {
             onViolation.accept(client, "a connection that was opened for reads sent something else");
             return true;
         }
-        if (client.inFlight() >= settings.inFlightMax()) {
+        if (subchannel.inFlight() >= settings.inFlightMax()) {
             onViolation.accept(client, "more than " + settings.inFlightMax() + " requests were in flight");
             return true;
         }
@@ -84,25 +84,25 @@ final class RequestIntake {
             return true;
         }
         final long correlationId = RequestEntry.correlationId(body, at);
-        final int refusal = client.permits(Operation.ofRequest(type)) ? refusalOf(client, length) : ReplyStatus.PERMISSION_DENIED;
+        final int refusal = client.permits(Operation.ofRequest(type)) ? refusalOf(subchannel, length) : ReplyStatus.PERMISSION_DENIED;
         if (refusal != 0) {
-            client.onRequestAccepted();
-            sink.refuse(client.clientId(), correlationId, refusal);
+            subchannel.onRequestAccepted();
+            sink.refuse(subchannel.clientId(), correlationId, refusal);
             return true;
         }
-        final int takenFlags = client.isLocal() ? IngressDescriptor.FLAG_LOCAL : flags;
-        if (needsFirstCommit(client, type) && !sink.servesReads()) {
+        final int takenFlags = subchannel.isLocal() ? IngressDescriptor.FLAG_LOCAL : flags;
+        if (needsFirstCommit(subchannel, type) && !sink.servesReads()) {
             return false;
         }
         try {
-            if (!sink.take(type, client.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
+            if (!sink.take(type, subchannel.clientId(), correlationId, takenFlags, crc, body, payload, length)) {
                 return false;
             }
         } catch (final RuntimeException ex) {
             sinkFailure = ex;
             throw ex;
         }
-        client.onRequestAccepted();
+        subchannel.onRequestAccepted();
         return true;
     }
 
@@ -110,9 +110,9 @@ final class RequestIntake {
      * Returns true if the request must wait until the leader has committed an entry in its term. A new cluster logs its feature level right after
      * that commit, and session ids and sync entries depend on the level.
      */
-    private boolean needsFirstCommit(final ClientConnection client, final int type) {
+    private boolean needsFirstCommit(final ServedSubchannel subchannel, final int type) {
         if (type == IngressDescriptor.QUERY) {
-            return !client.isReader();
+            return !subchannel.isReader();
         }
         final boolean dependsOnLevel = type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.KEEP_ALIVE_SESSION;
         return dependsOnLevel && sink.configuration().featureLevel() == FeatureLevel.BASE;
@@ -126,9 +126,9 @@ final class RequestIntake {
         };
     }
 
-    private int refusalOf(final ClientConnection client, final int length) {
-        if (client.isRedirecting() || !client.isReader() && !sink.acceptsCommands()) {
-            client.redirect(nowNs);
+    private int refusalOf(final ServedSubchannel subchannel, final int length) {
+        if (subchannel.isRedirecting() || !subchannel.isReader() && !sink.acceptsCommands()) {
+            subchannel.redirect(nowNs);
             return ReplyStatus.NOT_LEADER;
         }
         if (isStopping) {

@@ -47,7 +47,7 @@ public final class ClientMessageFuzz implements FuzzTarget {
     @Override
     public List<byte[]> seeds() {
         final List<byte[]> seeds = new ArrayList<>();
-        for (int type = ClientMessage.CONNECT; type <= ClientMessage.PART; type++) {
+        for (int type = ClientMessage.CONNECT; type <= ClientMessage.OPENED; type++) {
             final byte[] body = switch (type) {
                 case ClientMessage.CONNECTED, ClientMessage.CLOSED -> ConnectionBody.encode(
                     "why".getBytes(StandardCharsets.US_ASCII), ClusterConfiguration.of(Membership.of(0, 1, 2)).withEndpoint(1, "h:20000"));

@@ -1,0 +1,151 @@
+package io.cairn.engine.rpc.client;
+
+import io.cairn.engine.rpc.protocol.ClientMessage;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps one connection to each member for the users of a client that can share it. A member of an older release has no subchannels, so there each
+ * user gets a connection of its own. Owned by the client's network thread.
+ */
+final class ConnectionPool {
+    /** An unused connection stays open this long, so that a survey, a store and a standby that follow each other need one handshake. */
+    private static final long LINGER_NS = TimeUnit.SECONDS.toNanos(2);
+    /** A member without subchannels is asked again after this long, because it may have been upgraded. */
+    private static final long RECHECK_NS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Starts connections, which have no listener yet. */
+    @FunctionalInterface
+    interface Connector {
+        MemberConnection connect(String target, int flags, boolean isShared, long nowNs);
+    }
+
+    private final Connector connector;
+    private final ClusterView view;
+    private final List<SharedConnection> connections = new ArrayList<>();
+    /** When each endpoint was found to have no subchannels. */
+    private final Map<String, Long> unsupportedNs = new HashMap<>();
+
+    ConnectionPool(final Connector connector, final ClusterView view) {
+        this.connector = connector;
+        this.view = view;
+    }
+
+    /** Puts the subchannel on the shared connection to its member, if possible. */
+    void share(final Subchannel subchannel, final long nowNs) {
+        unsupportedNs.values().removeIf(sinceNs -> nowNs - sinceNs > RECHECK_NS);
+        if (unsupportedNs.containsKey(subchannel.target()) || !connectionTo(subchannel.target(), nowNs).tryAdd(subchannel, nowNs)) {
+            connectAlone(subchannel, nowNs);
+        }
+    }
+
+    /** Gives the subchannel a connection of its own. An unused shared one is closed first, because the member may have room for only one. */
+    void connectAlone(final Subchannel subchannel, final long nowNs) {
+        for (final SharedConnection shared : connections) {
+            if (shared.leadsTo(subchannel.target()) && shared.users().isEmpty()) {
+                shared.connection().close();
+            }
+        }
+        subchannel.own(connector.connect(subchannel.target(), subchannel.flags(), false, nowNs));
+    }
+
+    private SharedConnection connectionTo(final String target, final long nowNs) {
+        for (final SharedConnection shared : connections) {
+            if (shared.leadsTo(target) && !shared.connection().isClosed() && !isMisdirected(shared.connection(), target)) {
+                return shared;
+            }
+        }
+        final SharedConnection added = new SharedConnection(connector.connect(target, ClientMessage.FLAG_ANY_MEMBER, true, nowNs));
+        connections.add(added);
+        return added;
+    }
+
+    /** Returns true if the target's name has led to another member or cluster, so that it must be resolved again. */
+    private boolean isMisdirected(final MemberConnection connection, final String target) {
+        final boolean isOtherCluster = connection.historyId() != 0 && view.clusterId() != 0 && connection.historyId() != view.clusterId();
+        return connection.isOpen() && (isOtherCluster || view.isOtherMember(target, connection.historyId(), connection.memberId()));
+    }
+
+    /** Polls the shared connections, which passes replies to their users. Returns the amount of work done. */
+    int doWork(final long nowNs) {
+        int work = 0;
+        for (int i = connections.size() - 1; i >= 0; i--) {
+            final SharedConnection shared = connections.get(i);
+            final MemberConnection connection = shared.connection();
+            final boolean wasOpen = connection.isOpen();
+            work += connection.isClosed() ? 0 : poll(connection, nowNs);
+            if (connection.isClosed() || shared.isUnusedFor(connection.isOpen() ? LINGER_NS : 0, nowNs)) {
+                connections.remove(i).connection().close();
+            } else if (connection.isOpen() && !connection.supports(ClientMessage.FLAG_SUBCHANNELS)) {
+                separate(connections.remove(i), nowNs);
+            } else if (connection.isOpen() && !wasOpen && twinOf(shared) != null) {
+                merge(connections.remove(i), nowNs);
+            } else {
+                work += shared.announce(nowNs);
+            }
+        }
+        return work;
+    }
+
+    private static int poll(final MemberConnection connection, final long nowNs) {
+        try {
+            return connection.doWork(nowNs);
+        } catch (final RuntimeException ex) {
+            // An invalid target must not stop the network thread, which serves the other members too.
+            connection.fail("member " + connection.target() + " cannot be reached: " + ex.getMessage());
+            return 1;
+        }
+    }
+
+    /** Gives each user its own connection to a member without subchannels. An administrative user can keep the present one. */
+    private void separate(final SharedConnection shared, final long nowNs) {
+        unsupportedNs.put(shared.connection().target(), nowNs);
+        boolean isKept = false;
+        for (final Subchannel user : shared.users()) {
+            if (isKept || user.carriesRequests()) {
+                connectAlone(user, nowNs);
+            } else {
+                user.own(shared.connection());
+                isKept = true;
+            }
+        }
+        if (!isKept) {
+            shared.connection().close();
+        }
+    }
+
+    /** Returns an open connection that reaches the same member under another name, or null. */
+    private SharedConnection twinOf(final SharedConnection shared) {
+        final MemberConnection opened = shared.connection();
+        for (final SharedConnection other : connections) {
+            final MemberConnection known = other.connection();
+            final boolean isSameMember = known.historyId() == opened.historyId() && known.memberId() == opened.memberId();
+            if (other != shared && known.isOpen() && isSameMember && known.hasSameAddress(opened)) {
+                return other;
+            }
+        }
+        return null;
+    }
+
+    private void merge(final SharedConnection redundant, final long nowNs) {
+        final SharedConnection twin = twinOf(redundant);
+        twin.addTarget(redundant.connection().target());
+        for (final Subchannel user : redundant.users()) {
+            if (!twin.tryAdd(user, nowNs)) {
+                connectAlone(user, nowNs);
+            }
+        }
+        redundant.connection().close();
+    }
+
+    /** Closes the shared connections, and with them their subchannels. The pool can be used again. */
+    void close() {
+        while (!connections.isEmpty()) {
+            connections.remove(connections.size() - 1).connection().close();
+        }
+    }
+}

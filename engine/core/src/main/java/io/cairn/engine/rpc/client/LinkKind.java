@@ -1,0 +1,11 @@
+package io.cairn.engine.rpc.client;
+
+/** Who uses a link, which decides how it is connected. */
+public enum LinkKind {
+    /** An allocation-free client. It has a connection, and so a flow-control window, of its own. */
+    EXCLUSIVE,
+    /** The client's stores. They use the shared connection, unless a request is too long for it. */
+    STORES,
+    /** Short requests that must not wait behind those of the stores. They use the shared connection, and are sent first. */
+    URGENT
+}
