@@ -221,6 +221,29 @@ final class TlsClusterTest {
         members.awaitEqualStates();
     }
 
+    /** The name localhost stands for another host here. Losing the quorum does not make the remaining member doubt its list. */
+    @Test
+    void shouldRefuseAnotherHostsCertificateForASilentMember() {
+        members.launch(dir, false, 2);
+        final int current = members.leader();
+        final int silent = 1 - current;
+        members.awaitEqualStates();
+        members.stop(silent);
+        final long stoppedNs = System.nanoTime();
+        Members.await(() -> System.nanoTime() - stoppedNs > TimeUnit.SECONDS.toNanos(2));
+        final long authenticated = members.counter(current, EngineCounter.TLS_HANDSHAKES);
+
+        CA.issue("CN=removed,OU=member", TestCa.names("localhost")).save(dir, "member-" + silent, CA);
+        members.cluster(cluster -> configure(cluster.member(silent, members.endpoint(silent).replace("127.0.0.1", "localhost")))).launch(silent);
+        awaitLog(current, "of member " + silent + " is not valid for the member's host name");
+        // A refused peer tries again every second.
+        final long refusedNs = System.nanoTime();
+        Members.await(() -> {
+            assertEquals(authenticated, members.counter(current, EngineCounter.TLS_HANDSHAKES));
+            return System.nanoTime() - refusedNs > TimeUnit.SECONDS.toNanos(3);
+        });
+    }
+
     /** Neither side knows the other's address, so the handshakes need temporary links. The new member gets a snapshot. */
     @Test
     void shouldAddAMemberAndCarryTheLongestValues() {

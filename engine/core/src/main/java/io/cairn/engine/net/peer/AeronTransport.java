@@ -184,6 +184,13 @@ public final class AeronTransport implements Transport {
     }
 
     @Override
+    public void setListCurrent(final boolean isCurrent) {
+        if (tls != null) {
+            tls.setListCurrent(isCurrent);
+        }
+    }
+
+    @Override
     public void setClusterId(final long clusterId) {
         codec.clusterId(clusterId);
     }

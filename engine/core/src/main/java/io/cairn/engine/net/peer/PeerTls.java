@@ -48,6 +48,7 @@ final class PeerTls {
     private long readyMembers;
     /** Bit set of the silent members that claim another address, and whose last handshake was tried at the configured one. */
     private long triedAsConfigured;
+    private boolean isListCurrent;
     private volatile long encrypted;
     private long nowNs;
 
@@ -68,6 +69,11 @@ final class PeerTls {
         transfers = new TransferTls(control);
         Arrays.fill(lastMessageNs, nowNs - SILENCE_NS);
         Arrays.fill(openedNs, nowNs);
+    }
+
+    /** See {@link Transport#setListCurrent}. */
+    void setListCurrent(final boolean isCurrent) {
+        isListCurrent = isCurrent;
     }
 
     TransferTls transfers() {
@@ -196,18 +202,24 @@ final class PeerTls {
 
         @Override
         public String endpointOf(final int member, final String claimed) {
-            if (!isControl || links.isConfigured(member) && !triesClaimedAddress(member, claimed)) {
+            final boolean usesClaim = isControl && (!links.isConfigured(member) || triesClaimedAddress(member, claimed));
+            if (!usesClaim) {
                 return endpoints[member];
             }
             return nonMemberLinks.isUsable(claimed) ? claimed : null;
         }
 
+        @Override
+        public boolean isListedElsewhere(final int member, final String endpoint) {
+            return isListCurrent && !control.isSharedMemory() && links.isConfigured(member) && !endpoint.equals(links.channels().endpoint(member));
+        }
+
         /**
-         * Handshakes with a silent member that claims another address alternate between the two addresses. It may have moved, or it may know itself
-         * by an address that does not work from here.
+         * While this member's list may be out of date, handshakes with a silent member that claims another address alternate between the two
+         * addresses. It may have moved, or it may know itself by an address that does not work from here.
          */
         private boolean triesClaimedAddress(final int member, final String claimed) {
-            if (control.isSharedMemory() || nowNs - lastMessageNs[member] < SILENCE_NS || claimed.equals(endpoints[member])) {
+            if (isListCurrent || control.isSharedMemory() || nowNs - lastMessageNs[member] < SILENCE_NS || claimed.equals(endpoints[member])) {
                 return false;
             }
             triedAsConfigured ^= 1L << member;

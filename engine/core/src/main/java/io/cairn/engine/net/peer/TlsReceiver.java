@@ -37,6 +37,11 @@ final class TlsReceiver {
         /** Returns the endpoint for which the member's certificate must be valid, given the one that it claims, or null to ignore the member. */
         String endpointOf(int member, String claimed);
 
+        /** Returns true if a session for this endpoint must end, because the member is now known to be at another. */
+        default boolean isListedElsewhere(final int member, final String endpoint) {
+            return false;
+        }
+
         /** Returns the sink for return frames to the member at that endpoint, or null while there is none. */
         FrameSink returnPath(int member, String endpoint);
 
@@ -97,6 +102,8 @@ final class TlsReceiver {
             final Inbound inbound = images.get(i);
             if (inbound.image.isClosed()) {
                 images.remove(i).end();
+            } else if (inbound.session != null && members.isListedElsewhere(inbound.member, inbound.endpoint)) {
+                inbound.end();
             } else if (inbound.session != null) {
                 work += inbound.doWork(nowNs);
             }

@@ -53,6 +53,13 @@ public interface Transport extends AutoCloseable {
     default void linkNonMember(final int id, final String endpoint) {
     }
 
+    /**
+     * Tells whether this member's list of endpoints is known to be current. Until it is, a silent peer may authenticate for another host than the
+     * listed one, because it may have moved.
+     */
+    default void setListCurrent(final boolean isCurrent) {
+    }
+
     /** Sets the cluster id once it is known. Messages from other clusters are dropped. */
     default void setClusterId(final long clusterId) {
     }

@@ -143,6 +143,7 @@ final class MembershipController {
             helloDueMask = transport.reachableMembers();
             machines.fillReport(ownHello.machine, nowNs);
             listening.onListened(transport.isListening() ? BOOTSTRAP_INTERVAL_NS : 0);
+            routes.updateCurrency();
             work += readmit();
             if (isClusterUnknown()) {
                 adoptPeerClusterId();

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.replication;
 
+import io.cairn.engine.cluster.membership.ListCurrency;
 import io.cairn.engine.cluster.membership.NewerConfigurations;
 import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.raft.ClusterConfiguration;
@@ -17,6 +18,7 @@ public final class PeerRoutes {
     private final Configurations configurations;
     private final MemberSettings settings;
     private final NewerConfigurations newer = new NewerConfigurations();
+    private final ListCurrency currency = new ListCurrency();
     /** What the transport was last given: the current configuration, except for the addresses of members that have moved since. */
     private ClusterConfiguration routed;
     /** The cluster that this member is about to join. It applies only while the configuration names none. */
@@ -41,6 +43,18 @@ public final class PeerRoutes {
         if (updateAddresses()) {
             settings.transport().configure(routed);
         }
+        if (hello.clusterId == clusterId()) {
+            currency.onHello(hello, hello.from == core.leaderId(), core.lastTerm(), configurations.index());
+        }
+        updateCurrency();
+    }
+
+    /** Tells the transport whether a peer may have moved without this member's knowledge. Must be called regularly. */
+    void updateCurrency() {
+        if (core.leaderId() == settings.selfId()) {
+            currency.confirm();
+        }
+        settings.transport().setListCurrent(currency.isCurrent(configurations.current().membership().members()));
     }
 
     /** Returns true if an address has changed. Allocates only then. */
