@@ -354,6 +354,10 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.CLIENT_MESSAGES_DROPPED, counts.clientMessagesDropped.get());
         set(EngineCounter.CLIENT_CONNECTIONS_REFUSED, counts.clientConnectionsRefused.get());
         set(EngineCounter.MEMBER_MESSAGES_REFUSED, counts.memberMessagesRefused.get());
+        set(EngineCounter.RAFT_MESSAGES_DAMAGED, counts.raftMessagesDamaged.get());
+        set(EngineCounter.RAFT_MESSAGES_MALFORMED, counts.raftMessagesMalformed.get());
+        set(EngineCounter.RAFT_MESSAGES_FOREIGN, counts.raftMessagesForeign.get());
+        set(EngineCounter.RAFT_MESSAGES_REJECTED, counts.raftMessagesRejected.get());
         set(EngineCounter.DATAGRAMS_REFUSED, counts.datagramsRefused.get());
         publishTls();
         set(EngineCounter.SNAPSHOT_SENT_BYTES, counts.snapshotBytesSent.get());

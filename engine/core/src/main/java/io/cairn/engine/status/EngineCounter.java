@@ -278,7 +278,16 @@ public enum EngineCounter {
     /** The part of {@link #LOG_DISK} that is not prepared or spare segments. */
     LOG_SEGMENTS_DISK(1204, Kind.GAUGE, Unit.BYTES, "Size of the segments that hold the log's entries."),
     /** Disk space that is not part of {@link #DISK_USED}, because its files have no names. */
-    DISK_HELD_OPEN(1206, Kind.GAUGE, Unit.BYTES, "Size of deleted snapshot files that iterators and backups keep open.");
+    DISK_HELD_OPEN(1206, Kind.GAUGE, Unit.BYTES, "Size of deleted snapshot files that iterators and backups keep open."),
+
+    /** Points to a faulty network, or to the memory or disk of the sender. */
+    RAFT_MESSAGES_DAMAGED(1230, Kind.COUNTER, Unit.NONE, "Raft messages dropped because a length or checksum was wrong."),
+    /** Points to another program that sends to a member's ports. */
+    RAFT_MESSAGES_MALFORMED(1231, Kind.COUNTER, Unit.NONE, "Raft messages dropped because their format or a field was invalid."),
+    /** Points to a wrong member list or data directory. */
+    RAFT_MESSAGES_FOREIGN(1232, Kind.COUNTER, Unit.NONE, "Raft messages dropped because they came from another cluster."),
+    /** Messages from a replaced data directory, or that contradict this member's term, leader or committed log. */
+    RAFT_MESSAGES_REJECTED(1233, Kind.COUNTER, Unit.NONE, "Raft messages dropped because their sender or content was impossible.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

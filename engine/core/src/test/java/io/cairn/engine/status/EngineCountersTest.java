@@ -170,13 +170,14 @@ class EngineCountersTest {
         }
     }
 
-    /** Released readers refuse any other version, number of counters or length. */
+    /** Released readers refuse any other version or number of counters, and a length other than the one that the header implies. */
     @Test
     void shouldKeepTheLayoutOfVersionsWithoutHistograms() throws IOException {
         final Path file = dir.resolve("counters.dat");
         create(file).close();
         final ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
-        assertEquals(List.of(1, 128, 4096 + 128 * 640 + ERROR_LOG_LENGTH), List.of(bytes.getInt(8), bytes.getInt(12), bytes.capacity()));
+        final int impliedLength = BitUtil.align(4096 + 128 * 640 + bytes.getInt(16), 4096);
+        assertEquals(List.of(1, 128, impliedLength), List.of(bytes.getInt(8), bytes.getInt(12), bytes.capacity()));
 
         Files.write(file, bytes.put(56, new byte[4096 - 56]).array());
         try (CountersView view = CountersView.open(file)) {

@@ -87,7 +87,7 @@ public final class AeronTransport implements Transport {
     private Subscription logSubscription;
     private Receiver receiver;
     private RuntimeException receiverFailure;
-    private long clearTextRefusedCount;
+    private long refusedCount;
 
     /**
      * Creates the transport and subscribes to this member's streams.
@@ -281,7 +281,7 @@ public final class AeronTransport implements Transport {
     }
 
     private void refuseClearText(final DirectBuffer buffer, final int offset, final int length) {
-        clearTextRefusedCount++;
+        refusedCount++;
         final int from = PeerAuthenticator.isHandshake(buffer, offset, length) ? PeerAuthenticator.senderOf(buffer, offset) :
             decodeHello(buffer, offset, length) ? hello.from : selfId;
         if (from != selfId && from < Membership.MEMBERS_MAX) {
@@ -382,7 +382,11 @@ public final class AeronTransport implements Transport {
             }
             return Action.CONTINUE;
         }
-        if (!codec.decode(buffer, offset, length, message, records) || sender != ANY_MEMBER && sender != message.from) {
+        if (!codec.decode(buffer, offset, length, message, records)) {
+            return Action.CONTINUE;
+        }
+        if (sender != ANY_MEMBER && sender != message.from) {
+            refusedCount++;
             return Action.CONTINUE;
         }
         try {
@@ -519,7 +523,12 @@ public final class AeronTransport implements Transport {
 
     @Override
     public long refusedCount() {
-        return clearTextRefusedCount + (authenticator == null ? 0 : authenticator.refusedCount()) + (tls == null ? 0 : tls.refusedCount());
+        return refusedCount + (authenticator == null ? 0 : authenticator.refusedCount()) + (tls == null ? 0 : tls.refusedCount());
+    }
+
+    @Override
+    public long droppedCount(final DropCause cause) {
+        return codec.droppedCount(cause);
     }
 
     @Override

@@ -35,6 +35,7 @@ public final class MessageCodec {
     private final RaftMessageDecoder decoder = new RaftMessageDecoder();
     private final UnsafeBuffer prefix = new UnsafeBuffer(new byte[PREFIX_LENGTH]);
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[SCRATCH_LENGTH]);
+    private final long[] droppedCounts = new long[DropCause.values().length];
     private long clusterId;
 
     /** Creates a codec for one cluster. If the cluster id is not known yet, pass 0; all incoming messages are then rejected. */
@@ -78,7 +79,7 @@ public final class MessageCodec {
     /**
      * Decodes a message into {@code message}, and points {@code records} at its log records.
      *
-     * @return false if the message is corrupt, invalid, or from another cluster or schema. The caller must then drop it.
+     * @return false if the message is corrupt, invalid, or from another cluster or schema. It is then counted, and the caller must drop it.
      */
     public boolean decode(final DirectBuffer buffer, final int offset, final int length, final Message message, final RecordRun records) {
         if (!isReadable(buffer, offset, length)) {
@@ -87,8 +88,12 @@ public final class MessageCodec {
         final int blockLength = headerDecoder.blockLength();
         final int recordsOffset = offset + MessageHeaderDecoder.ENCODED_LENGTH + blockLength + RaftMessageDecoder.recordsHeaderLength();
         decoder.wrap(buffer, offset + MessageHeaderDecoder.ENCODED_LENGTH, blockLength, headerDecoder.version());
-        if (decoder.clusterId() != clusterId || clusterId == 0) {
+        if (clusterId == 0) {
+            // Not counted: a member that is about to join cannot tell whose message this is.
             return false;
+        }
+        if (decoder.clusterId() != clusterId) {
+            return drop(DropCause.FOREIGN);
         }
         message.type = decoder.messageType();
         message.from = decoder.from();
@@ -110,7 +115,21 @@ public final class MessageCodec {
         } else {
             records.wrap(buffer, recordsOffset, recordsLength, count, decoder.segmentId());
         }
-        return secondIndex >= 0 && context >= 0 && hasValidFields(message, records);
+        if (secondIndex < 0 || context < 0 || !hasValidFields(message, records)) {
+            return drop(DropCause.MALFORMED);
+        }
+        final long firstIndex = message.type == Message.APPEND ? message.logIndex + 1 : message.logIndex;
+        return !carriesRecords(message) || records.isIntact(firstIndex) || drop(DropCause.DAMAGED);
+    }
+
+    /** Counts a message that must be dropped, and returns false. */
+    private boolean drop(final DropCause cause) {
+        droppedCounts[cause.ordinal()]++;
+        return false;
+    }
+
+    long droppedCount(final DropCause cause) {
+        return droppedCounts[cause.ordinal()];
     }
 
     /** Returns the value for the wire field {@code commitIndex}. Message types that have no commit index reuse that field. */
@@ -136,17 +155,18 @@ public final class MessageCodec {
 
     private boolean isReadable(final DirectBuffer buffer, final int offset, final int length) {
         if (length < PREFIX_LENGTH) {
-            return false;
+            return drop(DropCause.MALFORMED);
         }
         headerDecoder.wrap(buffer, offset);
         final int blockLength = headerDecoder.blockLength();
         final int prefixLength = MessageHeaderDecoder.ENCODED_LENGTH + blockLength + RaftMessageDecoder.recordsHeaderLength();
         if (headerDecoder.schemaId() != RaftMessageDecoder.SCHEMA_ID || headerDecoder.templateId() != RaftMessageDecoder.TEMPLATE_ID ||
             blockLength < RaftMessageDecoder.BLOCK_LENGTH || prefixLength > length) {
-            return false;
+            return drop(DropCause.MALFORMED);
         }
         final long recordsLength = buffer.getInt(offset + prefixLength - RaftMessageDecoder.recordsHeaderLength(), LITTLE_ENDIAN);
-        return recordsLength == length - prefixLength && isChecksumValid(buffer, offset, prefixLength);
+        final boolean isIntact = recordsLength == length - prefixLength && isChecksumValid(buffer, offset, prefixLength);
+        return isIntact || drop(DropCause.DAMAGED);
     }
 
     /** Verifies the CRC of the message prefix, which is computed with the checksum field set to zero. */
@@ -166,12 +186,13 @@ public final class MessageCodec {
         if (hasInvalidMember || hasNegativeField) {
             return false;
         }
-        if (message.type == Message.FETCH_RESPONSE && message.fetchResult == FetchResult.PRESENT) {
-            return records.count() > 0 && records.isIntact(message.logIndex);
+        if (carriesRecords(message)) {
+            return message.type == Message.APPEND || records.count() > 0;
         }
-        if (message.type != Message.APPEND) {
-            return records.count() == 0 && records.length() == 0;
-        }
-        return records.isIntact(message.logIndex + 1);
+        return records.count() == 0 && records.length() == 0;
+    }
+
+    private static boolean carriesRecords(final Message message) {
+        return message.type == Message.FETCH_RESPONSE ? message.fetchResult == FetchResult.PRESENT : message.type == Message.APPEND;
     }
 }

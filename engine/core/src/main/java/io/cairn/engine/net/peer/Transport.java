@@ -106,6 +106,11 @@ public interface Transport extends AutoCloseable {
         return 0;
     }
 
+    /** Returns the number of Raft messages that could not be decoded for this cause. */
+    default long droppedCount(final DropCause cause) {
+        return 0;
+    }
+
     /** Returns the snapshot stream for the Snapshotter thread. Every call returns the same instance. */
     default TransferChannel transferChannel() {
         return TransferChannel.NONE;

@@ -26,6 +26,14 @@ public final class PipelineCounts {
     public final Position readWaits = new Position(0);
     /** Messages dropped because the sender was not authenticated as a member. Writer: Sequencer. */
     public final Position memberMessagesRefused = new Position(0);
+    /** Raft messages dropped because a length or checksum was wrong. Writer: Sequencer. */
+    public final Position raftMessagesDamaged = new Position(0);
+    /** Raft messages dropped because their format or a field was invalid. Writer: Sequencer. */
+    public final Position raftMessagesMalformed = new Position(0);
+    /** Raft messages dropped because they came from another cluster. Writer: Sequencer. */
+    public final Position raftMessagesForeign = new Position(0);
+    /** Raft messages dropped because their sender or content was impossible. Writer: Sequencer. */
+    public final Position raftMessagesRejected = new Position(0);
     /** Datagrams that were filtered out before they reached the media driver. */
     public final Position datagramsRefused = new Position(0);
     /** Connected remote clients. Writer: Sequencer. */

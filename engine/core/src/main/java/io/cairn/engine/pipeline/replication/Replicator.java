@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.replication;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.Durability;
+import io.cairn.engine.net.peer.DropCause;
 import io.cairn.engine.net.peer.Hello;
 import io.cairn.engine.net.peer.RecordRun;
 import io.cairn.engine.net.peer.Transport;
@@ -86,7 +87,7 @@ public final class Replicator implements Transport.Receiver {
     private long nowNs;
     /** The duty cycles in which the transport did more than {@link #BULK_WORK}. */
     private long bulkTrafficCount;
-
+    private long damagedPayloadCount;
     /**
      * @param unapplied fails the pending commands whose entries are truncated.
      * @param syncer performs truncations and repair writes.
@@ -200,6 +201,10 @@ public final class Replicator implements Transport.Receiver {
         final int received = transport.poll(this, RECEIVE_LIMIT);
         if (received > 0) {
             counts.memberMessagesRefused.set(transport.refusedCount());
+            counts.raftMessagesDamaged.set(transport.droppedCount(DropCause.DAMAGED) + damagedPayloadCount);
+            counts.raftMessagesMalformed.set(transport.droppedCount(DropCause.MALFORMED));
+            counts.raftMessagesForeign.set(transport.droppedCount(DropCause.FOREIGN));
+            counts.raftMessagesRejected.set(core.rejectedMessageCount());
         }
         return work + received;
     }
@@ -292,6 +297,7 @@ public final class Replicator implements Transport.Receiver {
             checkChain(buffer.getInt(at + RecordDescriptor.PREV_CHAIN_OFFSET), index);
             final int crc = buffer.getInt(at + RecordDescriptor.PAYLOAD_CRC_OFFSET);
             damaged = Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, length) != crc;
+            damagedPayloadCount += damaged ? 1 : 0;
             if (!damaged) {
                 final long entryTerm = buffer.getLong(at + RecordDescriptor.TERM_OFFSET);
                 final long timestampMs = buffer.getLong(at + RecordDescriptor.TIMESTAMP_OFFSET);
