@@ -30,6 +30,8 @@ public final class CairnCli {
 
     /** Runs the command and exits the process with its exit code. */
     public static void main(final String[] arguments) {
+        // Find a member that has moved within seconds. The user's networkaddress.cache.ttl takes precedence. This must precede the first lookup.
+        System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "1");
         final OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_BYTES);
         final Console console = new Console(System.in, out, System.err, isTerminal(STANDARD_ERROR));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(console), "cairn-signal"));

@@ -13,7 +13,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.nio.file.Path;
-import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +40,6 @@ final class NodeCommand extends Subcommand implements Runnable {
             "machine-name"));
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LOCAL_PORTS = 10;
-    private static final String DNS_TTL_PROPERTY = "networkaddress.cache.ttl";
-    private static final String DNS_TTL_FALLBACK_PROPERTY = "sun.net.inetaddr.ttl";
     private static final String LOOPBACK = "127.0.0.1:";
 
     @Option(names = "--id", paramLabel = "N", description = "Id of this member: 0 to 31.")
@@ -93,7 +90,6 @@ final class NodeCommand extends Subcommand implements Runnable {
 
     @Override
     public void run() {
-        shortenDnsCache();
         if (configuration.file != null) {
             readFile();
         }
@@ -113,16 +109,6 @@ final class NodeCommand extends Subcommand implements Runnable {
             runMember();
         } else {
             runLocalCluster();
-        }
-    }
-
-    /**
-     * Lets a member find a peer that has moved within seconds, unless the user has configured the JVM's cache of names. The engine has its own cache,
-     * and looks a name up again only while its member is unreachable. This must run before the first lookup.
-     */
-    private static void shortenDnsCache() {
-        if (Security.getProperty(DNS_TTL_PROPERTY) == null && System.getProperty(DNS_TTL_FALLBACK_PROPERTY) == null) {
-            Security.setProperty(DNS_TTL_PROPERTY, "1");
         }
     }
 

@@ -57,7 +57,7 @@ final class ManyWatchesTest {
     }
 
     @Test
-    void shouldShareTwoConnectionsPerMemberAndOutliveAMember() throws IOException {
+    void shouldShareOneConnectionPerMemberAndOutliveAMember() throws IOException {
         final String cluster = start();
         try (CairnClient writer = connect(cluster); KeyValueStore store = writer.keyValueStore(); CairnClient client = connect(cluster)) {
             final long from = store.put(new byte[1], new byte[1]) + 1;
@@ -71,7 +71,7 @@ final class ManyWatchesTest {
             final long heapBytes = usedHeap() - heapBefore;
             final long connections = IntStream.range(0, MEMBERS).mapToLong(this::connections).sum();
             // The writer has one connection to each member.
-            assertTrue(connections <= 3 * MEMBERS, connections + " connections");
+            assertTrue(connections <= 2 * MEMBERS, connections + " connections");
             assertTrue(heapBytes < 40 << 20, heapBytes + " bytes of heap");
 
             // Watches begin at the first endpoint.

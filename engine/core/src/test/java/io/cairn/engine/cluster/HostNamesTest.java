@@ -17,6 +17,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -111,6 +112,30 @@ final class HostNamesTest {
         members.leader();
         swapFirstTwo(cachedAddressOf);
         Members.await(() -> EngineAccess.control(members.engine(2)).condition() == MemberCondition.READY);
+    }
+
+    @Test
+    void shouldFollowARollingRestartAlthoughTheClientsNamesStayStale() {
+        final Map<String, String> addresses = new ConcurrentHashMap<>();
+        members.cluster(cluster -> {
+            for (int id = 0; id < 3; id++) {
+                cluster.member(id, named(id));
+            }
+            EngineInternals.hostLookup(cluster, host -> InetAddress.getAllByName(addresses.getOrDefault(host, "127.0.0.1")));
+        }).launch(dir, false, 3);
+        final byte[] key = "key".getBytes(UTF_8);
+        final CairnClientContext context = EngineInternals.hostLookup(new CairnClientContext().bufferLength(1 << 20), this::find).cluster(named(0));
+        try (CairnClient client = CairnClient.connect(context); KeyValueStore store = client.keyValueStore()) {
+            for (int id = 0; id < 3; id++) {
+                final int moved = id;
+                store.increment(key, 1);
+                members.stop(id);
+                addresses.put("node-" + id, "127.0.0.2" + id);
+                members.launch(id);
+                Members.await(() -> members.remoteClients(moved) == 1);
+            }
+            assertEquals(4, store.increment(key, 1));
+        }
     }
 
     private synchronized void swapFirstTwo(final int[] addresses) {

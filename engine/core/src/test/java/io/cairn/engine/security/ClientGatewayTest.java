@@ -184,6 +184,25 @@ final class ClientGatewayTest {
     }
 
     @Test
+    void shouldFreeTheRingsOfClosedSubchannelsAndLimitTheOpenOnes() {
+        members.launch(dir, true, 1);
+        members.leader();
+        try (RawClient client = connect(newRawClient(1))) {
+            // More than the engine has reply rings.
+            for (int id = 1; id <= 520; id++) {
+                client.say(ClientMessage.OPEN, id, new byte[0]);
+                client.await(ClientMessage.OPENED);
+                client.heard.clear();
+                client.say(ClientMessage.CLOSED, id, new byte[0]);
+            }
+            client.say(ClientMessage.OPEN, 1_000, new byte[0]);
+            client.say(ClientMessage.OPEN, 1_001, new byte[0]);
+            assertEquals(CloseReason.VIOLATION, client.await(ClientMessage.CLOSED).status());
+        }
+        assertServes();
+    }
+
+    @Test
     void shouldRefuseOneClientTooManyAndGiveItsPlaceToTheNext() {
         members.engine(engine -> engine.set("clients.max", "2")).launch(dir, true, 1);
         members.leader();

@@ -77,7 +77,11 @@ final class RawClient implements AutoCloseable {
     }
 
     void say(final int type, final byte[] body) {
-        message.reset(type, connectionId);
+        say(type, 0, body);
+    }
+
+    void say(final int type, final int subchannel, final byte[] body) {
+        message.reset(type, connectionId).subchannel(subchannel);
         message.clusterId = type == ClientMessage.CONNECT ? 0 : clusterId;
         message.responseStream = responseStream;
         final UnsafeBuffer bytes = new UnsafeBuffer(out, ClientCodec.PREFIX_LENGTH, body.length);
