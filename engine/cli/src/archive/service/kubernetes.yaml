@@ -31,7 +31,10 @@ metadata:
   name: cairn
 spec:
   serviceName: cairn
+  # Change the number here, not with kubectl scale, which the next kubectl apply would undo.
   replicas: 3
+  # A pause between the pods of a rolling update, in which the other members and the clients reconnect.
+  minReadySeconds: 15
   # No member becomes ready alone, so starting them in order would wait for ever.
   podManagementPolicy: Parallel
   selector:
